@@ -22,7 +22,7 @@ struct SimulateCoverage {
             ("writes torn", coverage.writesTorn), ("stops for a failed disk", coverage.stopsForDisk),
             ("disks damaged", coverage.disksDamaged), ("damage detected", coverage.corruptionsDetected),
             ("nodes replaced", coverage.replacements), ("syncs", coverage.syncs),
-            ("batched turns", coverage.batchedTurns), ("runs with a quorum healed", coverage.quorumsHealed),
+            ("batched turns", coverage.batchedPasses), ("runs with a quorum healed", coverage.quorumsHealed),
             ("runs with replicas agreed", coverage.convergences),
         ]
         let events = ProtocolEvent.allCases.map { (Self.words("\($0)"), coverage[$0]) }

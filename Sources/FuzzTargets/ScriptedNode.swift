@@ -74,7 +74,7 @@ package struct ScriptedNode<System: ClusterSystem> {
         if tag == .restart { return nil }
         if tag == .timer {
             let timer = TimerID(try reader.read())
-            guard let place = timers.firstIndex(where: { $0.id == timer }) else { return .turnEnded }
+            guard let place = timers.firstIndex(where: { $0.id == timer }) else { return .passEnded }
             now = max(now, timers.remove(at: place).deadline)
             return .timer(timer)
         }
@@ -87,8 +87,8 @@ package struct ScriptedNode<System: ClusterSystem> {
         guard from > 0, from < members.count else { throw .unknownTag(what: "peer", value: UInt64(from)) }
         defer { isUp[from] = tag != .linkDown }
         switch tag {
-        case .linkDown: return isUp[from] ? .linkDown(members[from]) : .turnEnded
-        case .linkUp: return isUp[from] ? .turnEnded : .linkUp(members[from])
+        case .linkDown: return isUp[from] ? .linkDown(members[from]) : .passEnded
+        case .linkUp: return isUp[from] ? .passEnded : .linkUp(members[from])
         default:
             let message = try Node.Message(decoding: try reader.readBytes())
             return isUp[from] ? .message(message, from: members[from]) : .linkUp(members[from])
@@ -98,7 +98,7 @@ package struct ScriptedNode<System: ClusterSystem> {
     private mutating func request(_ region: UnsafeRawBufferPointer, from client: Int) -> Input<Node> {
         guard case .command(let command, _)? = unlessRefused({ try RESPCommandParser().parse(region) }),
             let request = unlessRefused({ try Node.Request(command) })
-        else { return .turnEnded }
+        else { return .passEnded }
         requestCount += 1
         return .request(request, RequestToken(connection: ConnectionID(UInt64(client)), sequence: requestCount))
     }
@@ -118,7 +118,7 @@ package struct ScriptedNode<System: ClusterSystem> {
     private mutating func step(_ input: Input<Node>) throws(FuzzFailure) {
         node.step(input, at: Now(monotonic: now, wall: 1_700_000_000_000_000_000 + now), effects: &effects)
         for _ in 0..<10_000 {
-            node.step(.turnEnded, at: Now(monotonic: now, wall: 1_700_000_000_000_000_000 + now), effects: &effects)
+            node.step(.passEnded, at: Now(monotonic: now, wall: 1_700_000_000_000_000_000 + now), effects: &effects)
             try perform()
             let next: Input<Node>
             if effects.lastTicket > durable {
@@ -182,7 +182,7 @@ package struct ScriptedNode<System: ClusterSystem> {
             script.write(timer.rawValue)
         case .linkUp(let peer): item(.linkUp, UInt64(peer.rawValue))
         case .linkDown(let peer): item(.linkDown, UInt64(peer.rawValue))
-        case .persisted, .snapshotRead, .turnEnded: break
+        case .persisted, .snapshotRead, .passEnded: break
         }
     }
 }

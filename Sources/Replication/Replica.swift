@@ -23,7 +23,7 @@ public protocol ReplicaLog: Sendable {
 /// ``apply(through:effects:)``. The other calls are in the order of a node's life: ``recover(_:effects:)``;
 /// ``beginLeading(from:at:)``, ``append(command:of:tag:at:effects:)``, ``read(_:_:isLeased:effects:)`` and
 /// ``endLeading(effects:)`` where it leads; ``merge(_:after:of:replacing:effects:)`` where it follows;
-/// ``endTurn(at:effects:)``; ``snapshotPersisted(through:effects:)`` and ``install(_:effects:)``.
+/// ``endPass(at:effects:)``; ``snapshotPersisted(through:effects:)`` and ``install(_:effects:)``.
 public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
     /// The node.
     public let id: NodeID
@@ -100,7 +100,7 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
 
     /// Goes on with a snapshot that is being written, and with dropping entries from memory.
     @inlinable
-    public mutating func endTurn(at now: Now, effects: inout Effects<some ProtocolNode>) {
+    public mutating func endPass(at now: Now, effects: inout Effects<some ProtocolNode>) {
         if snapshots.writer.isWriting { snapshots.continueWriting(at: now, effects: &effects) }
         if discardTarget > log.baseIndex {
             log.discard(through: min(discardTarget, LogIndex(log.baseIndex.rawValue &+ 1_024)))

@@ -22,7 +22,7 @@ public struct SimulatedSystem: Sendable {
     @inlinable
     public init<System: ClusterSystem>(_ system: System.Type) {
         self.init(
-            descriptor: System.descriptor, crashPoints: System.crashPoints, kinds: System.Offer.kinds,
+            descriptor: System.descriptor, crashPoints: System.crashPoints, kinds: System.ProvidedService.kinds,
             operationKinds: System.operationKinds,
             defaultMix: System.defaultMix, rareOptions: { System.rareOptions(seed: $0) },
             costs: { options, nodes throws(OptionError) in

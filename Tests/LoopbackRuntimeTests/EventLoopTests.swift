@@ -73,7 +73,7 @@ struct EventLoopTests {
         let gathered = Gathered()
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
             loop.perform {
-                loop.onTurnEnd {
+                loop.onPassEnd {
                     gathered.turns += 1
                     if gathered.turns == 1 { continuation.resume() }
                 }

@@ -31,7 +31,7 @@ struct SimulationTests {
         #expect(coverage.partitions > 20)
         #expect(coverage.clientsDisconnected > 20)
         #expect(coverage.unsyncedBytesLost > 0)
-        #expect(coverage.batchedTurns > 100)
+        #expect(coverage.batchedPasses > 100)
         #expect(coverage[.recovered] == coverage.restarts)
         if nodes > 1 {
             #expect(coverage.messagesDropped > 100)

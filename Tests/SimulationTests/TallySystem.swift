@@ -40,7 +40,7 @@ struct TallySystem: ClusterSystem {
         MarkClient(members: [NodeID(0)], server: NodeID(0), timeout: timeoutNanoseconds)
     }
 
-    typealias Offer = TallyService
+    typealias ProvidedService = TallyService
 
     func costs(nodes: Int) -> [OperationCost] {
         ["odd", "even"].map {
@@ -193,7 +193,7 @@ struct TallyNode: ProtocolNode, Sendable {
             effects.setTimer(Self.resendTimer, at: now.monotonic + Self.resendNanoseconds)
         case .clientGone(let connection):
             waiting.removeAll { $0.token.connection == connection }
-        case .linkDown, .persisted, .turnEnded: break
+        case .linkDown, .persisted, .passEnded: break
         case .snapshotRead(let part):
             if part.data.count != counted.count * 24, part.isLast, part.offset == 0,
                 part.mark.index.rawValue == lastIndex

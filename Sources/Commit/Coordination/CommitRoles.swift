@@ -113,7 +113,7 @@ where Coordinator.Node == Participant.Node {
         case .persisted(let ticket):
             coordinator.table.durable = ticket
             if coordinator.table.unacknowledged > 0 { effects.reach("outcome-sent") }
-        case .timer, .clientGone, .snapshotRead, .turnEnded: break
+        case .timer, .clientGone, .snapshotRead, .passEnded: break
         }
     }
 
@@ -140,7 +140,7 @@ where Coordinator.Node == Participant.Node {
             // Branches in doubt need not wait to ask their coordinator.
             for index in participant.shard.preparedBranches(of: node) { participant.inquire(index, now, &effects) }
         case .linkDown(let node): return participant.shard.meter.linkDown(node)
-        case .turnEnded: return participant.shard.meter.report(&effects)
+        case .passEnded: return participant.shard.meter.report(&effects)
         case .persisted(let ticket):
             participant.shard.persisted(through: ticket)
             if participant.shard.branchCount > 0 { effects.reach("voted") }

@@ -54,7 +54,7 @@ extension LongLivedCoordinator {
                 table.standings[participant].linkDown(at: now)
             }
         case .persisted(let ticket): table.persisted(through: ticket, now, &effects)
-        case .timer, .clientGone, .snapshotRead, .turnEnded: return
+        case .timer, .clientGone, .snapshotRead, .passEnded: return
         }
         table.writeCheckpointIfDue(&effects)
         table.armTick(now, &effects)

@@ -4,7 +4,7 @@ import Workload
 /// A bank whose first nodes coordinate transactions. The others are participants and keep the accounts.
 public protocol BankSystem: ClusterSystem
 where
-    Client == BankClient<Node>, Offer == BankService, Node.Request: RequestEnvelope,
+    Client == BankClient<Node>, ProvidedService == BankService, Node.Request: RequestEnvelope,
     Node.Request.Content == BankRequest, Node.Response == BankResponse
 {}
 

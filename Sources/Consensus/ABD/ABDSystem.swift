@@ -36,7 +36,7 @@ public struct ABDSystem: ClusterSystem {
     /// A client of one replica.
     public typealias Client = KeyValueClient<Node>
     /// What clients do.
-    public typealias Offer = KeyValueService
+    public typealias ProvidedService = KeyValueService
 
     private let options: RegisterOptions
 

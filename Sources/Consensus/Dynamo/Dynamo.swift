@@ -128,7 +128,7 @@ public struct Dynamo: ProtocolNode, Sendable {
         switch input {
         case .request(let request, let token): accept(request, token, at: now, effects: &effects)
         case .message(let message, let from): receive(message, from: from, at: now, effects: &effects)
-        case .turnEnded: endTurn(at: now, effects: &effects)
+        case .passEnded: endPass(at: now, effects: &effects)
         case .persisted(let ticket): persisted(through: ticket, at: now, effects: &effects)
         default: stepSeldom(input, at: now, effects: &effects)
         }
@@ -189,7 +189,7 @@ public struct Dynamo: ProtocolNode, Sendable {
     }
 
     /// Sends what the turn has gathered.
-    private mutating func endTurn(at now: Now, effects: inout Effects<Self>) {
+    private mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         for position in peers.indices where peers[position].hasGathered { flush(position, effects: &effects) }
         if disk.isSnapshotDue {
             disk.beginSnapshot(of: DynamoState(store: store, hints: hints), effects: &effects)

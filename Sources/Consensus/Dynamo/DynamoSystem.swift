@@ -190,7 +190,7 @@ public struct DynamoSystem: ClusterSystem {
     /// A client of it.
     public typealias Client = DynamoClient
     /// What clients do.
-    public typealias Offer = KeyValueService
+    public typealias ProvidedService = KeyValueService
 
     let options: DynamoOptions
 

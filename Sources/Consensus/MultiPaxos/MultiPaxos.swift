@@ -106,7 +106,7 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
         case .request(let request, let token): accept(request, token, at: now, effects: &effects)
         case .message(.accept(let message), let from): handle(message, from: from, at: now, effects: &effects)
         case .message(.accepted(let message), let from): handle(message, from: from, at: now, effects: &effects)
-        case .turnEnded: endTurn(at: now, effects: &effects)
+        case .passEnded: endPass(at: now, effects: &effects)
         case .persisted(let ticket): persisted(through: ticket, at: now, effects: &effects)
         default: stepSeldom(input, at: now, effects: &effects)
         }
@@ -153,7 +153,7 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
 
     /// Sends what the turn has collected.
     @inlinable
-    mutating func endTurn(at now: Now, effects: inout Effects<Self>) {
+    mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         if role == .leader {
             if replica.durable.note(replica.log.lastIndex, after: replica.log.journal.ticket) {
                 countOwn(effects: &effects)
@@ -163,7 +163,7 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
             acknowledge(effects: &effects)
         }
         if replica.snapshots.isDue { beginSnapshot(at: now, effects: &effects) }
-        replica.endTurn(at: now, effects: &effects)
+        replica.endPass(at: now, effects: &effects)
     }
 
     @inlinable

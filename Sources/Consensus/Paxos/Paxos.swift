@@ -99,7 +99,7 @@ public struct Paxos<Machine: StateMachine>: ProtocolNode, Sendable {
         case .timer(PaxosTimer.tick): tick(at: now, effects: &effects)
         case .timer(PaxosTimer.pause): pausedUntil = nil
         case .persisted(let ticket): persisted(through: ticket, at: now, effects: &effects)
-        case .turnEnded: endTurn(at: now, effects: &effects)
+        case .passEnded: endPass(at: now, effects: &effects)
         case .linkUp(let peer): effects.send(.learn(first: replica.commitIndex.next), to: peer)
         default: replica.step(input, at: now, effects: &effects)
         }
@@ -128,13 +128,13 @@ public struct Paxos<Machine: StateMachine>: ProtocolNode, Sendable {
         }
     }
 
-    private mutating func endTurn(at now: Now, effects: inout Effects<Self>) {
+    private mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         proposeNext(at: now, effects: &effects)
         if replica.snapshots.isDue {
             let mark = SnapshotMark(index: replica.lastApplied, tag: replica.appliedTag)
             replica.snapshots.begin(replica.machine, at: mark, now: now, effects: &effects)
         }
-        replica.endTurn(at: now, effects: &effects)
+        replica.endPass(at: now, effects: &effects)
     }
 
     private mutating func persisted(through ticket: Ticket, at now: Now, effects: inout Effects<Self>) {

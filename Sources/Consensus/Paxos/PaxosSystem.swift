@@ -95,7 +95,7 @@ public struct PaxosSystem: ClusterSystem {
     /// A client that asks the node it prefers.
     public typealias Client = KeyValueClient<Node>
     /// What clients do.
-    public typealias Offer = KeyValueService
+    public typealias ProvidedService = KeyValueService
 
     let options: PaxosOptions
 

@@ -165,7 +165,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
         case .request(let request, let token): accept(request, token, at: now, effects: &effects)
         case .message(.update(let message), let from): handle(message, from: from, at: now, effects: &effects)
         case .message(.updateAnswer(let message), let from): handle(message, from: from, at: now, effects: &effects)
-        case .turnEnded: endTurn(at: now, effects: &effects)
+        case .passEnded: endPass(at: now, effects: &effects)
         case .persisted(let ticket): persisted(through: ticket, at: now, effects: &effects)
         default: stepSeldom(input, at: now, effects: &effects)
         }
@@ -211,7 +211,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
 
     /// Sends what the turn has collected.
     @inlinable
-    mutating func endTurn(at now: Now, effects: inout Effects<Self>) {
+    mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         let isMoreDurable = replica.noteWritten(through: effects.lastTicket)
         if role == .primary {
             if isMoreDurable { advance(effects: &effects) }
@@ -220,7 +220,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
             acknowledge(effects: &effects)
         }
         if replica.snapshots.isDue { beginSnapshot(at: now, effects: &effects) }
-        replica.endTurn(at: now, effects: &effects)
+        replica.endPass(at: now, effects: &effects)
     }
 
     @inlinable

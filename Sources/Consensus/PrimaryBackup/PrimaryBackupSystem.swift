@@ -10,7 +10,7 @@ public struct PrimaryBackupSystem: ClusterSystem {
     /// A client that follows redirects.
     public typealias Client = KeyValueClient<Node>
     /// What clients do.
-    public typealias Offer = KeyValueService
+    public typealias ProvidedService = KeyValueService
 
     /// What every node is set to.
     let options: PrimaryBackupOptions

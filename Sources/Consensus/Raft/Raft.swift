@@ -125,7 +125,7 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
             handle(message, from: from, at: now, effects: &effects)
         case .message(.appendResponse(let message), let from):
             handle(message, from: from, at: now, effects: &effects)
-        case .turnEnded: endTurn(at: now, effects: &effects)
+        case .passEnded: endPass(at: now, effects: &effects)
         case .persisted(let ticket): persisted(through: ticket, at: now, effects: &effects)
         default: stepSeldom(input, at: now, effects: &effects)
         }
@@ -172,7 +172,7 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
 
     /// Sends what the turn has collected.
     @inlinable
-    mutating func endTurn(at now: Now, effects: inout Effects<Self>) {
+    mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         let isMoreDurable = replica.noteWritten(through: effects.lastTicket)
         if role == .leader {
             if isMoreDurable { advanceCommitIndex(effects: &effects) }
@@ -186,7 +186,7 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
         if replica.snapshots.isDue {
             replica.beginSnapshot(header: configurations.committed.encoded(), at: now, effects: &effects)
         }
-        replica.endTurn(at: now, effects: &effects)
+        replica.endPass(at: now, effects: &effects)
     }
 
     @inlinable

@@ -148,7 +148,7 @@ public struct RegisterReplica: ProtocolNode, Sendable {
         switch input {
         case .request(let request, let token): accept(request, token, effects: &effects)
         case .message(let message, let from): receive(message, from: from, at: now, effects: &effects)
-        case .turnEnded: endTurn(at: now, effects: &effects)
+        case .passEnded: endPass(at: now, effects: &effects)
         case .persisted(let ticket): persisted(through: ticket, effects: &effects)
         case .start(let recovery): start(recovery, at: now, effects: &effects)
         case .timer(RegisterTimer.resend): resendDue(at: now, effects: &effects)
@@ -188,7 +188,7 @@ public struct RegisterReplica: ProtocolNode, Sendable {
     }
 
     /// Sends what the turn has collected.
-    private mutating func endTurn(at now: Now, effects: inout Effects<Self>) {
+    private mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         repeat {
             beginQueries(at: now, effects: &effects)
             beginStores(at: now, effects: &effects)

@@ -29,10 +29,10 @@ public struct Unreplicated<Machine: StateMachine>: ProtocolNode, Sendable {
         guard !replica.isHalted else { return }
         switch input {
         case .request(let request, let token): replica.accept(request, of: token, at: now, effects: &effects)
-        case .turnEnded:
+        case .passEnded:
             if replica.noteWritten(through: effects.lastTicket) { applyDurable(effects: &effects) }
             if replica.snapshots.isDue { replica.beginSnapshot(at: now, effects: &effects) }
-            replica.endTurn(at: now, effects: &effects)
+            replica.endPass(at: now, effects: &effects)
         case .persisted(let ticket):
             if replica.durable.persisted(through: ticket) { applyDurable(effects: &effects) }
             if replica.snapshots.isPending { snapshotPersisted(through: ticket, effects: &effects) }

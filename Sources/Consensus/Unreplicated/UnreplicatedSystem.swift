@@ -9,7 +9,7 @@ public struct UnreplicatedSystem: ClusterSystem {
     /// A client of it.
     public typealias Client = KeyValueClient<Node>
     /// What clients do.
-    public typealias Offer = KeyValueService
+    public typealias ProvidedService = KeyValueService
 
     private let options: ReplicaOptions
 

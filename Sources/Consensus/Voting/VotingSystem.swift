@@ -46,7 +46,7 @@ public struct VotingSystem: ClusterSystem {
     /// A client of one representative.
     public typealias Client = KeyValueClient<Node>
     /// What clients do.
-    public typealias Offer = KeyValueService
+    public typealias ProvidedService = KeyValueService
 
     private let options: VotingOptions
 

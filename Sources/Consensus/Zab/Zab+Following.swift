@@ -82,7 +82,7 @@ extension Zab {
 
     /// Sends what the turn has collected: the acknowledgement, requests and the question for a round.
     @inlinable
-    mutating func followerTurnEnded(effects: inout Effects<Self>) {
+    mutating func followerPassEnded(effects: inout Effects<Self>) {
         if following.owesAcknowledgement { acknowledge(effects: &effects) }
         guard phase == .broadcast else { return }
         if following.forwarded < writes.last { forward(effects: &effects) }

@@ -134,7 +134,7 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
             if hears(bond, from: from, at: now) { learn(committed: index, effects: &effects) }
         case .message(.forward(let bond, let first, let requests), let from):
             proposeForwarded(requests, first: first, bond, from: from, at: now, effects: &effects)
-        case .turnEnded: endTurn(at: now, effects: &effects)
+        case .passEnded: endPass(at: now, effects: &effects)
         case .persisted(let ticket): persisted(through: ticket, at: now, effects: &effects)
         default: stepSeldom(input, at: now, effects: &effects)
         }
@@ -201,16 +201,16 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
 
     /// Sends what the turn has collected.
     @inlinable
-    mutating func endTurn(at now: Now, effects: inout Effects<Self>) {
+    mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         let isMoreDurable = replica.noteWritten(through: effects.lastTicket)
         if role == .leading {
             if isMoreDurable { advance(effects: &effects) }
             broadcast(effects: &effects)
         } else if role == .following {
-            followerTurnEnded(effects: &effects)
+            followerPassEnded(effects: &effects)
         }
         if replica.snapshots.isDue { replica.beginSnapshot(at: now, effects: &effects) }
-        replica.endTurn(at: now, effects: &effects)
+        replica.endPass(at: now, effects: &effects)
     }
 
     @inlinable

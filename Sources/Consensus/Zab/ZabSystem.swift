@@ -10,7 +10,7 @@ public struct ZabSystem: ClusterSystem {
     /// A client that stays with its server.
     public typealias Client = OrderedKeyValueClient<Node>
     /// What clients do.
-    public typealias Offer = OrderedKeyValueService
+    public typealias ProvidedService = OrderedKeyValueService
 
     /// What every node is set to.
     let options: ZabOptions

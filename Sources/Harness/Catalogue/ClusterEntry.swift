@@ -49,7 +49,7 @@ public struct ClusterEntry: Sendable {
     public init<System: ClusterSystem>(_ system: System.Type) {
         descriptor = system.descriptor
         service = ServiceFacts(
-            name: System.Offer.name, kinds: System.operationKinds, defaultMix: System.defaultMix)
+            name: System.ProvidedService.name, kinds: System.operationKinds, defaultMix: System.defaultMix)
         takesServiceCommands = System.takesServiceCommands
         costs = { options, nodes throws(OptionError) in
             try System(options: options, mutation: nil).costs(nodes: nodes)
@@ -66,7 +66,7 @@ public struct ClusterEntry: Sendable {
         rareOptions = { System.rareOptions(seed: $0) }
         canSettle = { plan in
             let system = try System(options: try Variant(parsing: plan.variant).options, mutation: nil)
-            return System.Offer.Judge.canSettle(options: plan.workload, promise: system.promise)
+            return System.ProvidedService.Judge.canSettle(options: plan.workload, promise: system.promise)
         }
         simulated = SimulatedSystem(system)
         checkOptions = { options, mutation throws(OptionError) in

@@ -7,33 +7,33 @@ import Workload
 
 /// A load's own part for one system: its clients, the operations that its users draw, and the judge of the history.
 final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Sendable {
-    private typealias Offer = System.Offer
+    private typealias ProvidedService = System.ProvidedService
 
     /// A user's state that only this service needs.
     private struct Work {
-        var source: Offer.Source
+        var source: ProvidedService.Source
         /// The note on the running operation; nil without one.
-        var note: Offer.Note?
+        var note: ProvidedService.Note?
         /// The operation that must follow the last one and isn't due yet.
-        var followUp: Offer.Operation?
+        var followUp: ProvidedService.Operation?
     }
 
     private let clients: ClientHost<System.Client>
     private var work: ContiguousArray<Work> = []
-    private var judge: Offer.Judge?
+    private var judge: ProvidedService.Judge?
     /// How many operations had been taken down when the history became too long to be held; nil where it didn't.
     private var historyGivenUpAfter: Int?
-    private var droppedSource: Offer.Source?
-    private var scripted: [Offer.Operation] = []
-    private var removals: [Removals<Offer.Operation>] = []
+    private var droppedSource: ProvidedService.Source?
+    private var scripted: [ProvidedService.Operation] = []
+    private var removals: [Removals<ProvidedService.Operation>] = []
 
     init(
         system: System, plan: PlannedTrial, addresses: [SocketAddress], preferred: NodeID, loop: EventLoop,
         trace: ArrivalTrace? = nil
     ) {
         clients = ClientHost(loop: loop, addresses: addresses)
-        judge = plan.isJudged ? Offer.Judge(options: plan.workload, promise: system.promise) : nil
-        super.init(plan: plan, kinds: Offer.kinds, loop: loop, trace: trace)
+        judge = plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: system.promise) : nil
+        super.init(plan: plan, kinds: ProvidedService.kinds, loop: loop, trace: trace)
         startNext = { [unowned(unsafe) self] in sendNext($0, intended: $1, at: $2) }
         startFollowUp = { [unowned(unsafe) self] in sendFollowUp($0, intended: $1, at: $2) }
         drawKind = { [unowned(unsafe) self] in drawnKind() }
@@ -53,7 +53,7 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
             work = ContiguousArray(
                 users.indices.map { user in
                     Work(
-                        source: Offer.Source(
+                        source: ProvidedService.Source(
                             user: user, users: users.count, options: plan.load(ofClient: user % plan.clients)))
                 })
             loop.onTimer(next: { [unowned self] in nextDeadline }) { [unowned self] _ in pump() }
@@ -69,18 +69,21 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
 
     private func sendFollowUp(_ user: Int, intended: UInt64, at now: UInt64) {
         guard let operation = work[user].followUp.take() else { return }
-        start(user, operation, Offer.note(of: operation), intended: intended, at: now)
+        start(user, operation, ProvidedService.note(of: operation), intended: intended, at: now)
     }
 
     private func start(
-        _ user: Int, _ operation: consuming Offer.Operation, _ note: Offer.Note, intended: UInt64, at now: UInt64
+        _ user: Int, _ operation: consuming ProvidedService.Operation, _ note: ProvidedService.Note, intended: UInt64,
+        at now: UInt64
     ) {
-        noteStart(user, kind: Offer.kind(of: operation), intended: intended, at: now)
+        noteStart(user, kind: ProvidedService.kind(of: operation), intended: intended, at: now)
         work[user].note = note
         clients.invoke(users[user].client, OperationID(UInt64(user)), consume operation, at: now)
     }
 
-    private func ended(client: Int, _ id: OperationID, _ completion: Completion<Offer.Result>, at received: UInt64) {
+    private func ended(
+        client: Int, _ id: OperationID, _ completion: Completion<ProvidedService.Result>, at received: UInt64
+    ) {
         let user = Int(truncatingIfNeeded: id.rawValue)
         guard user < work.count else { return otherEnded(id, completion, at: received) }
         guard let note = work[user].note.take() else { return }
@@ -90,14 +93,14 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
                 received: received)
         }
         var ending = completion.ending
-        if case .answered(let result) = completion, Offer.isDeclined(result) { ending = .declined }
+        if case .answered(let result) = completion, ProvidedService.isDeclined(result) { ending = .declined }
         noteEnd(user, ending, at: received)
         guard let (next, delay) = work[user].source.followUp(note, completion) else {
             guard goesOnAtOnce() else { return freed(user, at: received) }
             return sendNext(user, intended: received, at: received)
         }
         if delay == 0 {
-            start(user, next, Offer.note(of: next), intended: received, at: received)
+            start(user, next, ProvidedService.note(of: next), intended: received, at: received)
         } else {
             work[user].followUp = next
             wait(user, isFollowUp: true, until: received + delay)
@@ -105,11 +108,11 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
     }
 
     /// An operation that is no user's has ended.
-    private func otherEnded(_ id: OperationID, _ completion: Completion<Offer.Result>, at received: UInt64) {
+    private func otherEnded(_ id: OperationID, _ completion: Completion<ProvidedService.Result>, at received: UInt64) {
         if id.rawValue >= Removal.firstID { return removalEnded(id, completion.ending) }
         scriptEnded(id, completion.ending, at: received) { place, sent in
             judge?.record(
-                client: place % plan.clients, user: users.count, note: Offer.note(of: scripted[place]),
+                client: place % plan.clients, user: users.count, note: ProvidedService.note(of: scripted[place]),
                 completion: completion, sent: sent, received: received)
         }
     }
@@ -117,15 +120,15 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
     private func drawnKind() -> Int {
         var source = droppedSource.take() ?? work[0].source
         defer { droppedSource = source }
-        return Offer.kind(of: source.nextNoted().operation)
+        return ProvidedService.kind(of: source.nextNoted().operation)
     }
 
     override func prepare(_ part: OperationScript.Part) -> Int {
         scripted =
             switch part {
-            case .prologue: Offer.Source.prologue(options: plan.workload)
-            case .pins: Offer.Source.pins(options: plan.workload)
-            case .epilogue: Offer.Source.epilogue(options: plan.workload)
+            case .prologue: ProvidedService.Source.prologue(options: plan.workload)
+            case .pins: ProvidedService.Source.pins(options: plan.workload)
+            case .epilogue: ProvidedService.Source.epilogue(options: plan.workload)
             }
         return scripted.count
     }
@@ -174,9 +177,9 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
 
     override func prepareRemoval() -> (count: Int, shellCommands: [String]) {
         let loads = [plan.workload] + (0..<plan.clients).map(plan.load(ofClient:))
-        var lists: [Removals<Offer.Operation>] = []
+        var lists: [Removals<ProvidedService.Operation>] = []
         for load in Set(loads).sorted(by: { "\($0.mix)" < "\($1.mix)" }) {
-            guard let list = Offer.Source.removals(options: load) else { continue }
+            guard let list = ProvidedService.Source.removals(options: load) else { continue }
             if !lists.contains(where: { $0.shellCommand == list.shellCommand }) { lists.append(list) }
         }
         loop.queue.sync { removals = lists }

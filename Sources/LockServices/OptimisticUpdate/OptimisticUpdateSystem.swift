@@ -30,7 +30,7 @@ public struct OptimisticUpdateSystem: ClusterSystem {
     /// A client that computes new values itself.
     public typealias Client = OptimisticClient
     /// The service that clients use. The numbers that they get show whether an update was lost.
-    public typealias Offer = KeyValueService
+    public typealias ProvidedService = KeyValueService
 
     private let settings: OptimisticUpdateOptions
     private let store: RaftSystem

@@ -43,7 +43,7 @@ public struct RaftLockSystem: ClusterSystem {
     /// A client with a session.
     public typealias Client = RaftLockClient
     /// The service that clients use.
-    public typealias Offer = LockService
+    public typealias ProvidedService = LockService
 
     let options: RaftLockOptions
 

@@ -4,7 +4,7 @@ import Replication
 
 /// Locks that clients make of a replicated store, as a system.
 public protocol LockRecipeSystem: ClusterSystem
-where Node == Recipe.Node, Client == RecipeClient<Recipe>, Offer == LockService {
+where Node == Recipe.Node, Client == RecipeClient<Recipe>, ProvidedService == LockService {
     /// The clients' recipe.
     associatedtype Recipe: LockRecipe
 

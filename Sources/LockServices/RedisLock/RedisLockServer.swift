@@ -36,7 +36,7 @@ public struct RedisLockServer: ProtocolNode, Sendable {
         switch input {
         case .request(let request, let token): handle(request, token, now, &effects)
         case .start(let recovery): start(recovery, now, &effects)
-        case .clientGone, .timer, .persisted, .message, .linkUp, .linkDown, .snapshotRead, .turnEnded: break
+        case .clientGone, .timer, .persisted, .message, .linkUp, .linkDown, .snapshotRead, .passEnded: break
         }
     }
 

@@ -4,7 +4,7 @@ import Workload
 
 /// Locks on Redis servers, as a system.
 public protocol RedisLocks: ClusterSystem
-where Node == RedisLockServer, Client == RedlockClient, Offer == LockService {
+where Node == RedisLockServer, Client == RedlockClient, ProvidedService == LockService {
     /// The chosen options of servers and clients.
     var settings: RedisLocksSettings { get }
 }

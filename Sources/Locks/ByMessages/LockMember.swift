@@ -87,7 +87,7 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
         case .request(let request, let token): handle(request, token, now, &effects)
         case .clientGone(let connection): giveUp(connection, now, &effects)
         case .timer(Self.leaseTimer): expireLeases(now, &effects)
-        case .turnEnded: links.endTurn(effects: &effects)
+        case .passEnded: links.endPass(effects: &effects)
         case .start(let recovery): start(recovery, now, &effects)
         case .timer, .message, .linkUp, .linkDown, .persisted, .snapshotRead: break
         }

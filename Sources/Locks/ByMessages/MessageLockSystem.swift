@@ -2,7 +2,7 @@ import ProtocolKit
 
 /// A lock by messages as a system. Each client speaks to one node.
 public protocol MessageLockSystem: ClusterSystem
-where Node == LockMember<Algorithm>, Client == LockClient<Node>, Offer == LockService {
+where Node == LockMember<Algorithm>, Client == LockClient<Node>, ProvidedService == LockService {
     /// The algorithm that the nodes run.
     associatedtype Algorithm: MutualExclusion
 

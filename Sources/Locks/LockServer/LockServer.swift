@@ -63,7 +63,7 @@ public struct LockServer: ProtocolNode, Sendable {
         case .timer(Self.graceTimer): endGrace(now.monotonic, &effects)
         case .persisted(let ticket): tokens.persisted(through: ticket)
         case .start(let recovery): start(recovery, now.monotonic, &effects)
-        case .timer, .message, .linkUp, .linkDown, .snapshotRead, .turnEnded: break
+        case .timer, .message, .linkUp, .linkDown, .snapshotRead, .passEnded: break
         }
     }
 

@@ -54,7 +54,7 @@ public struct LockServerSystem: ClusterSystem {
     /// The client side.
     public typealias Client = LockClient<Node>
     /// The service that clients use.
-    public typealias Offer = LockService
+    public typealias ProvidedService = LockService
 
     let settings: LockServerOptions
 

@@ -49,7 +49,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
     }
 
     func activate() {
-        loop.onTurnEnd { [unowned self] in flush() }
+        loop.onPassEnd { [unowned self] in flush() }
         loop.onTimer(next: { [unowned self] in nextDeadline }) { [unowned self] in timersDue($0) }
     }
 

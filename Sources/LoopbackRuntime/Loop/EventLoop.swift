@@ -13,7 +13,7 @@ import Synchronization
 /// One source over an epoll set carries half as many requests again as a source for each connection, since a wake-up of
 /// the source costs more than the read it announces.
 ///
-/// A pass over the ready descriptors is a turn: after each, the turn handlers run, which step the protocols' `turnEnded`,
+/// A pass over the ready descriptors is a turn: after each, the turn handlers run, which step the protocols' `passEnded`,
 /// hand batches to the log and flush the sockets.
 public final class EventLoop: @unchecked Sendable {  // everything mutable is confined to `queue`
     /// The queue that everything on this loop runs on.
@@ -27,7 +27,7 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
     private var handlers: ContiguousArray<Handler?> = []
     private var generations: ContiguousArray<UInt32> = []
     private var freeSlots: [Int] = []
-    private var turnHandlers: [() -> Void] = []
+    private var passHandlers: [() -> Void] = []
     private var deadlineSources: [() -> UInt64] = []
     private var timerHandlers: [(UInt64) -> Void] = []
     private var armedDeadline = UInt64.max
@@ -92,7 +92,7 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
         source?.cancel()
         source = nil
         handlers.removeAll()
-        turnHandlers.removeAll()
+        passHandlers.removeAll()
         timerHandlers.removeAll()
         deadlineSources.removeAll()
     }
@@ -150,7 +150,7 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
             let count = Int(clinux_epoll_poll(epoll, &tokens, &readiness, patience))
             guard count > 0 else { break }
             for position in 0..<count { dispatch(tokens[position], readiness[position]) }
-            endTurn()
+            endPass()
             if isStopped { break }
             pass += 1
         }
@@ -173,8 +173,8 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
         handlers[slot]?(ready & CLINUX_READABLE != 0, ready & CLINUX_WRITABLE != 0, ready & CLINUX_BROKEN != 0)
     }
 
-    private func endTurn() {
-        for handler in turnHandlers { handler() }
+    private func endPass() {
+        for handler in passHandlers { handler() }
         var next = UInt64.max
         for deadline in deadlineSources { next = min(next, deadline()) }
         guard next < armedDeadline else { return }
@@ -222,8 +222,8 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
     }
 
     /// Adds what runs at the end of every turn.
-    public func onTurnEnd(_ handler: @escaping () -> Void) {
-        turnHandlers.append(handler)
+    public func onPassEnd(_ handler: @escaping () -> Void) {
+        passHandlers.append(handler)
     }
 
     /// Adds a source of deadlines and what runs when the earliest has come; a deadline of `.max` means none.

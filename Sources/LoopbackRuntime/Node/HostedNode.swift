@@ -12,7 +12,7 @@ enum NodeEvent {
     case linkDown(NodeID)
     case persisted(through: Ticket)
     case snapshotRead(SnapshotPart)
-    case turnEnded
+    case passEnded
 }
 
 /// A host's calls to its node.
@@ -65,7 +65,7 @@ final class HostedNode<Node: ProtocolNode> {
             while let effect = held.popDue(ticket.rawValue) { effects.list.append(effect) }
             input = .persisted(through: ticket)
         case .snapshotRead(let part): input = .snapshotRead(part)
-        case .turnEnded: input = .turnEnded
+        case .passEnded: input = .passEnded
         }
         node.step(input, at: host.now, effects: &effects)
         carryOutEffects(host)

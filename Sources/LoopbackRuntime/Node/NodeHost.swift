@@ -9,7 +9,7 @@ import RESP
 ///
 /// It is compiled once for all systems; only ``HostedNode`` knows the types of the node.
 ///
-/// Everything is confined to the loop's queue. A turn is: step all that the sockets have brought, `turnEnded`, write one
+/// Everything is confined to the loop's queue. A turn is: step all that the sockets have brought, `passEnded`, write one
 /// buffer to each peer and client, hand one batch to the log. While a batch is being synced the next collects.
 public final class NodeHost: @unchecked Sendable {  // everything mutable is confined to the loop
     /// How it runs.
@@ -129,7 +129,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
     public func start(addresses: [MemberAddress]) {
         loop.perform { [self] in
             learn(addresses)
-            loop.onTurnEnd { [unowned self] in endTurn() }
+            loop.onPassEnd { [unowned self] in endPass() }
             loop.onTimer(next: { [unowned self] in nextDeadline() }) { [unowned self] in timersDue($0) }
             loop.onTimer(next: { [unowned self] in clientMemory.nextLook }) { [unowned self] in lookAtClients($0) }
             listen(peerListener) { [unowned self] in acceptPeer($0) }
@@ -247,20 +247,20 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
         try node.takeMessages(channel, peer, self)
     }
 
-    private func endTurn() {
+    private func endPass() {
         guard isStarted, !isStopped else { return }
         var rounds = 0
         while hasNewInput, rounds < 16 {
             hasNewInput = false
             rounds += 1
-            node.step(.turnEnded, self)
+            node.step(.passEnded, self)
             if isStopped { return }
             if configuration.durability != .synced { persistAtOnce() }
         }
         flush()
         if configuration.durability == .synced {
             submitToLog()
-            if hasNewInput { return endTurn() }
+            if hasNewInput { return endPass() }
         }
     }
 

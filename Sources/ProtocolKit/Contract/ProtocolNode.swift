@@ -7,7 +7,7 @@ import ByteCoding
 /// that comes in with the input and `now`, and goes out through `effects`. It never iterates a `Dictionary` or `Set`,
 /// whose order differs from process to process.
 ///
-/// Inputs arrive in turns. A runtime steps everything that it has at hand, then sends ``Input/turnEnded`` once: the
+/// Inputs arrive in turns. A runtime steps everything that it has at hand, then sends ``Input/passEnded`` once: the
 /// place to send what the turn has collected (one batch for each peer instead of a message for each request).
 public protocol ProtocolNode: Sendable {
     /// What nodes send each other.
@@ -55,7 +55,7 @@ public enum Input<Node: ProtocolNode> {
     /// A part of the stored snapshot that the node had asked for.
     case snapshotRead(SnapshotPart)
     /// Nothing more is at hand: send what has been collected.
-    case turnEnded
+    case passEnded
 }
 
 /// What a node finds on its disk when it starts.

@@ -3,13 +3,13 @@ import ByteCoding
 /// Links that lose nothing and keep the order, on a network where connections break and nodes restart: for algorithms that
 /// take such links for granted, such as Lamport's mutual exclusion, two-phase commit or chain replication.
 ///
-/// A node stores them, hands them every input first, and ends its turn with ``endTurn(effects:)``:
+/// A node stores them, hands them every input first, and ends its turn with ``endPass(effects:)``:
 ///
 ///     mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
 ///         if let (message, peer) = links.receive(input, at: now, effects: &effects) { ... }
 ///         switch input {
 ///         ...
-///         case .turnEnded: links.endTurn(effects: &effects)
+///         case .passEnded: links.endPass(effects: &effects)
 ///         }
 ///     }
 ///
@@ -117,7 +117,7 @@ public struct ReliableLinks<Content: WireCodable & Sendable>: Sendable {
     }
 
     /// Acknowledges what has arrived in a turn, once all that the turn has persisted is durable.
-    public mutating func endTurn<Node: ProtocolNode>(
+    public mutating func endPass<Node: ProtocolNode>(
         effects: inout Effects<Node>
     ) where Node.Message == LinkMessage<Content> {
         for place in streams.indices where streams[place].owesAcknowledgement {

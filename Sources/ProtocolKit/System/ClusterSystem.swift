@@ -9,7 +9,8 @@ public protocol ClusterSystem: Sendable {
     /// The client side.
     associatedtype Client: ProtocolClient & Sendable where Client.Node == Node
     /// What clients do with it.
-    associatedtype Offer: Service where Offer.Operation == Client.Operation, Offer.Result == Client.Result
+    associatedtype ProvidedService: Service
+    where ProvidedService.Operation == Client.Operation, ProvidedService.Result == Client.Result
 
     /// Name, source, options and so on, as `coordbench list` shows them.
     static var descriptor: SystemDescriptor { get }
@@ -43,7 +44,7 @@ public protocol ClusterSystem: Sendable {
     static var runsOnRedis: Bool { get }
 
     /// What the system promises its clients with these options: what a run's history is judged by.
-    var promise: Offer.Promise { get }
+    var promise: ProvidedService.Promise { get }
 
     /// The kinds of operation of the service that the system serves; a register has no increment.
     static var operationKinds: [String] { get }
@@ -97,9 +98,9 @@ extension ClusterSystem {
     /// By default only the system's own nodes understand its clients.
     public static var runsOnRedis: Bool { false }
     /// All of the service's kinds.
-    public static var operationKinds: [String] { Offer.kinds }
+    public static var operationKinds: [String] { ProvidedService.kinds }
     /// The service's own.
-    public static var defaultMix: String { Offer.defaultMix }
+    public static var defaultMix: String { ProvidedService.defaultMix }
     /// By default the nodes take the service's commands.
     public static var takesServiceCommands: Bool { true }
     /// By default nodes may crash and come back, and none may be lost.
@@ -116,7 +117,7 @@ extension ClusterSystem {
     public static func replicaState(of node: Node) -> ReplicaState? { nil }
 }
 
-extension ClusterSystem where Offer.Promise == ConsistencyModel {
+extension ClusterSystem where ProvidedService.Promise == ConsistencyModel {
     /// Linearizable, unless a system says otherwise.
     public var promise: ConsistencyModel { .linearizable }
 }

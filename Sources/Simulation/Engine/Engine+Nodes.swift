@@ -38,7 +38,7 @@ extension Engine {
         host.incarnation += 1
         if host.incarnation > 1 { coverage.restarts += 1 }
         stepNode(self, index, .start(recovery), Cause())
-        endTurn(index, host, cause: Cause())
+        endPass(index, host, cause: Cause())
         for other in 0..<members.count where other != index {
             scheduleConnect(index, other)
             if isLossless { scheduleUnstall(links.direction(other, index)) }
@@ -87,35 +87,35 @@ extension Engine {
     func deliver(_ event: NodeEvent, to index: Int, cause: Cause, generation: UInt32 = 0) {
         let host = hosts[index]
         guard host.isUp else { return }
-        if host.isPaused || host.isTurnScheduled {
+        if host.isPaused || host.isPassScheduled {
             host.inbox.append(Arrival(event: event, cause: cause, generation: generation))
             return
         }
-        if !options.countsCosts, options.batchProbability > 0, host.turnRandom.chance(options.batchProbability) {
+        if !options.countsCosts, options.batchProbability > 0, host.passRandom.chance(options.batchProbability) {
             host.inbox.append(Arrival(event: event, cause: cause, generation: generation))
-            host.isTurnScheduled = true
+            host.isPassScheduled = true
             queue.push(
-                .turn, at: now &+ host.turnRandom.below(options.batchDelayNanoseconds &+ 1), target: index, payload: 0)
+                .turn, at: now &+ host.passRandom.below(options.batchDelayNanoseconds &+ 1), target: index, payload: 0)
             return
         }
         if case .linkUp(let peer) = event { links.learn(index, Int(peer.rawValue), epoch: generation) }
         stepNode(self, index, event, cause)
-        endTurn(index, host, cause: cause)
+        endPass(index, host, cause: cause)
     }
 
     /// Steps a random number of the inputs at hand, then ends the turn.
     func takeTurn(_ index: Int) {
         let host = hosts[index]
-        guard host.isUp, host.isTurnScheduled else { return }
-        host.isTurnScheduled = false
+        guard host.isUp, host.isPassScheduled else { return }
+        host.isPassScheduled = false
         let waiting = host.inbox.count - host.inboxHead
         guard !host.isPaused, waiting > 0 else { return }
-        let count = 1 + host.turnRandom.below(waiting)
-        if count > 1 { coverage.batchedTurns += 1 }
+        let count = 1 + host.passRandom.below(waiting)
+        if count > 1 { coverage.batchedPasses += 1 }
         let incarnation = host.incarnation
         var cause = Cause()
         // The inbox is closed to direct delivery while the turn lasts.
-        host.isTurnScheduled = true
+        host.isPassScheduled = true
         for _ in 0..<count {
             let arrival = host.inbox[host.inboxHead]
             host.inboxHead += 1
@@ -129,9 +129,9 @@ extension Engine {
             stepNode(self, index, arrival.event, cause)
             guard host.isUp, host.incarnation == incarnation, violation == nil else { return }
         }
-        endTurn(index, host, cause: cause)
+        endPass(index, host, cause: cause)
         guard host.isUp, host.incarnation == incarnation else { return }
-        host.isTurnScheduled = false
+        host.isPassScheduled = false
         if host.inboxHead == host.inbox.count {
             host.inbox.removeAll(keepingCapacity: true)
             host.inboxHead = 0
@@ -140,13 +140,13 @@ extension Engine {
                 host.inbox.removeFirst(host.inboxHead)
                 host.inboxHead = 0
             }
-            host.isTurnScheduled = true
+            host.isPassScheduled = true
             queue.push(.turn, at: now &+ 1, target: index, payload: 0)
         }
     }
 
-    private func endTurn(_ index: Int, _ host: Host, cause: Cause) {
-        if host.isUp, violation == nil { stepNode(self, index, .turnEnded, cause) }
+    private func endPass(_ index: Int, _ host: Host, cause: Cause) {
+        if host.isUp, violation == nil { stepNode(self, index, .passEnded, cause) }
     }
 
     func nodeTimer(_ index: Int, _ timer: UInt32) {
@@ -169,8 +169,8 @@ extension Engine {
         let host = hosts[index]
         guard host.isUp, host.isPaused else { return }
         host.isPaused = false
-        if host.inboxHead < host.inbox.count, !host.isTurnScheduled {
-            host.isTurnScheduled = true
+        if host.inboxHead < host.inbox.count, !host.isPassScheduled {
+            host.isPassScheduled = true
             queue.push(.turn, at: now, target: index, payload: 0)
         }
         guard host.hasUnannouncedSync else { return }

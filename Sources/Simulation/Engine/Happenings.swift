@@ -13,7 +13,7 @@ enum NodeEvent {
     case linkDown(NodeID)
     case persisted(through: Ticket)
     case snapshotRead(SnapshotPart)
-    case turnEnded
+    case passEnded
 }
 
 /// An event at a client: a `ClientInput` whose contents are still bytes.

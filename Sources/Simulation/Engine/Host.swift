@@ -20,7 +20,7 @@ final class Host {
     @exclusivity(unchecked) var isUp = false
     @exclusivity(unchecked) var isStarting = false
     @exclusivity(unchecked) var isPaused = false
-    @exclusivity(unchecked) var isTurnScheduled = false
+    @exclusivity(unchecked) var isPassScheduled = false
     /// Snapshot reads that wait for a snapshot to be synced.
     @exclusivity(unchecked) @usableFromInline var waitingReads:
         [(transfer: UInt64, offset: UInt64, maximumBytes: Int)] = []
@@ -50,13 +50,13 @@ final class Host {
 
     /// The random durations of syncs, turns and starts.
     @exclusivity(unchecked) var diskRandom: SeededGenerator
-    @exclusivity(unchecked) var turnRandom: SeededGenerator
+    @exclusivity(unchecked) var passRandom: SeededGenerator
     @exclusivity(unchecked) var startRandom: SeededGenerator
 
     init(node: Int, random: SeededGenerator) {
         disk = SimulatedDisk(node: node)
         diskRandom = random.split(1)
-        turnRandom = random.split(2)
+        passRandom = random.split(2)
         startRandom = random.split(3)
     }
 
@@ -77,7 +77,7 @@ final class Host {
         awaitedPoint = nil
         strikeAtPoint = nil
         failsNextSync = false
-        isTurnScheduled = false
+        isPassScheduled = false
         waitingReads.removeAll()
         hasUnannouncedSync = false
     }

@@ -55,7 +55,7 @@ public struct Coverage: Sendable, Hashable {
     /// Runs at whose end replicas were compared and agreed.
     public var convergences = UInt64(0)
     /// Turns with more than one input.
-    public var batchedTurns = UInt64(0)
+    public var batchedPasses = UInt64(0)
     /// Events that protocols counted, by raw value of ``ProtocolEvent``.
     public var events = [UInt64](repeating: 0, count: ProtocolEvent.allCases.count)
 
@@ -95,7 +95,7 @@ public struct Coverage: Sendable, Hashable {
         total.replacements += other.replacements
         total.quorumsHealed += other.quorumsHealed
         total.convergences += other.convergences
-        total.batchedTurns += other.batchedTurns
+        total.batchedPasses += other.batchedPasses
         for index in total.events.indices { total.events[index] += other.events[index] }
     }
 }

@@ -52,8 +52,8 @@ extension SystemUnderTest {
     }
 
     @inlinable
-    func begin(_ next: NextOperation, _ user: Int, _ engine: Engine) -> Offer.Operation {
-        let operation: Offer.Operation
+    func begin(_ next: NextOperation, _ user: Int, _ engine: Engine) -> ProvidedService.Operation {
+        let operation: ProvidedService.Operation
         switch next {
         case .scripted(let place): operation = engine.phase == .prologue ? prologue[place] : epilogue[place]
         case .followUp: operation = users[user].followUp.take() ?? users[user].source.next()
@@ -79,7 +79,7 @@ extension SystemUnderTest {
     @inlinable
     func complete(_ user: Int, _ completion: Completion<Client.Result>, cause: Cause, in engine: Engine) {
         guard let operation = users[user].operation.take() else { return }
-        let note = Offer.note(of: operation)
+        let note = ProvidedService.note(of: operation)
         let client = user / options.usersPerClient
         judge.record(
             client: client, user: user, note: note, completion: completion, sent: engine.users[user].sent,
@@ -95,13 +95,13 @@ extension SystemUnderTest {
         switch completion {
         case .answered(let result):
             isAnswered = true
-            if options.countsCosts { outcome = Offer.outcome(of: result) }
+            if options.countsCosts { outcome = ProvidedService.outcome(of: result) }
         case .failed: break
         case .indeterminate: isKnown = false
         }
         if options.countsCosts {
             engine.meter.end(
-                kind: Offer.kind(of: operation), outcome: outcome, isAnswered: isAnswered, cause: cause,
+                kind: ProvidedService.kind(of: operation), outcome: outcome, isAnswered: isAnswered, cause: cause,
                 sent: engine.users[user].sent, received: engine.now)
         }
         engine.endOperation(user, isAnswered: isAnswered, isKnown: isKnown, followUpAfter: pause)

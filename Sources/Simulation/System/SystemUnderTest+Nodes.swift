@@ -9,7 +9,7 @@ extension SystemUnderTest {
         do {
             // An input isn't handed on as an optional: that costs as much as a short step.
             let input = try input(event, of: index, engine)
-            if case .turnEnded = event {
+            if case .passEnded = event {
             } else {
                 engine.steps &+= 1
                 if engine.trace.isOn { engine.note("n\(index)", input) }
@@ -43,7 +43,7 @@ extension SystemUnderTest {
         case .linkDown(let peer): return .linkDown(peer)
         case .persisted(let ticket): return .persisted(through: ticket)
         case .snapshotRead(let part): return .snapshotRead(part)
-        case .turnEnded: return .turnEnded
+        case .passEnded: return .passEnded
         }
     }
 

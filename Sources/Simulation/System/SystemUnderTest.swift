@@ -12,18 +12,18 @@ import Workload
 final class SystemUnderTest<System: ClusterSystem> {
     @usableFromInline typealias Node = System.Node
     @usableFromInline typealias Client = System.Client
-    @usableFromInline typealias Offer = System.Offer
+    @usableFromInline typealias ProvidedService = System.ProvidedService
 
     @usableFromInline
     struct Activity {
-        @usableFromInline var source: Offer.Source
+        @usableFromInline var source: ProvidedService.Source
         /// The operation under way.
-        @usableFromInline var operation: Offer.Operation?
+        @usableFromInline var operation: ProvidedService.Operation?
         /// The operation that must follow the last one.
-        @usableFromInline var followUp: Offer.Operation?
+        @usableFromInline var followUp: ProvidedService.Operation?
 
         @inlinable
-        init(_ source: Offer.Source) { self.source = source }
+        init(_ source: ProvidedService.Source) { self.source = source }
     }
 
     @usableFromInline let system: System
@@ -33,9 +33,9 @@ final class SystemUnderTest<System: ClusterSystem> {
     @exclusivity(unchecked) @usableFromInline var clients: [Client]
     @exclusivity(unchecked) @usableFromInline var clientEffects = ClientEffects<Client>()
     @exclusivity(unchecked) @usableFromInline var users: [Activity]
-    @exclusivity(unchecked) @usableFromInline var judge: Offer.Judge
-    @usableFromInline let prologue: [Offer.Operation]
-    @usableFromInline let epilogue: [Offer.Operation]
+    @exclusivity(unchecked) @usableFromInline var judge: ProvidedService.Judge
+    @usableFromInline let prologue: [ProvidedService.Operation]
+    @usableFromInline let epilogue: [ProvidedService.Operation]
     @usableFromInline let invariants: InvariantChain<Node>?
     @exclusivity(unchecked) @usableFromInline var writer = ByteWriter(capacity: 4096)
     @usableFromInline let parser = RESPCommandParser()
@@ -49,10 +49,10 @@ final class SystemUnderTest<System: ClusterSystem> {
         let workload = options.seededWorkload
         clients = (0..<options.clients).map { Self.makeClient($0, system, options) }
         let total = options.clients * options.usersPerClient
-        users = (0..<total).map { Activity(Offer.Source(user: $0, users: total, options: workload)) }
-        judge = Offer.Judge(options: workload, promise: system.promise)
-        prologue = Offer.Source.prologue(options: workload)
-        epilogue = Offer.Source.epilogue(options: workload)
+        users = (0..<total).map { Activity(ProvidedService.Source(user: $0, users: total, options: workload)) }
+        judge = ProvidedService.Judge(options: workload, promise: system.promise)
+        prologue = ProvidedService.Source.prologue(options: workload)
+        epilogue = ProvidedService.Source.epilogue(options: workload)
         invariants = InvariantChain(System.invariants)
     }
 

@@ -34,7 +34,7 @@ struct SagaSimulationTests {
 
     /// How long transfers are half done, as the judge derives it, in milliseconds; nil where no audit sees any.
     private static func halfDone<System: ClusterSystem>(_ type: System.Type) throws -> Double?
-    where System.Offer == BankService {
+    where System.ProvidedService == BankService {
         var options = SimulationOptions(for: type)
         options.workload.keyCount = 600
         options.workload.mix = try .init(parsing: "transfer=50,audit=50")

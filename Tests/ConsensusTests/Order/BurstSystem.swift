@@ -5,7 +5,7 @@ import Verification
 
 /// A key-value system whose clients send bursts: its nodes, options, faults and invariants are those of the other.
 struct BurstSystem<Base: ClusterSystem>: ClusterSystem {
-    typealias Offer = BurstService
+    typealias ProvidedService = BurstService
 
     let base: Base
 

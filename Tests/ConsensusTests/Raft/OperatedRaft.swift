@@ -9,7 +9,7 @@ import Workload
 /// Raft with an operator who asks for random changes of membership and leadership while clients are served: option
 /// `operator-ms` has the mean milliseconds between two.
 struct OperatedRaft: ClusterSystem {
-    typealias Offer = KeyValueService
+    typealias ProvidedService = KeyValueService
 
     private static let option = "operator-ms"
     private let base: RaftSystem

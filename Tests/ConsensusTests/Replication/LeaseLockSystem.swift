@@ -8,7 +8,7 @@ import Verification
 /// Raft under the lock: each user waits until it has held the lock once.
 struct LeaseLockSystem: ClusterSystem {
     typealias Node = Raft<LeaseLock>
-    typealias Offer = LeaseLockService
+    typealias ProvidedService = LeaseLockService
 
     private let options: RaftOptions
 

@@ -22,7 +22,7 @@ private struct Clocked {
         // A wall clock that jumps to and fro by a year.
         let now = Now(monotonic: .seconds(seconds), wall: .seconds(1_700_000_000 + seconds % 2 * 31_536_000))
         effects.removeAll()
-        for input in [input, .turnEnded] { server.step(input, at: now, effects: &effects) }
+        for input in [input, .passEnded] { server.step(input, at: now, effects: &effects) }
         server.step(.persisted(through: effects.lastTicket), at: now, effects: &effects)
         for case .reply(let response, _, _) in effects.list { return response }
         return nil

@@ -61,7 +61,7 @@ struct Stepped<Node: ProtocolNode> {
     mutating func turn(_ inputs: [Input<Node>]) {
         effects.removeAll()
         for input in inputs { node.step(input, at: now, effects: &effects) }
-        node.step(.turnEnded, at: now, effects: &effects)
+        node.step(.passEnded, at: now, effects: &effects)
         disk.take(effects.list)
         for effect in effects.list {
             switch effect {

@@ -72,7 +72,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
             incarnation: incarnations[id], disk: disks[id], isReplacement: isReplacement, at: nanoseconds,
             skew: skew[id]
         ) { make(NodeID(UInt32(id))) }
-        endTurn(id)
+        endPass(id)
         for other in members.indices where tellsLinks && isLinked(id, other) { tellLink(id, other) }
     }
 
@@ -102,7 +102,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
         guard members[id] != nil else { return }
         setClock(id)
         members[id]!.turn(inputs)
-        endTurn(id)
+        endPass(id)
     }
 
     /// Makes everything durable that a node has written.
@@ -110,7 +110,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
         guard members[id]?.isUnsynced == true else { return }
         setClock(id)
         members[id]!.persist()
-        endTurn(id)
+        endPass(id)
     }
 
     private func setClock(_ id: Int) {
@@ -119,7 +119,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
     }
 
     /// Does what a turn has asked for.
-    private func endTurn(_ id: Int) {
+    private func endPass(_ id: Int) {
         for effect in members[id]!.effects.list {
             switch effect {
             case .reply(let response, let token, let ticket): unsentReplies[id].append((token, response, ticket))
@@ -132,7 +132,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
         }
         sendDurable(id)
         while !members[id]!.reads.isEmpty {
-            if members[id]!.readSnapshot() { endTurn(id) }
+            if members[id]!.readSnapshot() { endPass(id) }
         }
         if !slowDisks.contains(id) { sync(id) }
     }

@@ -65,7 +65,7 @@ struct RandomCommands: Sendable {
     ///
     /// - Parameter user: draws of its own on the same keys.
     init<System: ClusterSystem>(for system: System.Type, seed: UInt64, user: Int = 0, largest: Int = 20_000) {
-        switch System.Offer.name {
+        switch System.ProvidedService.name {
         case "bank": language = .bank
         case "lock": language = .locks
         default:

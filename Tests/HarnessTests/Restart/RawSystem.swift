@@ -7,7 +7,7 @@ import Workload
 struct RawSystem<Base: ClusterSystem>: ClusterSystem {
     typealias Node = Base.Node
     typealias Client = RawClient<Node>
-    typealias Offer = RawService<Base>
+    typealias ProvidedService = RawService<Base>
 
     static var descriptor: SystemDescriptor { Base.descriptor }
     static var invariants: [InvariantCheck<Node>] { [] }

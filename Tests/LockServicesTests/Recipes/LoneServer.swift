@@ -50,7 +50,7 @@ struct LoneServer<System: RecipeSystem> {
     mutating func step(_ input: Input<Node>) {
         node.step(input, at: now, effects: &effects)
         while true {
-            node.step(.turnEnded, at: now, effects: &effects)
+            node.step(.passEnded, at: now, effects: &effects)
             perform()
             guard effects.lastTicket > durable else { return }
             durable = effects.lastTicket

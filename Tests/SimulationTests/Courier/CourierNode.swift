@@ -40,7 +40,7 @@ struct CourierNode: ProtocolNode, Sendable {
         case .start(let recovery): start(recovery, now, &effects)
         case .request(let request, let token): answer(request, token, now, &effects)
         case .clientGone(let connection): adds.removeAll { $0.token.connection == connection }
-        case .turnEnded: if hasLayer { links.endTurn(effects: &effects) }
+        case .passEnded: if hasLayer { links.endPass(effects: &effects) }
         default: break
         }
     }

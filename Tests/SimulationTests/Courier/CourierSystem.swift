@@ -35,7 +35,7 @@ struct CourierSystem: ClusterSystem {
         MarkClient(members: members, server: preferred, timeout: timeoutNanoseconds)
     }
 
-    typealias Offer = MarkService
+    typealias ProvidedService = MarkService
 
     func costs(nodes: Int) -> [OperationCost] {
         [

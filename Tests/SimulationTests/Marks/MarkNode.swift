@@ -79,7 +79,7 @@ struct MarkNode: ProtocolNode, Sendable {
         case .clientGone(let connection):
             adds.removeAll { $0.token.connection == connection }
             reads.removeAll { $0.token.connection == connection }
-        case .linkUp, .linkDown, .turnEnded, .snapshotRead: break
+        case .linkUp, .linkDown, .passEnded, .snapshotRead: break
         }
     }
 

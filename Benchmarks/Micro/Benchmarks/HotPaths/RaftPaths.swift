@@ -34,11 +34,11 @@ private struct InMemoryCluster: ~Copyable {
                 node.step(.message(envelope.message, from: envelope.from), at: now, effects: &effects)
             }
             inbox.removeAll(keepingCapacity: true)
-            node.step(.turnEnded, at: now, effects: &effects)
+            node.step(.passEnded, at: now, effects: &effects)
             while effects.lastTicket > durable {
                 durable = effects.lastTicket
                 node.step(.persisted(through: durable), at: now, effects: &effects)
-                node.step(.turnEnded, at: now, effects: &effects)
+                node.step(.passEnded, at: now, effects: &effects)
             }
             for effect in effects.list { carryOut(effect, sending: &outbox, done: &done) }
             effects.removeAll()

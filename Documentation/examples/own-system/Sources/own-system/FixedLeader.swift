@@ -60,7 +60,7 @@ struct FixedLeader: ProtocolNode, Sendable {
         case .persisted(let ticket):
             if replica.durable.persisted(through: ticket) { commit(effects: &effects) }
             if replica.snapshots.isPending { _ = replica.snapshotPersisted(through: ticket, effects: &effects) }
-        case .turnEnded: endTurn(at: now, effects: &effects)
+        case .passEnded: endPass(at: now, effects: &effects)
         default: replica.stepAlone(input, at: now, effects: &effects)
         }
     }
@@ -76,7 +76,7 @@ struct FixedLeader: ProtocolNode, Sendable {
         effects.setTimer(Self.heartbeat, at: now.monotonic)
     }
 
-    private mutating func endTurn(at now: Now, effects: inout Effects<Self>) {
+    private mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         if replica.noteWritten(through: effects.lastTicket) { commit(effects: &effects) }
         for follower in followers.indices where followers[follower].isReady {
             let entries = replica.log.entries(after: followers[follower].previous, count: 1_024, bytes: 1 << 20)
@@ -85,7 +85,7 @@ struct FixedLeader: ProtocolNode, Sendable {
         if let agreement { effects.send(.agreement(agreement), to: Self.leader, after: effects.lastTicket) }
         agreement = nil
         if replica.snapshots.isDue { replica.beginSnapshot(at: now, effects: &effects) }
-        replica.endTurn(at: now, effects: &effects)
+        replica.endPass(at: now, effects: &effects)
     }
 
     private mutating func send(

@@ -21,7 +21,7 @@ struct FixedLeaderOptions: SystemOptions {
 /// What `coordbench` has to know of the protocol.
 struct FixedLeaderSystem: ClusterSystem {
     typealias Client = KeyValueClient<FixedLeader>
-    typealias Offer = KeyValueService
+    typealias ProvidedService = KeyValueService
 
     static let descriptor = SystemDescriptor(
         name: "fixed-leader", family: .consensus, summary: "a leader that never changes, and followers that have all",
