@@ -9,9 +9,10 @@ import Workload
 /// passive thread comes back when the queue runs empty; one release in a thousand hands the lock to the eldest, so that
 /// none starves. This is not first come, first served, by design.
 ///
-/// One thing differs from the paper. There, a release that finds the queue empty hands the lock to the passive thread,
-/// and the lock stands still until that thread has woken up. Here the lock becomes free, and the passive thread is told
-/// to queue again.
+/// One thing differs from the paper, where a release may hand the lock to a sleeping thread. The lock then stands still
+/// until that thread has woken up, the next waiter falls asleep meanwhile, and a convoy forms. Here only the eldest gets
+/// the lock in its sleep. A sleeping waiter of the queue becomes passive, and a passive thread is woken to queue again
+/// while the lock is free.
 public final class MalthusianLock: TryLock, @unchecked Sendable {
     // @unchecked: the pointer to the passive list is constant, and only the holder of the lock follows it.
 
@@ -113,27 +114,38 @@ public final class MalthusianLock: TryLock, @unchecked Sendable {
         if let eldest = passive.pointee.takeEldest(onceIn: options.fairnessInterval) {
             return handOn(to: eldest, &context)
         }
-        let mayCall = passive.pointee.mayCall
-        guard leave(&context), mayCall, !isTakenSoon(), tryLock(&context) else { return }
-        let called = passive.pointee.callNewest()
-        _ = leave(&context)
-        called?.gate.open(.queueAgain, wakes: options.waiting.parks)
+        var isUnattended = leave(&context)
+        // Only the holder may use the passive list, so the lock is taken once more. This repeats only if a thread that
+        // was called earlier has fallen asleep in the queue meanwhile.
+        while isUnattended, !isTakenSoon(), tryLock(&context) {
+            let called = passive.pointee.callNewest()
+            isUnattended = leave(&context)
+            called?.gate.open(.queueAgain, wakes: options.waiting.parks)
+        }
     }
 
-    /// Hands the lock to the queue, from which surplus waiters are taken. True: no thread waits, and the lock is free.
+    /// Hands the lock to a waiter that is awake, or frees it. Sleeping waiters and one surplus waiter become passive.
+    ///
+    /// - Returns: Whether the lock is free while threads are passive, and none of them is on its way back.
     private func leave(_ context: inout Context) -> Bool {
-        var successor = QueueNode(context.node.next.pointee.load(ordering: .acquiring))
-        if successor == nil {
-            if arrivals.replace(last: context.node) { return true }
-            successor = context.node.awaitSuccessor(&context.wait)
-        }
-        guard var next = successor else { return false }
-        if let afterNext = QueueNode(next.next.pointee.load(ordering: .acquiring)) {
+        var node = context.node
+        while true {
+            var successor = QueueNode(node.next.pointee.load(ordering: .acquiring))
+            if successor == nil {
+                let mayCall = passive.pointee.mayCall
+                if arrivals.replace(last: node) { return mayCall }
+                successor = node.awaitSuccessor(&context.wait)
+            }
+            guard let next = successor else { return false }
+            // Relaxed: only a hint. The link is read again before it is followed.
+            let isSurplus = node == context.node && next.next.pointee.load(ordering: .relaxed) != nil
+            guard isSurplus || next.gate.hasSleeper else {
+                next.gate.open(wakes: options.waiting.parks)
+                return false
+            }
             passive.pointee.add(next)
-            next = afterNext
+            node = next
         }
-        next.gate.open(wakes: options.waiting.parks)
-        return false
     }
 
     /// Whether another thread takes the free lock within a moment. That one then looks after the passive threads when

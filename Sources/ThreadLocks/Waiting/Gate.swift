@@ -30,6 +30,10 @@ struct Gate {
     @inline(__always)
     var isOpen: Bool { word.pointee.load(ordering: .acquiring) > Self.closedOnSleeper }
 
+    /// Whether the waiter has gone to sleep. Relaxed: only a hint.
+    @inline(__always)
+    var hasSleeper: Bool { word.pointee.load(ordering: .relaxed) == Self.closedOnSleeper }
+
     /// Closes the gate. Relaxed: the thread that is to open it learns of it by a later operation that releases.
     @inline(__always)
     func close() {

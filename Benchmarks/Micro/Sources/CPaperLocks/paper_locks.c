@@ -262,23 +262,25 @@ static inline void malthusian_lock(malthusian *lock, node *me) {
     if (enqueue(&lock->tail, me)) malthusian_wait(lock, me);
 }
 static bool malthusian_leave(malthusian *lock, node *me) {
-    node *next = atomic_load_explicit(&me->next, memory_order_acquire);
-    if (!next) {
-        if (leave(&lock->tail, me, NULL)) return true;
-        next = await_successor(me);
-    }
-    node *after = atomic_load_explicit(&next->next, memory_order_acquire);
-    if (after) {
+    for (node *last = me, *next;; last = next) {
+        next = atomic_load_explicit(&last->next, memory_order_acquire);
+        if (!next) {
+            bool may_call = lock->newest && !lock->called;
+            if (leave(&lock->tail, last, NULL)) return may_call;
+            next = await_successor(last);
+        }
+        bool is_surplus = last == me && atomic_load_explicit(&next->next, memory_order_relaxed);
+        if (!is_surplus && atomic_load_explicit(&next->gate, memory_order_relaxed) != 3) {
+            signal_gate(next, 1);
+            return false;
+        }
         if (lock->called == next) lock->called = NULL;
         next->newer = NULL;
         next->older = lock->newest;
         if (lock->newest) lock->newest->newer = next;
         lock->newest = next;
         if (!lock->eldest) lock->eldest = next;
-        next = after;
     }
-    signal_gate(next, 1);
-    return false;
 }
 static void malthusian_hand_on(malthusian *lock, node *me) {
     if (lock->eldest && random_below(&lock->random, 1000) == 0) {
@@ -292,24 +294,24 @@ static void malthusian_hand_on(malthusian *lock, node *me) {
         signal_gate(eldest, 1);
         return;
     }
-    bool may_call = lock->newest && !lock->called;
-    if (!malthusian_leave(lock, me) || !may_call) return;
-    for (int left = GRACE; left > 0; left--) {
-        if (atomic_load_explicit(&lock->tail, memory_order_relaxed)) return;
-        pause_once();
+    for (bool is_unattended = malthusian_leave(lock, me); is_unattended;) {
+        for (int left = GRACE; left > 0; left--) {
+            if (atomic_load_explicit(&lock->tail, memory_order_relaxed)) return;
+            pause_once();
+        }
+        node *none = NULL;
+        atomic_store_explicit(&me->next, NULL, memory_order_relaxed);
+        if (!atomic_compare_exchange_strong(&lock->tail, &none, me)) return;
+        node *called = lock->called ? NULL : lock->newest;
+        if (called) {
+            lock->newest = called->older;
+            if (lock->newest) lock->newest->newer = NULL;
+            else lock->eldest = NULL;
+            lock->called = called;
+        }
+        is_unattended = malthusian_leave(lock, me);
+        if (called) signal_gate(called, 2);
     }
-    node *none = NULL;
-    atomic_store_explicit(&me->next, NULL, memory_order_relaxed);
-    if (!atomic_compare_exchange_strong(&lock->tail, &none, me)) return;
-    node *called = lock->called ? NULL : lock->newest;
-    if (called) {
-        lock->newest = called->older;
-        if (lock->newest) lock->newest->newer = NULL;
-        else lock->eldest = NULL;
-        lock->called = called;
-    }
-    malthusian_leave(lock, me);
-    if (called) signal_gate(called, 2);
 }
 static inline void malthusian_unlock(malthusian *lock, node *me) {
     if (lock->newest || atomic_load_explicit(&me->next, memory_order_relaxed) || !leave(&lock->tail, me, NULL))
