@@ -1,6 +1,6 @@
 import ProtocolKit
 
-// The same with a system's type in place of a `SimulatedSystem`, for tests and programs that know it.
+// Overloads that take a system's type instead of a `SimulatedSystem`.
 
 extension SimulationOptions {
     /// A run of a system with its usual number of nodes and its service's usual mix on a few keys, without faults.
@@ -9,13 +9,13 @@ extension SimulationOptions {
         self.init(for: SimulatedSystem(system), seed: seed)
     }
 
-    /// The same run with random faults of every kind and a network that loses, repeats and overtakes.
+    /// The same run with random faults of every kind and a network that loses, duplicates and reorders.
     @inlinable
     public static func chaos<System: ClusterSystem>(for system: System.Type, seed: UInt64 = 1) -> SimulationOptions {
         chaos(for: SimulatedSystem(system), seed: seed)
     }
 
-    /// These options with everything that the seed decides.
+    /// Resolves the options that depend on the seed.
     @inlinable
     public func drawn<System: ClusterSystem>(for system: System.Type) -> SimulationOptions {
         drawn(for: SimulatedSystem(system))
@@ -23,7 +23,6 @@ extension SimulationOptions {
 }
 
 extension Simulation {
-    /// A run of a system.
     @inlinable
     public init<System: ClusterSystem>(_ system: System.Type, options: SimulationOptions) throws(OptionError) {
         try self.init(SimulatedSystem(system), options: options)

@@ -1,21 +1,22 @@
 import ProtocolKit
 import Workload
 
-/// A system as simulations use it. Its types are known in the initialiser only, so that everything else is compiled once
-/// for all systems; a module that makes one compiles the system's part of the simulator.
+/// A type-erased system for the simulator.
+///
+/// Only the initialiser is generic, so everything else is compiled once for all systems. The module that calls it
+/// compiles the system-specific part of the simulator.
 public struct SimulatedSystem: Sendable {
     /// Name, number of nodes, planted faults.
     public let descriptor: SystemDescriptor
     /// The places in its algorithm at which a fault can stop a node.
     public let crashPoints: [CrashPoint]
     let kinds: [String]
-    /// The mix of operations where the user names none.
     let defaultMix: OperationMix
     let rareOptions: @Sendable (_ seed: UInt64) -> VariantOptions
     let costs: @Sendable (VariantOptions, _ nodes: Int) throws(OptionError) -> [OperationCost]
     let faultWorld: @Sendable (SimulationOptions) throws(OptionError) -> FaultWorld
     let engine: @Sendable (SimulationOptions) throws(OptionError) -> Engine
-    /// Whether clients sit at different nodes of so many.
+    /// Whether clients are attached to different nodes in a cluster of the given size.
     let hasSeats: @Sendable (_ nodes: Int) -> Bool
 
     /// A system of this type.

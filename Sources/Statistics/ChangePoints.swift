@@ -1,31 +1,32 @@
 import Glibc
 
-/// Where a series changes its law: E-divisive (Matteson & James 2014), as MongoDB and Netflix use it on benchmarks.
+/// Change-point detection with E-divisive (Matteson & James 2014), as MongoDB and Netflix use it on benchmarks.
 package enum ChangePoints {
-    /// A point from which a series differs from its past.
+    /// A point at which the distribution of a series changes.
     package struct ChangePoint: Sendable, Codable, Equatable {
-        /// The place of the first number of the new law.
+        /// The index of the first value after the change.
         package let index: Int
-        /// The share of random orders of the stretch that split at least as well.
+        /// The fraction of random permutations of the segment that split at least as well.
         package let pValue: Double
-        /// The medians of the stretches before and after, up to the neighbouring points.
+        /// The medians of the segments before and after, up to the neighbouring points.
         package let before: Double, after: Double
 
         package var relativeChange: Double? { before == 0 ? nil : after / before - 1 }
     }
 
-    /// Most numbers of a series: the distances between all pairs are held.
+    /// The maximum length of a series, since the distances between all pairs are needed.
     package static let mostNumbers = 4_096
 
     /// The change points of a series, in order.
     ///
-    /// Splits the series where the energy distance between both sides is greatest, keeps the split if at most `alpha` of
-    /// random orders of the stretch do as well, and goes on within both sides. The stretch that splits best goes first.
+    /// Splits the series where the energy distance between both sides is greatest, keeps the split if at most `alpha`
+    /// of the segment's random permutations do as well, and recurses into both sides. The segment with the best split
+    /// goes first.
     ///
     /// - Parameters:
-    ///   - series: numbers in time's order, at most ``mostNumbers``; the newest are taken of a longer one.
-    ///   - fewest: how many numbers a stretch needs at least, 2 or more.
-    ///   - permutations: how many random orders.
+    ///   - series: values in time order. Only the newest ``mostNumbers`` are used.
+    ///   - fewest: the minimum length of a segment, at least 2.
+    ///   - permutations: the number of random permutations.
     package static func find(
         in series: [Double], alpha: Double = 0.01, fewest: Int = 3, permutations: Int = 999,
         generator: inout some RandomNumberGenerator
@@ -69,7 +70,7 @@ package enum ChangePoints {
         var statistic: Double
     }
 
-    /// The split of a stretch with the greatest energy statistic q = mn/(m+n) · (2·E|X−Y| − E|X−X'| − E|Y−Y'|).
+    /// The split of a segment with the greatest energy statistic q = mn/(m+n) · (2·E|X−Y| − E|X−X'| − E|Y−Y'|).
     private static func bestSplit(_ stretch: ArraySlice<Double>, _ fewest: Int) -> Split? {
         let count = stretch.count
         guard count >= 2 * fewest else { return nil }
@@ -116,7 +117,7 @@ extension Array {
     /// Fisher and Yates's shuffle: the same order from the same generator in every version of the language.
     fileprivate mutating func shuffleReproducibly(using generator: inout some RandomNumberGenerator) {
         for place in stride(from: count - 1, to: 0, by: -1) {
-            // Numbers from the last, incomplete stretch are drawn again: all places stay equally likely.
+            // Rejection sampling avoids modulo bias.
             let bound = UInt64(place + 1)
             let limit = UInt64.max - UInt64.max % bound
             var drawn: UInt64 = generator.next()

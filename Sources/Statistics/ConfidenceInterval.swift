@@ -2,7 +2,7 @@
 package struct ConfidenceInterval: Sendable, Codable, Hashable {
     package let lower: Double
     package let upper: Double
-    /// The confidence, as 0.95.
+    /// The confidence level, for example 0.95.
     package let level: Double
 
     package init(lower: Double, upper: Double, level: Double) {
@@ -13,14 +13,13 @@ package struct ConfidenceInterval: Sendable, Codable, Hashable {
     }
 }
 
-/// The exact interval of a probability after `successes` of `trials` (Clopper & Pearson 1934). It has at least its level,
-/// whatever the probability.
+/// The exact interval of a probability after `successes` of `trials` (Clopper & Pearson 1934). Its coverage is at least
+/// `level` for every probability.
 package func binomialInterval(successes: Int, trials: Int, level: Double = 0.95) -> ConfidenceInterval {
     precondition(trials > 0 && (0...trials).contains(successes), "successes are some of the trials")
     precondition(level > 0 && level < 1, "a confidence lies between 0 and 1")
     let tail = (1 - level) / 2
-    // The smallest probability under which so many successes or more aren't too rare, and the largest under which so few
-    // or fewer aren't.
+    // The bounds solve P(X ≥ successes) = tail and P(X ≤ successes) = tail.
     let lower =
         successes == 0
         ? 0

@@ -1,12 +1,14 @@
 import Glibc
 
 /// The quantiles of a sample between which the true `quantile` lies with probability of at least `level`, whatever the
-/// distribution (order statistics and the binomial law; Hahn and Meeker, "Statistical intervals", section 5.2).
+/// distribution (order statistics and the binomial distribution; Hahn and Meeker, "Statistical intervals", section
+/// 5.2).
 ///
 /// With n independent samples, the l-th smallest lies above the true q-quantile with probability P(Bin(n, q) < l), and
-/// the u-th at or below it with P(Bin(n, q) ≥ u); each is held to half of 1 − level. The result is (l/n, u/n): look these
-/// quantiles up in the histogram. For dependent samples give the *effective* sample size, as `effectiveSampleSize` finds
-/// it. Nil when the sample can't carry it: p99, p99.9 and p99.99 at 95 % need 368, 3,688 and 36,887.
+/// the u-th at or below it with P(Bin(n, q) ≥ u); each is held to half of 1 − level. The result is (l/n, u/n): look
+/// these quantiles up in the histogram. For dependent samples give the *effective* sample size, as
+/// `effectiveSampleSize` finds it. Nil if the sample is too small: p99, p99.9 and p99.99 at 95 % need 368, 3,688 and
+/// 36,887.
 package func percentileInterval(
     quantile q: Double, effectiveSampleSize: Double, level: Double = 0.95
 ) -> ConfidenceInterval? {
@@ -29,7 +31,7 @@ package func samplesNeeded(forQuantile q: Double, level: Double = 0.95) -> Int {
     return Int((log((1 - level) / 2) / log(max(q, 1 - q))).rounded(.up))
 }
 
-/// The first index at which a condition that stays true once it is true is true; the range's end if only there.
+/// The first index at which a monotonic condition holds, or the range's upper bound.
 private func firstIndex(in range: ClosedRange<Int>, where condition: (Int) -> Bool) -> Int {
     var (low, high) = (range.lowerBound, range.upperBound)
     while low < high {
@@ -39,22 +41,21 @@ private func firstIndex(in range: ClosedRange<Int>, where condition: (Int) -> Bo
     return low
 }
 
-/// How many independent samples the dependent ones of a run are worth for one percentile.
+/// The effective sample size of a run's correlated samples, for one percentile.
 ///
 /// `exceedances` are the samples above the percentile's value in each interval of the run, in order, and `totals` all
-/// samples in it. Independent samples would make the exceedances vary as a binomial does; the ratio by which they vary
-/// more (Pearson's χ² over its degrees of freedom) is the factor by which the sample is worth less. Dependence reaches
-/// over interval ends too, so neighbours are joined to longer and longer batches while at least 20 remain, and the
-/// largest ratio counts.
+/// samples in it. With independent samples the exceedances would have binomial variance, so the sample size is divided
+/// by their overdispersion (Pearson's χ² over its degrees of freedom). Correlation also crosses interval boundaries, so
+/// adjacent intervals are merged into longer batches while at least 20 remain, and the largest ratio is used.
 ///
 /// With windows of 50 to 100 intervals of 200 to 2,000 samples, the 95 % interval that follows from it covered the true
-/// p50, p90, p99 and p99.9 in 92 to 98 of 100 simulated windows: independent samples, first-order autoregressions with a
-/// correlation of 0.9 and 0.99, and batches of 64 equal values (400 windows each; the plain interval covers 13 to 70 of
-/// 100 there). Where a window is worth hardly more than the percentile needs, so that most such windows have no interval
-/// at all, those that have one cover fewer: 87 of 100 where two in five have none, 42 of 100 where nineteen in twenty have none
-/// (p99.9 under a correlation of 0.99). Theirs is the luck of a quiet window. A longer window is the cure.
+/// p50, p90, p99 and p99.9 in 92 to 98 of 100 simulated windows: independent samples, first-order autoregressions with
+/// a correlation of 0.9 and 0.99, and batches of 64 equal values (400 windows each; the plain interval covers 13 to 70
+/// of 100 there). If the effective size is barely enough for the percentile, only unusually quiet windows get an
+/// interval and coverage drops: to 87 of 100 if two in five windows get none, and to 42 of 100 if nineteen in twenty
+/// get none (p99.9 with a correlation of 0.99). Use a longer window in that case.
 ///
-/// Nil when it can't be told: fewer than 20 batches that expect one exceedance or more, or none seen at all.
+/// Returns nil if there are no exceedances, or fewer than 20 batches with an expected count of at least one.
 package func effectiveSampleSize(exceedances: [Int], totals: [Int]) -> Double? {
     precondition(exceedances.count == totals.count, "an exceedance count for every interval")
     precondition(zip(exceedances, totals).allSatisfy { $0 >= 0 && $0 <= $1 }, "no more exceedances than samples")

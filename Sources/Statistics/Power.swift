@@ -1,6 +1,6 @@
 import Glibc
 
-/// The smallest shifts that a comparison by rank tests can show.
+/// The minimum detectable effects of the rank tests.
 ///
 /// They follow from Student's t with the rank tests' asymptotic efficiency of 3/π on normal differences (Hodges &
 /// Lehmann 1956). Heavier tails make the tests better than stated.
@@ -9,10 +9,10 @@ package enum RankTestPower {
     /// The probability with which a shift of the smallest detectable size is found.
     private static let power = 0.8
 
-    /// The smallest true shift that a one-sided signed-rank test finds in four of five runs, where the differences within
+    /// The smallest true shift that a one-sided signed-rank test detects with 80 % power, if the differences within
     /// pairs have this standard deviation.
     ///
-    /// Nil with fewer than two pairs, or where not even differences of one sign throughout would be evidence.
+    /// Nil with fewer than two pairs, or if even differences that all have the same sign wouldn't be significant.
     package static func smallestShift(deviation: Double, pairs: Int, alpha: Double) -> Double? {
         guard pairs >= 2, pow(0.5, Double(pairs)) <= alpha else { return nil }
         return smallestShift(degrees: Double(pairs) * efficiency - 1, alpha).map {
@@ -22,7 +22,7 @@ package enum RankTestPower {
 
     /// The same for a Mann–Whitney test on two samples, each of which has this standard deviation.
     ///
-    /// Nil with fewer than two numbers on a side, or where not even samples that don't overlap would be evidence.
+    /// Nil with fewer than two numbers on a side, or if even non-overlapping samples wouldn't be significant.
     package static func smallestShift(deviation: Double, first: Int, second: Int, alpha: Double) -> Double? {
         guard first >= 2, second >= 2, smallestPValue(first, second) <= alpha else { return nil }
         return smallestShift(degrees: Double(first + second) * efficiency - 2, alpha).map {
@@ -30,7 +30,7 @@ package enum RankTestPower {
         }
     }
 
-    /// In standard errors.
+    /// The minimum detectable shift, in standard errors.
     private static func smallestShift(degrees: Double, _ alpha: Double) -> Double? {
         precondition(alpha > 0 && alpha < 0.5, "alpha lies between 0 and 0.5")
         guard degrees > 0 else { return nil }
@@ -38,10 +38,10 @@ package enum RankTestPower {
             + SpecialFunctions.studentQuantile(power, degrees: degrees)
     }
 
-    /// The fewest pairs that can be evidence at all: 2⁻ⁿ must be at most `alpha`.
+    /// The fewest pairs that can reach significance: 2⁻ⁿ must be at most `alpha`.
     package static func fewestPairs(alpha: Double) -> Int { max(1, Int((-log2(alpha) - 1e-9).rounded(.up))) }
 
-    /// The fewest numbers on each of two sides that can be evidence at all.
+    /// The smallest sample size per side that can reach significance.
     package static func fewestSamples(alpha: Double) -> Int {
         (1...1_000).first { smallestPValue($0, $0) <= alpha } ?? 1_000
     }

@@ -37,10 +37,10 @@ package func mannWhitneyPValue(_ first: [Double], _ second: [Double]) -> Double 
 /// Hodges and Lehmann's estimate of a shift (1963), with the interval that belongs to the matching rank test.
 package struct ShiftEstimate: Sendable {
     package let shift: Double
-    /// Its level is the one reached, at least the one asked for. Nil if the samples are too few for it.
+    /// The interval at its achieved level, which is at least the requested one. Nil if there are too few samples.
     package let interval: ConfidenceInterval?
 
-    /// The median of the averages of every two differences within pairs, each with itself too. Needs a difference.
+    /// The median of the Walsh averages (all pairwise means) of paired differences, which must not be empty.
     ///
     /// The interval belongs to the signed-rank test: exact up to 200 pairs, normal above. To compare ratios, give
     /// differences of logarithms.
@@ -60,7 +60,7 @@ package struct ShiftEstimate: Sendable {
         }
     }
 
-    /// The median of all differences `first` less `second`. Needs numbers on both sides.
+    /// The median of all differences `first` minus `second`. Needs numbers on both sides.
     ///
     /// The interval belongs to the Mann–Whitney test: exact while the product of the sizes is at most 10,000, normal above.
     package init(_ first: [Double], over second: [Double], level: Double = 0.95) {
@@ -86,8 +86,9 @@ package struct ShiftEstimate: Sendable {
     }
 }
 
-/// Holm's step-down adjustment (1979) of p-values for their number: one below α is evidence at a family-wise α, whatever
-/// the tests' dependence. In the order given.
+/// Adjusts p-values for multiple comparisons by Holm's step-down method (1979), preserving their order.
+///
+/// An adjusted value below α is significant at a family-wise error rate of α, under any dependence between the tests.
 package func holmAdjusted(_ pValues: [Double]) -> [Double] {
     let order = pValues.indices.sorted { pValues[$0] < pValues[$1] }
     var adjusted = pValues
@@ -101,7 +102,7 @@ package func holmAdjusted(_ pValues: [Double]) -> [Double] {
 
 // MARK: Null distributions
 
-/// Twice the mean ranks of numbers, so that ties stay whole, and Σ(t³ − t) over groups of ties.
+/// Twice the mean ranks of numbers, so that ties stay integers, and Σ(t³ − t) over groups of ties.
 private func doubledRanks(_ numbers: [Double]) -> (ranks: [Int], ties: Double) {
     let order = numbers.indices.sorted { numbers[$0] < numbers[$1] }
     var ranks = [Int](repeating: 0, count: numbers.count)
@@ -133,7 +134,7 @@ private func subsetSums(of numbers: [Int]) -> [Double] {
     return chances
 }
 
-/// The two-sided p-value of `sum` as the sum of `size` of the numbers, if every choice is as likely.
+/// The two-sided p-value of `sum` as the sum of `size` of the numbers, if every choice is equally likely.
 private func fixedSizePValue(_ numbers: [Int], size: Int, at sum: Int) -> Double {
     // ways[k][s]: the share of choices of k numbers with sum s, scaled now and then to stay within doubles' range.
     let sorted = numbers.sorted(by: >)

@@ -1,5 +1,5 @@
-/// The `q`-quantile of numbers in rising order, on the line between the two nearest (Hyndman and Fan's type 7, NumPy's
-/// and R's default); nil without numbers. `q` must lie in 0...1.
+/// The `q`-quantile of sorted numbers, with linear interpolation (Hyndman and Fan's type 7, NumPy's and R's default);
+/// nil without numbers. `q` must lie in 0...1.
 package func quantile(_ q: Double, ofSorted sorted: [Double]) -> Double? {
     precondition((0...1).contains(q), "a quantile lies between 0 and 1")
     guard !sorted.isEmpty else { return nil }
@@ -19,9 +19,10 @@ package func mean(_ samples: [Double]) -> Double? {
     samples.isEmpty ? nil : samples.reduce(0, +) / Double(samples.count)
 }
 
-/// The standard deviation of a normal law that spreads as samples do: 1.4826 times the median distance from the median,
-/// corrected for few samples (Croux & Rousseeuw 1992). Outliers hardly move it. Where more than half of the samples are
-/// equal it is the plain standard deviation; nil with fewer than two.
+/// A robust estimate of the standard deviation; nil with fewer than two samples.
+///
+/// It is 1.4826 times the median absolute deviation, with a small-sample correction (Croux & Rousseeuw 1992), so
+/// outliers hardly affect it. If more than half of the samples are equal, it is the ordinary standard deviation.
 package func robustDeviation(_ samples: [Double]) -> Double? {
     guard samples.count >= 2, let middle = median(samples), let mean = mean(samples) else { return nil }
     let distance = median(samples.map { abs($0 - middle) }) ?? 0

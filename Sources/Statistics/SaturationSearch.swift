@@ -3,12 +3,12 @@ import Glibc
 /// One measurement of a saturation search: a rate and its result.
 package struct SaturationStep: Sendable, Codable, Hashable {
     package var offeredPerSecond: Double
-    /// Operations that succeeded a second.
+    /// Successful operations per second.
     package var achievedPerSecond: Double
     package var meetsObjective: Bool
-    /// Whether the load generator itself was too slow, so that a failure may be its own.
+    /// Whether the load generator itself was too slow, which may explain a failure.
     package var isGeneratorLimited: Bool
-    /// Whether other programs used the processors, so that a failure may be their doing.
+    /// Whether other programs used the processors, which may explain a failure.
     package var isHostBusy: Bool
 
     package init(
@@ -27,24 +27,24 @@ package struct SaturationStep: Sendable, Codable, Hashable {
 package enum SaturationAnswer: Sendable, Hashable {
     /// The highest rate that met the objective, and a higher one that didn't.
     case maximum(rate: Double, breach: Double)
-    /// The objective was met up to this rate, and what stopped the search was not the system.
+    /// The objective was met up to this rate, and something other than the system limited the search.
     case atLeast(rate: Double, reason: Reason)
     /// Not even this rate, the lowest tried, met the objective.
     case never(lowestTried: Double)
-    /// Nothing can be said: no rate that could be judged.
+    /// No rate could be judged.
     case unknown(reason: Reason)
 
     /// The reason for the end of a search that found no breach.
     package enum Reason: String, Sendable, Hashable, CaseIterable {
         case generator = "the load generator was the limit"
         case host = "other programs used the processors while higher rates failed"
-        /// The search may take only so many steps.
+        /// The search reached its step limit.
         case steps = "the search had no steps left"
         /// The highest rate that the search may offer.
         case highestRate = "no higher rate was allowed"
     }
 
-    /// The rate to rely upon: the highest that met the objective; nil where none did.
+    /// The highest rate that met the objective; nil if none did.
     package var rate: Double? {
         switch self {
         case .maximum(let rate, _), .atLeast(let rate, _): rate
@@ -55,10 +55,10 @@ package enum SaturationAnswer: Sendable, Hashable {
 
 /// Looks for the highest rate that meets an objective, on a machine where any single trial may fail by bad luck.
 ///
-/// Each measurement changes how likely it is that the highest rate lies above or below the one that was offered. The next
-/// measurement is taken where both are equally likely, so that rates around the answer are tried again and again, until the
-/// bounds that hold the answer with 90 % are as close as wanted. This is bisection with noisy answers (Horstein 1963;
-/// Waeber, Frazier and Henderson 2013). A failure while other programs or the generator were in the way counts for little.
+/// Each measurement updates a posterior distribution of the highest rate. The next measurement is taken at its median,
+/// so rates near the answer are tried repeatedly, until the 90 % credible interval is narrow enough. This is
+/// probabilistic bisection (Horstein 1963; Waeber, Frazier and Henderson 2013). A failure has little weight if the host
+/// was busy or the generator was the limit.
 ///
 /// A pure function of what was measured so far, so that a search can be interrupted, replayed and rendered from its
 /// records alone:
@@ -66,9 +66,8 @@ package enum SaturationAnswer: Sendable, Hashable {
 ///     var history: [SaturationStep] = []
 ///     while case .measure(let rate) = search.next(after: history) { history.append(measure(rate)) }
 ///
-/// A measurement *passes* where the objective was met and nine tenths of the offered rate were achieved. One that
-/// passed although the generator was late has passed all the same: latency is counted from the intended start, so that the
-/// generator's delay is in it.
+/// A measurement *passes* if the objective was met and 90 % of the offered rate was achieved. A pass counts even if the
+/// generator was late, because latency is measured from the intended start and so includes that delay.
 package struct SaturationSearch: Sendable, Hashable {
     package var start: Double
     /// How far apart the bounds of the answer may be, as a share of the lower one.
@@ -90,7 +89,7 @@ package struct SaturationSearch: Sendable, Hashable {
 
     /// The share of the offered rate that must be achieved.
     private static let leastAchieved = 0.9
-    /// How many times the highest rate that passed may be offered next.
+    /// The maximum ratio of the next rate to the highest rate that passed.
     private static let growth = 4.0
 
     package enum Next: Sendable, Hashable {
@@ -111,19 +110,19 @@ package struct SaturationSearch: Sendable, Hashable {
         return .measure(offered(min(odds.middle, highest.map { $0 * Self.growth } ?? start)))
     }
 
-    /// The answer of a search that was broken off after these measurements.
+    /// The answer of a search that was interrupted after these measurements.
     package func soFar(_ history: [SaturationStep]) -> SaturationAnswer {
         answer(history, SaturationOdds(history, self), isBrokenOff: true)
     }
 
-    /// The bounds that hold the highest rate with 90 %; nil before there is a measurement.
+    /// The 90 % credible interval of the highest rate; nil before the first measurement.
     package func bounds(after history: [SaturationStep]) -> ClosedRange<Double>? {
         history.isEmpty ? nil : SaturationOdds(history, self).bounds
     }
 
-    /// How many measurements on either side of the answer there must be: one alone may be luck.
+    /// The number of measurements required on each side of the answer, since a single one may be luck.
     private static let witnesses = 2
-    /// How far from the answer they may be.
+    /// The factor by which those measurements may differ from the answer.
     private static let nearness = 1.5
 
     private func isSettled(_ history: [SaturationStep], _ odds: SaturationOdds) -> Bool {
@@ -158,7 +157,7 @@ package struct SaturationSearch: Sendable, Hashable {
         return .maximum(rate: best, breach: breach)
     }
 
-    /// The reason for most failures near the answer, other than the system; nil where it was the system.
+    /// The external cause of most failures near the answer; nil if the system itself caused them.
     private func obstacle(_ failures: [SaturationStep]) -> SaturationAnswer.Reason? {
         guard let lowest = failures.map(\.offeredPerSecond).min() else { return nil }
         let near = failures.filter { $0.offeredPerSecond <= lowest * Self.nearness }
@@ -167,7 +166,7 @@ package struct SaturationSearch: Sendable, Hashable {
         return busy >= limited ? .host : .generator
     }
 
-    /// A rate that may be offered, of three digits where it can be.
+    /// Clamps a rate to the allowed range, rounding it to three significant digits if possible.
     private func offered(_ rate: Double) -> Double {
         min(max(Self.rounded(min(max(rate, rates.lowerBound), rates.upperBound)), rates.lowerBound), rates.upperBound)
     }
@@ -178,27 +177,27 @@ package struct SaturationSearch: Sendable, Hashable {
         while rate * scale < 100 { scale *= 10 }
         while rate * scale >= 1_000 { scale /= 10 }
         let digits = (rate * scale).rounded()
-        // Divided by a whole power of ten, so that 0.1 steps come out as people write them.
+        // Scale by an integer power of ten, so that decimal fractions print without rounding noise.
         return scale >= 1 ? digits / scale : digits * (1 / scale).rounded()
     }
 }
 
-/// How likely each rate is to be the highest that meets the objective, after some measurements.
+/// The posterior distribution of the highest rate that meets the objective.
 struct SaturationOdds {
-    /// The chance that a rate which is low enough fails all the same, on a quiet machine and on a disturbed one.
+    /// The probability that a sustainable rate fails anyway, on a quiet machine and on a disturbed one.
     private static let badLuck = (quiet: 0.15, disturbed: 0.7)
     /// The chance that a rate which is too high passes.
     private static let goodLuck = 0.02
     /// The share that the bounds leave out on each side.
     private static let tail = 0.05
 
-    /// The rate that the highest is as likely to lie above as below.
+    /// The posterior median.
     private(set) var middle = 0.0
-    /// The bounds that hold the highest rate with 90 %.
+    /// The 90 % credible interval.
     private(set) var bounds = 0.0...0.0
 
     init(_ history: [SaturationStep], _ search: SaturationSearch) {
-        // Even steps of the logarithm; the outermost stand for all rates beyond those that may be offered.
+        // A logarithmic grid. Its outermost points represent all rates outside the allowed range.
         let width = log(1 + search.tolerance)
         let step = width / 5
         let (first, last) = (log(search.rates.lowerBound) - 2 * width, log(search.rates.upperBound) + 2 * width)
@@ -211,7 +210,7 @@ struct SaturationOdds {
             let luck = isDisturbed && !hasPassed ? Self.badLuck.disturbed : Self.badLuck.quiet
             var sum = 0.0
             for (index, place) in places.enumerated() {
-                // There is no edge: around the highest rate some windows meet the objective and others don't.
+                // The threshold is soft: around the highest rate some windows meet the objective and others don't.
                 let isBelow = 1 / (1 + exp(min(60, max(-60, (rate - place) * 4 / width))))
                 let passing = Self.goodLuck + (1 - Self.goodLuck - luck) * isBelow
                 odds[index] *= hasPassed ? passing : 1 - passing

@@ -72,7 +72,7 @@ enum SpecialFunctions {
         erfc(z / 2.0.squareRoot()) / 2
     }
 
-    /// The point of a rising function at which it reaches `target`, by bisection until doubles run out.
+    /// Solves f(x) = `target` for an increasing function, by bisection to full precision.
     static func inverse(of target: Double, from low: Double, to high: Double, _ f: (Double) -> Double) -> Double {
         var (low, high) = (low, high)
         for _ in 0..<200 {
@@ -83,12 +83,12 @@ enum SpecialFunctions {
         return (low + high) / 2
     }
 
-    /// The point that a standard normal number stays below with probability `p`, 0 < p < 1.
+    /// The quantile function of the standard normal distribution, for 0 < p < 1.
     static func normalQuantile(_ p: Double) -> Double {
         inverse(of: p, from: -40, to: 40) { normalSurvival(-$0) }
     }
 
-    /// The point that Student's t with `degrees` of freedom stays below with probability `p`, 0.5 <= p < 1.
+    /// The quantile function of Student's t distribution, for 0.5 <= p < 1.
     static func studentQuantile(_ p: Double, degrees: Double) -> Double {
         assert(p >= 0.5 && p < 1)
         // P(T > t) = I_x(ν/2, 1/2) / 2 with x = ν / (ν + t²).

@@ -13,7 +13,7 @@ package struct StallModel: Sendable, Hashable {
     /// The share of its time that the server is busy otherwise, 0..<1.
     package var utilization: Double
 
-    /// A stall of its parts; it ends, and its backlog with it, before the window does.
+    /// Creates a model. The stall must end, and its backlog clear, within the window.
     package init(stallNanoseconds: Double, windowNanoseconds: Double, utilization: Double = 0) {
         precondition(stallNanoseconds >= 0 && windowNanoseconds > 0, "times are positive")
         precondition((0..<1).contains(utilization), "a server that is always busy never catches up")
@@ -27,7 +27,7 @@ package struct StallModel: Sendable, Hashable {
         min(1, stallNanoseconds / windowNanoseconds / (1 - utilization))
     }
 
-    /// The latency at a quantile, counted from the intended start, in nanoseconds: what the stall adds to the service.
+    /// The latency that the stall adds at a quantile, measured from the intended start.
     package func latencyNanoseconds(atQuantile quantile: Double) -> Double {
         guard delayedShare > 0 else { return 0 }
         return max(0, stallNanoseconds * (1 - (1 - quantile) / delayedShare))

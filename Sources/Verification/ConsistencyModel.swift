@@ -1,4 +1,4 @@
-/// What a replicated store promises its clients about what they see, from the strongest down.
+/// The consistency guarantees of a replicated store, from strongest to weakest.
 public enum ConsistencyModel: String, Sendable, Hashable, Codable, CaseIterable {
     /// Every operation takes effect at one moment between its invocation and its answer (Herlihy & Wing 1990).
     case linearizable
@@ -10,10 +10,10 @@ public enum ConsistencyModel: String, Sendable, Hashable, Codable, CaseIterable 
     /// Each client reads its own writes, never an older state than it has read before, and its writes take effect in
     /// its order (Terry et al. 1994).
     case session
-    /// Only that replicas agree once writes have ceased; a read returns something that was written.
+    /// Replicas converge once writes stop, and a read returns a value that was written.
     case eventual
 
-    /// Whether every history that keeps this model keeps the other.
+    /// Whether every history that satisfies this model also satisfies `other`.
     ///
     /// Regular and sequential don't imply each other: one rests on real time, the other on sessions.
     func implies(_ other: ConsistencyModel) -> Bool {

@@ -10,7 +10,7 @@ public struct Counterexample: Sendable, Hashable, Codable {
         public var startNanoseconds: UInt64
         /// When it ended, in nanoseconds on the history's clock; `nil` when it never did.
         public var endNanoseconds: UInt64?
-        /// Whether it is the event that can't be explained; nil where none is singled out.
+        /// Whether this is the event that can't be explained; `nil` if it isn't marked as such.
         public var isOffender: Bool?
 
         /// An event of `actor` from `startNanoseconds` to `endNanoseconds` (`nil`: it never ended).
@@ -31,7 +31,7 @@ public struct Counterexample: Sendable, Hashable, Codable {
     public var events: [Event]
     /// Further lines, for example the balances that do not add up.
     public var notes: [String]
-    /// What the times count, where it is not nanoseconds.
+    /// The unit of the times, if not nanoseconds.
     public var unit: String?
 
     /// A counter-example; the events are put in order of start, then end, then actor.

@@ -1,6 +1,6 @@
 extension Counterexample {
-    /// The counter-example as an SVG timeline: a lane for each actor, a bar for each event, the one that can't be
-    /// explained marked. Readable on light and dark grounds; no script, no font and no other file is needed.
+    /// The counter-example as an SVG timeline: a lane for each actor, a bar for each event, with the offending event
+    /// highlighted. It is readable on light and dark backgrounds; no script, no font and no other file is needed.
     ///
     /// Instants are in order but not to scale: long pauses are drawn short, so that order and overlap show.
     public var svg: String { CounterexampleDrawing(self).text }
@@ -14,7 +14,7 @@ private struct CounterexampleDrawing {
         var right: Double
         var row = 0
 
-        /// How far bar and label reach together.
+        /// The right edge of the bar or its label, whichever extends further.
         var reach: Double { max(right, left + CounterexampleDrawing.width(of: event.label) + 8) }
     }
 
@@ -52,7 +52,7 @@ private struct CounterexampleDrawing {
 
     private static func width(of text: String) -> Double { Double(text.count) * characterWidth }
 
-    /// Where each instant is drawn: a step for each, longer for longer pauses, by the logarithm.
+    /// The x coordinate of each instant. The spacing grows with the logarithm of the time between instants.
     private static func places(of instants: [UInt64], from left: Double) -> [Double] {
         let gaps = zip(instants, instants.dropFirst()).map { $1 - $0 }
         let shortest = max(1, gaps.min() ?? 1)

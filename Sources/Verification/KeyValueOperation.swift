@@ -14,7 +14,7 @@
 /// | append | identity of the piece | number of pieces after it, or ``unreported`` |
 /// | concatenate | identity of the text (``TextIdentity``) | factor of the text's length, whatever the outcome |
 public struct KeyValueOperation: Sendable, Hashable {
-    /// What was asked.
+    /// The type of an operation.
     public enum Kind: UInt8, Sendable, Hashable, CaseIterable, Codable {
         /// Reads the value.
         case get
@@ -28,11 +28,11 @@ public struct KeyValueOperation: Sendable, Hashable {
         case increment
         /// Appends a piece to the value that is there, empty when absent.
         case append
-        /// Joins a text to the text that is there, empty when absent.
+        /// Appends a string to the current string, which is empty if the key is absent.
         case concatenate
     }
 
-    /// What is known of the effect.
+    /// Whether an operation took effect.
     public enum Outcome: UInt8, Sendable, Hashable, CaseIterable, Codable {
         /// It happened, with the result recorded.
         case ok
@@ -44,7 +44,7 @@ public struct KeyValueOperation: Sendable, Hashable {
         case indeterminate
     }
 
-    /// The result of an operation whose answer was not recorded or does not tell.
+    /// The result of an operation whose answer was not recorded or carries no information.
     public static let unreported: UInt64 = .max
     /// The return time of an operation that never returned.
     public static let never: UInt64 = .max
@@ -53,17 +53,17 @@ public struct KeyValueOperation: Sendable, Hashable {
     public var invokedNanoseconds: UInt64
     /// When the answer was received, in nanoseconds; ``never`` when it was not or the outcome is indeterminate.
     public var returnedNanoseconds: UInt64
-    /// What was sent; see the table above.
+    /// The argument; see the table above.
     public var argument: UInt64
-    /// What was answered, and for compare-and-set what was expected; see the table above.
+    /// The result, or the expected value of a compare-and-set; see the table above.
     public var result: UInt64
     /// The key. Keys are independent of each other.
     public var key: UInt32
     /// The client that sent it; clients run concurrently, and one client may have many operations in flight.
     public var client: UInt16
-    /// What was asked.
+    /// The type of the operation.
     public var kind: Kind
-    /// What is known of the effect.
+    /// Whether the operation took effect.
     public var outcome: Outcome
 
     /// An operation with every field given.
@@ -115,7 +115,7 @@ extension KeyValueOperation {
             invokedNanoseconds: span.invoked, returnedNanoseconds: span.returned)
     }
 
-    /// A removal; `removed` says whether there was something, `nil` that the answer does not tell.
+    /// A delete; `removed` is whether the key existed, or `nil` if the response doesn't say.
     @inlinable
     public static func delete(
         _ key: UInt32, removed: Bool?, _ outcome: Outcome = .ok, by client: UInt16, _ span: Span
@@ -159,7 +159,7 @@ extension KeyValueOperation {
 }
 
 extension KeyValueOperation {
-    /// A text joined to what is there; the answer tells nothing.
+    /// A string concatenation, whose response carries no information.
     public static func concatenate(
         _ key: UInt32, _ text: some Collection<UInt8>, _ outcome: Outcome = .ok, by client: UInt16, _ span: Span
     ) -> Self {

@@ -1,14 +1,13 @@
 /// The verdict on a history that is judged in pieces.
 ///
-/// A piece that could not have shown a fault, as one without contention, counts only where all are so.
+/// A vacuous piece, such as one without contention, affects the verdict only if all pieces are vacuous.
 package struct PieceVerdict: Sendable {
     private var judged: Verdict?
     private var vacuous: Verdict?
 
-    /// No piece yet.
     package init() {}
 
-    /// Takes in the verdict on a piece.
+    /// Adds the verdict of a piece.
     ///
     /// - Parameter isVacuous: whether the verdict is unknown only because the piece could not have shown a fault.
     package mutating func add(_ verdict: Verdict, isVacuous: Bool) {

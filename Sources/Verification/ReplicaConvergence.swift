@@ -1,4 +1,4 @@
-/// The state of one replica after all is quiet.
+/// The state of one replica after the system has quiesced.
 public struct ReplicaState: Sendable, Hashable {
     /// The replica's name.
     public var replica: String

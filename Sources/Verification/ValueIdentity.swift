@@ -1,8 +1,8 @@
 /// The 64-bit identities that stand for values in a ``KeyValueOperation``.
 ///
 /// A history does not hold values but their identities, and two values are the same exactly when their identities are.
-/// The 64-bit space is cut into ranges that cannot meet, so that a recorder and a checker never confuse an integer with
-/// a written value:
+/// The 64-bit space is divided into disjoint ranges, so that a recorder and a checker never confuse an integer with a
+/// written value:
 ///
 /// | identity | stands for |
 /// |---|---|
@@ -18,7 +18,7 @@ public enum ValueIdentity {
     /// The largest identity that a generator may give to a value that it writes.
     public static let largestWritten: UInt64 = 1 << 62 - 1
 
-    /// Whether `identity` is that of a value with an identity of its own.
+    /// Whether `identity` is in the range that generators assign to written values.
     @inlinable
     public static func isWritten(_ identity: UInt64) -> Bool {
         identity != absent && identity <= largestWritten
@@ -39,7 +39,7 @@ public enum ValueIdentity {
         return UInt64(bitPattern: value) &+ 1 << 63
     }
 
-    /// The integer that `identity` stands for; 0 for an absent key, as INCR has it; `nil` for anything else.
+    /// The integer that `identity` stands for; 0 for an absent key, as in INCR; `nil` for anything else.
     @inlinable
     public static func integerValue(_ identity: UInt64) -> Int64? {
         if identity == absent { return 0 }

@@ -1,7 +1,7 @@
-/// What a checker says about a history.
+/// The result of checking a history.
 ///
-/// A verdict is never a number and never silent: a history that was not checked, or that could not have shown the
-/// fault (no reads, no contention), is ``unknown(reason:)`` and is not a pass.
+/// A history that was not checked, or that could not have shown the fault (no reads, no contention), is
+/// ``unknown(reason:)`` and is not a pass.
 public enum Verdict: Sendable, Hashable {
     /// Every obligation was checked and holds.
     case correct
@@ -42,8 +42,7 @@ public enum Verdict: Sendable, Hashable {
         if case .unknown(let reason) = self { reason } else { nil }
     }
 
-    /// The verdict on both obligations together: violated outranks unknown, unknown outranks correct, and of two equals
-    /// the receiver is kept.
+    /// Combines two verdicts. Violated takes precedence over unknown, and unknown over correct; a tie keeps `self`.
     public func combined(with other: Verdict) -> Verdict {
         other.rank > rank ? other : self
     }
@@ -78,7 +77,7 @@ extension Verdict: Codable {
         case verdict, counterexample, reason
     }
 
-    /// Reads `{"verdict": word}` with a `counterexample` or a `reason` where the word asks for one.
+    /// Reads `{"verdict": word}` with a `counterexample` or a `reason` if the verdict requires one.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         let word = try container.decode(String.self, forKey: .verdict)

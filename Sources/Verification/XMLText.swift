@@ -1,6 +1,6 @@
 /// Text in XML: drawings and JUnit reports.
 package enum XMLText {
-    /// The text with its special characters written out; what XML can't hold becomes the replacement character.
+    /// Escapes special characters, and substitutes U+FFFD for characters that XML doesn't allow.
     package static func escaped(_ text: String) -> String {
         var escaped = ""
         for scalar in text.unicodeScalars {

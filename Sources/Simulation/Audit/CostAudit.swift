@@ -3,16 +3,15 @@ import Workload
 
 /// Compares the costs of single operations in a run without faults with the paper's.
 ///
-/// One user does one operation at a time and waits until all its effects have come to rest. Every message takes equally
-/// long and every sync a hundredth of that; each input is a turn of its own. The effects of an operation are followed
-/// through requests, messages and syncs. Effects of a timer (heartbeats, resends) belong to no operation.
+/// One user does one operation at a time and waits until all its effects have finished. Every message takes equally
+/// long and every sync a hundredth of that; each input is handled in its own pass. The effects of an operation are
+/// followed through requests, messages and syncs. Effects of a timer (heartbeats, resends) belong to no operation.
 ///
-/// Where clients sit at different nodes, as with locks by messages, there are two of them. They take turns on one key,
-/// so that each finds it as the other has left it.
+/// If clients are attached to different nodes, as with message-passing locks, there are two clients. They alternate on
+/// one key, so that each finds it as the other left it.
 public enum CostAudit {
-    /// The measured cost of an operation.
     public struct MeasuredCost: Sendable, Hashable {
-        /// Message delays from the client's request to its reply, both counted; nil when a timer lay in between.
+        /// Message delays from the client's request to its reply, both counted; nil if the path includes a timer.
         public var messageDelays: Int?
         /// Messages between nodes that the operation caused, before its reply and after.
         public var messages: Int
@@ -36,7 +35,6 @@ public enum CostAudit {
 
     /// One kind of operation at one number of nodes.
     public struct Row: Sendable, Hashable {
-        /// Number of nodes.
         public var nodes: Int
         /// The paper's cost.
         public var expected: OperationCost
@@ -44,15 +42,15 @@ public enum CostAudit {
         public var measured: MeasuredCost?
         /// Operations seen.
         public var samples: Int
-        /// Operations that cost just ``measured``.
+        /// Operations that cost exactly ``measured``.
         public var agreeing: Int
-        /// Bytes between nodes for each operation, frames included, on average over those seen, whose keys and numbers
-        /// differ in length; the same in every run. Nil when the kind was never seen.
+        /// Mean bytes sent between nodes per operation, including framing; nil if the kind was never seen. It is a mean
+        /// because keys and numbers differ in length, but it is the same in every run.
         public var messageBytes: Double?
-        /// Bytes to and from the client for each operation, likewise.
+        /// Mean bytes to and from the client per operation.
         public var clientBytes: Double?
-        /// Bytes that the nodes' steps allocate for an operation, the median of those seen, so that a table which grows or
-        /// a type that is met for the first time doesn't count. Nil when the kind was never seen, or nothing counts.
+        /// Median bytes allocated by the nodes per operation; nil if the kind was never seen or allocations aren't
+        /// counted. The median hides one-off costs such as a growing table or the first use of a type.
         public var allocatedBytes: Double?
 
         /// Whether every operation seen cost exactly what the paper says.
@@ -73,9 +71,9 @@ public enum CostAudit {
     ///
     /// - Parameters:
     ///   - variant: the system's options.
-    ///   - nodes: numbers of nodes; those outside the system's range are passed over.
-    ///   - allocatedBytes: reads how many bytes the allocator has given the calling thread so far.
-    /// - Throws: ``OptionError`` naming the valid options where one is unknown or out of range.
+    ///   - nodes: numbers of nodes; those outside the system's range are skipped.
+    ///   - allocatedBytes: returns the total bytes allocated by the calling thread.
+    /// - Throws: ``OptionError`` naming the valid options if one is unknown or out of range.
     public static func run(
         _ system: SimulatedSystem, variant: VariantOptions = VariantOptions(), nodes: [Int] = [3, 5, 7],
         allocatedBytes: (@Sendable () -> UInt64)? = nil
@@ -127,10 +125,10 @@ public enum CostAudit {
             allocatedBytes: isAllocationCounted && !allocated.isEmpty ? Double(allocated[allocated.count / 2]) : nil)
     }
 
-    /// A run whose client sits where it is served best: at the leader, in the run itself.
+    /// Runs the simulation with the client attached to the node that leads in that run.
     ///
-    /// The choice of leader may depend on the client's seat, so seats are tried until it sits at the elected leader.
-    /// Without a leader, or if no seat fits, the last run stands.
+    /// The election may depend on which node the client prefers, so nodes are tried until the preferred one is the
+    /// leader. If there is no leader or no match, the last run is used.
     private static func seated(
         _ system: SimulatedSystem, _ options: SimulationOptions, _ allocatedBytes: (@Sendable () -> UInt64)?
     ) throws(OptionError) -> Engine {
@@ -162,7 +160,7 @@ public enum CostAudit {
         options.countsCosts = true
         if let mix { options.workload.mix = mix }
         let engine = try seated(system, options, allocatedBytes)
-        // The prologue's operations come first and don't count either, nor does the epilogue's.
+        // Skip the prologue, the warm-up and the epilogue.
         return engine.meter.counts.filter(\.isInLoad).dropFirst(warmUp).compactMap { count in
             guard count.kind >= 0, count.isAnswered else { return nil }
             let cost = MeasuredCost(

@@ -4,16 +4,16 @@ import ProtocolKit
 @usableFromInline
 struct CostMeter {
     static let delayNanoseconds = UInt64(100_000)
-    /// The duration of a sync; a hundred of them are one message.
+    /// The duration of a sync: one hundredth of a message delay.
     static let syncNanoseconds = UInt64(1_000)
-    /// The length that precedes a message on a connection.
+    /// The size of a message's length prefix.
     static let frameBytes = 4
-    /// The pause between operations, in which all effects of an operation come to rest.
+    /// The pause between operations, in which all effects of an operation finish.
     static let pauseNanoseconds = UInt64(20 * 100_000 + 7)
 
     struct Count {
         var operation: UInt32
-        /// Whether it is one of the load's, not of prologue or epilogue.
+        /// Whether the operation belongs to the load rather than the prologue or epilogue.
         var isInLoad: Bool
         var isAnswered = false
         var kind = -1
@@ -30,7 +30,7 @@ struct CostMeter {
     }
 
     var counts: [Count] = []
-    /// Bytes that the allocator has given the calling thread so far; nil where nothing counts them.
+    /// Returns the total bytes allocated by the calling thread; nil if allocations aren't counted.
     var allocatedBytes: (@Sendable () -> UInt64)?
 
     mutating func begin(operation: UInt32, isInLoad: Bool) {
@@ -59,7 +59,7 @@ struct CostMeter {
         }
     }
 
-    /// Bytes that the allocator has given out so far, before a step.
+    /// Reads the allocation counter before a step.
     @usableFromInline
     func beforeStep() -> UInt64 { allocatedBytes?() ?? 0 }
 

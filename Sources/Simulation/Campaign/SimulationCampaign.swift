@@ -13,15 +13,14 @@ import Synchronization
 public enum SimulationCampaign {
     /// The combined results of many runs.
     public struct Summary: Sendable {
-        /// Runs done.
         public var seeds = 0
         /// Runs in which everything that was checked held.
         public var passed = 0
         /// Steps of all runs.
         public var steps = UInt64(0)
-        /// All runs' fingerprints together, whatever order they ended in: equal for equal runs.
+        /// The runs' fingerprints, combined independently of completion order.
         public var fingerprint = UInt64(0)
-        /// Operations answered, surely without effect, and of unknown effect.
+        /// Operations that were answered, that certainly had no effect, and whose effect is unknown.
         public var answered = 0, failed = 0, indeterminate = 0
         /// The combined coverage of the runs.
         public var coverage = Coverage()
@@ -31,11 +30,11 @@ public enum SimulationCampaign {
         public var elapsedNanoseconds = UInt64(0)
         /// Number of threads.
         public var workers = 0
-        /// Runs in which something didn't hold, by seed, up to ``kept``.
+        /// Runs with a violation, sorted by seed, up to ``kept``.
         public var failures: [SimulationResult] = []
-        /// Runs that show nothing either way, by seed, up to ``kept``.
+        /// Inconclusive runs, sorted by seed, up to ``kept``.
         public var unknown: [SimulationResult] = []
-        /// How many runs didn't hold, and how many show nothing.
+        /// The total numbers of runs with a violation and of inconclusive runs.
         public var failureCount = 0, unknownCount = 0
         /// The first seed that wasn't started; nil when all were.
         public var nextSeed: UInt64?
@@ -80,12 +79,12 @@ public enum SimulationCampaign {
     ///
     /// - Parameters:
     ///   - seeds: the seeds, started in order.
-    ///   - options: what else the runs depend on.
-    ///   - workers: how many threads; nil for one a core.
-    ///   - stopsAtFailure: whether no more seeds are started once something didn't hold.
-    ///   - isCancelled: asked before each run; once it says so, no more seeds are started.
-    ///   - progress: called after each run on the thread that did it, with what there is so far.
-    /// - Throws: ``OptionError`` naming the valid options where one is unknown or out of range.
+    ///   - options: the options shared by all runs.
+    ///   - workers: the number of threads; nil for one per core.
+    ///   - stopsAtFailure: whether to stop starting seeds after the first violation.
+    ///   - isCancelled: called before each run; once it returns true, no more seeds are started.
+    ///   - progress: called after each run, on that run's thread, with the summary so far.
+    /// - Throws: ``OptionError`` naming the valid options if one is unknown or out of range.
     public static func run(
         _ system: SimulatedSystem, seeds: ClosedRange<UInt64>, options: SimulationOptions, workers: Int? = nil,
         stopsAtFailure: Bool = false, isCancelled: @escaping @Sendable () -> Bool = { false },
@@ -150,7 +149,7 @@ final class Ledger: Sendable {
     var summary: SimulationCampaign.Summary { state.withLock { $0.summary } }
 }
 
-/// Runs a body on several threads of its own, of which the caller's is one, and waits for all.
+/// Runs `body` on `count` threads, including the calling thread, and waits for all of them.
 ///
 /// Dispatch's shared pool may give a blocked or busy process fewer threads than cores.
 func onThreads(_ count: Int, _ body: @escaping @Sendable () -> Void) {

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Workload
 
-/// A disk as bytes in the form of the real log, so that damage is found by the code that finds it there.
+/// A disk encoded in the real log format, so that the production recovery code detects the corruption.
 struct DiskBytes {
     private let identity: LogFormat.Identity
     /// One segment, filled with zeros after its end.
@@ -12,7 +12,7 @@ struct DiskBytes {
     /// Where the records end, and where the last one starts.
     private var end: Int
     private var lastStart: Int
-    /// Up to where they are synced. The real log publishes this beside the segment.
+    /// The end of the synced records. The real log publishes this beside the segment.
     private var synced = 0
 
     /// Room that is always left after the records.
@@ -20,9 +20,9 @@ struct DiskBytes {
     private static let epoch = UInt64(1)
     private static let snapshotNumber = UInt64(1)
 
-    /// An image in the log's form.
+    /// Encodes an image in the log format.
     ///
-    /// - Parameter padding: how many records of earlier starts stand before it, so that sectors end anywhere.
+    /// - Parameter padding: the number of extra incarnation records to prepend, which shifts the sector boundaries.
     init(_ image: DiskImage, identity: LogFormat.Identity, padding: Int) {
         self.identity = identity
         let header = LogFormat.header(epoch: Self.epoch, identity: identity)
@@ -47,7 +47,7 @@ struct DiskBytes {
         }
     }
 
-    /// Appends a record that isn't synced; a snapshot is none.
+    /// Appends an unsynced record. Snapshots aren't log records and are ignored.
     mutating func append(_ write: DiskWrite) {
         switch write {
         case .append(let record): add(.entry) { LogFormat.encode(record, into: &$0) }
@@ -81,7 +81,7 @@ struct DiskBytes {
         if place < end { segment[place] ^= bit } else { snapshot?[place - end] ^= bit }
     }
 
-    /// Puts the sectors of the last record elsewhere; its own place keeps the old contents.
+    /// Writes the last record's sectors to the wrong offset; the intended offset keeps its old contents.
     mutating func misdirectLast(_ random: inout SeededGenerator) {
         let size = LogFormat.sectorBytes
         let first = lastStart / size
@@ -94,7 +94,7 @@ struct DiskBytes {
         segment.replaceSubrange((target * size)..<(target * size + written.count), with: written)
     }
 
-    /// Loses a sector of what isn't synced, and any of those behind it.
+    /// Loses one unsynced sector and a random subset of the sectors after it.
     mutating func tear(_ random: inout SeededGenerator) {
         let size = LogFormat.sectorBytes
         let boundaries = (synced / size + 1)...max(synced / size + 1, (end + size - 1) / size)
@@ -113,7 +113,7 @@ struct DiskBytes {
     /// Reads everything back as the real log does.
     ///
     /// - Returns: the image, and how many bytes of a record that was cut short were dropped.
-    /// - Throws: ``LogDamage`` for what doesn't check.
+    /// - Throws: ``LogDamage`` if validation fails.
     func read() throws(LogDamage) -> (image: DiskImage, droppedBytes: Int) {
         var scanner = LogScanner(identity: identity)
         try Bytes(segment).withUnsafeBytes { (region) throws(LogDamage) in

@@ -4,19 +4,18 @@ import Workload
 
 enum DiskDamage {
     case bitFlip
-    /// The last record went to a place that isn't its own, and isn't in its own.
+    /// The last record was written to the wrong offset.
     case misdirectedWrite
-    /// As ``bitFlip``, on a disk whose checksums are made after the damage: the planted fault of a runtime that doesn't
-    /// look at them.
+    /// Like ``bitFlip``, but checksums are computed after the damage. This models a runtime that ignores checksums.
     case unnoticedBitFlip
-    /// As ``misdirectedWrite``, likewise.
+    /// Like ``misdirectedWrite``, but checksums are computed after the damage.
     case unnoticedMisdirectedWrite
 }
 
 extension SimulatedDisk {
     /// Writes the disk as the real log would, damages it there, and reads it back as the real log does.
     ///
-    /// - Returns: the damage that was found, or nil where the disk can be read; then it holds the data that was read.
+    /// - Returns: the damage detected, or nil if the disk is readable, in which case it now holds the data read.
     mutating func showDamages() -> LogDamage? {
         let kinds = damages
         damages = []
@@ -50,10 +49,10 @@ extension SimulatedDisk {
 
     /// Loses sectors of unsynced data, as a power cut does while a write is under way.
     ///
-    /// - Returns: bytes lost, bytes of a record that was cut short, and any damage that the log wrongly reports: a
-    ///   missing sector must always be told from damage.
+    /// - Returns: bytes lost, bytes of a record that was cut short, and any damage that the log wrongly reports: a torn
+    ///   write must never be mistaken for corruption.
     mutating func tear(_ random: inout SeededGenerator) -> (lost: Int, cutShort: Int, wrong: LogDamage?) {
-        // A snapshot is written to a file of its own once all before it is synced, so a torn write lies between two.
+        // A snapshot gets its own file after all earlier writes are synced, so a torn write never spans a snapshot.
         let ends = waiting.indices.filter { if case .snapshot = waiting[$0] { true } else { false } }
         let group = random.below(ends.count + 1)
         settle(group == 0 ? 0 : ends[group - 1] + 1)
@@ -72,7 +71,7 @@ extension SimulatedDisk {
 }
 
 extension DiskImage {
-    /// Turns over a bit of a stored payload, or of the hard state or snapshot where there is no log.
+    /// Flips a bit of a stored payload, or of the hard state or snapshot if there is no log.
     mutating func flipBit(_ random: inout SeededGenerator) {
         let candidates = log.indices.filter { log[$0].payload.count > 0 }
         if let snapshot, snapshot.data.count > 0, candidates.isEmpty || random.chance(0.3) {
@@ -87,7 +86,7 @@ extension DiskImage {
         }
     }
 
-    /// Puts the last record's content in another's place.
+    /// Overwrites an earlier record with the content of the last one.
     mutating func misdirectLast(_ random: inout SeededGenerator) {
         guard log.count > 1, let last = log.popLast() else { return }
         let place = random.below(log.count)

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Workload
 
-/// A node's disk: writes wait in order for a sync; a crash takes what wasn't synced.
+/// A node's disk: writes wait in order for a sync; a crash loses unsynced writes.
 @usableFromInline
 struct SimulatedDisk {
     var image = DiskImage()
@@ -10,7 +10,7 @@ struct SimulatedDisk {
     /// How many of the waiting writes the sync under way covers; 0 when there is none.
     private var syncing = 0
     private var begun: (mark: SnapshotMark, data: [UInt8])?
-    /// The log as the node sees it: discarded through, and last.
+    /// The last discarded index and the last index, including unsynced writes.
     private var liveBase = UInt64(0)
     private var liveLast = UInt64(0)
     private var waitingSnapshots = 0
@@ -18,14 +18,14 @@ struct SimulatedDisk {
     let identity: LogFormat.Identity
     /// Undetected damage, with the generator that it is drawn from.
     var damages: [(damage: DiskDamage, random: SeededGenerator)] = []
-    /// The damage that a start found.
+    /// The damage detected at start-up.
     private(set) var refusal: LogDamage?
 
     init(node: Int) { self.init(identity: LogFormat.Identity(cluster: 1, node: UInt32(node))) }
 
     init(identity: LogFormat.Identity) { self.identity = identity }
 
-    /// Takes a write in; what is wrong with it, or nil.
+    /// Queues a write. Returns an error message if the write is invalid.
     mutating func write(_ write: DiskWrite) -> String? {
         switch write {
         case .append(let record):
@@ -53,14 +53,14 @@ struct SimulatedDisk {
         begun = (mark, [])
     }
 
-    /// Adds to the begun snapshot; what is wrong, or nil.
+    /// Appends to the snapshot in progress. Returns an error message if there is none.
     mutating func writeSnapshot(_ data: Bytes) -> String? {
         guard begun != nil else { return "writes to a snapshot that it hasn't begun" }
         data.withUnsafeBytes { begun?.data.append(contentsOf: $0) }
         return nil
     }
 
-    /// Completes the begun snapshot; what is wrong, or nil.
+    /// Completes the snapshot in progress. Returns an error message if there is none.
     mutating func commitSnapshot() -> String? {
         guard let snapshot = begun.take() else { return "commits a snapshot that it hasn't begun" }
         return write(.snapshot(snapshot.mark, Bytes(snapshot.data)))
@@ -77,14 +77,14 @@ struct SimulatedDisk {
             transfer: transfer, mark: mark, offset: offset, data: data[start..<end], isLast: end == data.count)
     }
 
-    /// Starts a sync where writes wait and none is under way.
+    /// Starts a sync if writes are waiting and no sync is in progress.
     mutating func beginSync() -> Bool {
         guard syncing == 0, !waiting.isEmpty else { return false }
         syncing = waiting.count
         return true
     }
 
-    /// The sync under way is done: how many writes, and so tickets, it covered.
+    /// Completes the current sync and returns the number of writes, and thus tickets, that it covered.
     mutating func finishSync() -> Int {
         let count = syncing
         settle(count)
@@ -107,7 +107,7 @@ struct SimulatedDisk {
     /// How many writes wait, those being synced included.
     var waitingCount: Int { waiting.count }
 
-    /// Loses what isn't synced except for its first `kept` writes.
+    /// Discards all unsynced writes except the first `kept`.
     ///
     /// - Returns: the number of bytes lost.
     mutating func crash(keeping kept: Int) -> Int {
@@ -115,7 +115,7 @@ struct SimulatedDisk {
         return forget()
     }
 
-    /// Loses what isn't synced, all of it, but for a part of the disk's own making.
+    /// Discards all waiting writes and the snapshot in progress, without changing the image.
     ///
     /// - Returns: the number of bytes lost.
     mutating func forget() -> Int {
@@ -128,13 +128,13 @@ struct SimulatedDisk {
         return lost
     }
 
-    /// The node sees the contents of the disk.
+    /// Resets the node's view of the log to the durable image.
     mutating func resetLive() {
         liveBase = image.base
         liveLast = image.base + UInt64(image.log.count)
     }
 
-    /// The state that a node starts with, or the damage at which it refuses to start.
+    /// The state that a node starts with, or the damage that makes it refuse to start.
     mutating func recovery(incarnation: UInt64, seed: UInt64) -> Result<Recovery, LogDamage> {
         if let damage = examine() { return .failure(damage) }
         return .success(

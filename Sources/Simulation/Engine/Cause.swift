@@ -1,4 +1,4 @@
-/// Which operation an input goes back to, and how many message delays and syncs lie on the way.
+/// The operation that caused an input, and the message delays and syncs on the causal path.
 @usableFromInline
 struct Cause: BitwiseCopyable {
     /// The operation's number; 0 for none (timers, starts, links).

@@ -8,13 +8,13 @@ struct SimulatedClient {
     var isUp = false
     var isStarting = false
     var isPaused = false
-    /// Events during its pause.
+    /// Events deferred while the client is paused.
     var waiting: [Event] = []
     var starts = UInt64(0)
 }
 
 extension Engine {
-    /// Starts a client that remembers nothing; its users go on with it.
+    /// Starts a client with fresh state and resumes its users.
     func startClient(_ index: Int) {
         clients[index].isUp = true
         clients[index].isStarting = false
@@ -58,7 +58,7 @@ extension Engine {
         pausedClients += 1
     }
 
-    /// Lets a client run again; what happened meanwhile happens to it now, in order.
+    /// Resumes a client and delivers its deferred events in order.
     func resumeClient(_ index: Int) {
         guard clients[index].isPaused else { return }
         clients[index].isPaused = false
@@ -70,7 +70,7 @@ extension Engine {
         clients[index].waiting = []
     }
 
-    /// Keeps an event until the client that it happens to is no longer paused.
+    /// Defers an event if its client is paused, and returns whether it did.
     func isSetAside(_ event: Event) -> Bool {
         let client: Int
         switch event.kind {

@@ -3,7 +3,7 @@ import ProtocolKit
 import Workload
 
 extension Engine {
-    /// Sends a client's request, connecting first where there is no connection.
+    /// Sends a client's request, connecting first if there is no connection.
     @usableFromInline
     func request(_ request: Bytes, id: RequestID, from client: Int, to server: NodeID, cause: Cause) {
         let node = Int(server.rawValue)
@@ -26,7 +26,7 @@ extension Engine {
         }
     }
 
-    /// The place of a connection's client and node.
+    /// The index of a connection in the tables by client and node.
     func place(of connection: SimulatedConnection) -> Int {
         connection.client &* members.count &+ connection.node
     }
@@ -51,7 +51,7 @@ extension Engine {
         deliver(.request(flight.content, token), to: connection.node, cause: flight.cause)
     }
 
-    /// Puts a node's answer in its connection's order and sends what is complete.
+    /// Records a node's response and sends all responses that are ready, in request order.
     func answer(_ response: Bytes, from node: Int, to token: RequestToken, cause: Cause) {
         let number = Int(truncatingIfNeeded: token.connection.rawValue) - 1
         guard let connection = connection(number, of: node) else { return }
@@ -68,7 +68,7 @@ extension Engine {
         }
     }
 
-    /// Sends a notice behind the answers that the node has given before.
+    /// Sends a notice after the node's earlier responses.
     func notify(_ notice: Bytes, from node: Int, to id: ConnectionID, cause: Cause) {
         let number = Int(truncatingIfNeeded: id.rawValue) - 1
         guard let connection = connection(number, of: node), connection.isOpenAtNode else { return }
@@ -87,7 +87,7 @@ extension Engine {
         queue.push(.response, at: arrival, target: 0, payload: slot)
     }
 
-    /// A connection of a node; nil, which breaks the contract, where it isn't one.
+    /// Looks up a node's connection. Reports a contract violation and returns nil if the node doesn't own it.
     private func connection(_ number: Int, of node: Int) -> SimulatedConnection? {
         if connections.indices.contains(number), connections[number].node == node { return connections[number] }
         violate("contract", "node \(node) uses connection \(number + 1), which isn't its own")
@@ -108,7 +108,7 @@ extension Engine {
         guard connection.isConnecting else { return }
         let place = connection.client * members.count + connection.node
         guard hosts[connection.node].isUp, !isClientBlocked[place] else {
-            // Refused at once without a listener, timed out where the network is cut.
+            // The attempt is refused at once if the node is down, and times out during a partition.
             let delay = isClientBlocked[place] ? 1 + options.network.detectionNanoseconds : 1
             queue.push(.clientDown, at: now + delay, target: 0, payload: UInt32(number))
             return
@@ -143,7 +143,7 @@ extension Engine {
         }
     }
 
-    /// Ends a connection at its node's wish.
+    /// Closes a connection at the node's request.
     @usableFromInline
     func disconnect(_ connection: ConnectionID, by node: Int) {
         let number = Int(truncatingIfNeeded: connection.rawValue) - 1
@@ -151,7 +151,7 @@ extension Engine {
         breakConnection(number, cutsFlight: false, isSlow: false)
     }
 
-    /// Ends a connection as its client sees it.
+    /// Closes the client's end of a connection.
     func closeAtClient(_ number: Int) {
         let connection = connections[number]
         connection.isConnecting = false

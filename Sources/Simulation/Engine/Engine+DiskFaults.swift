@@ -29,7 +29,7 @@ extension Engine {
         hosts[index].disk.damages.append((damage, faultDetails(index)))
     }
 
-    /// Kills a node whose writes are on their way to the disk; where none are, while it next syncs.
+    /// Kills a node while it has unsynced writes. If it has none, the crash is deferred to its next sync.
     private func crashWhileSyncing(_ index: Int, _ fault: Fault) {
         let host = hosts[index]
         guard host.isUp else { return }
@@ -41,7 +41,7 @@ extension Engine {
         kill(index, losing: .torn)
     }
 
-    /// The crash that waited for a sync.
+    /// Performs a crash that was deferred until a sync.
     func crashNow(_ index: Int, incarnation: UInt32) {
         let host = hosts[index]
         guard host.isUp, UInt32(truncatingIfNeeded: host.incarnation) == incarnation,
@@ -50,7 +50,7 @@ extension Engine {
         crashWhileSyncing(index, fault)
     }
 
-    /// Stops a node whose disk has failed it, as the real runtime does: what failed is never tried again.
+    /// Stops a node after a disk error. As in the real runtime, the failed operation is never retried.
     func stopForDisk(_ index: Int, _ reason: String) {
         guard hosts[index].isUp else { return }
         coverage.stopsForDisk += 1
@@ -58,7 +58,7 @@ extension Engine {
         kill(index)
     }
 
-    /// Takes everything that a node has stored away; what starts next is a replacement.
+    /// Erases a node's disk, so that it next starts as a replacement.
     func wipe(_ index: Int) {
         guard world.model.replacesNodes else {
             if trace.isOn { trace.line(now, "n\(index) isn't wiped: the system can't replace a node") }
@@ -70,7 +70,7 @@ extension Engine {
         hosts[index].isLost = false
     }
 
-    /// A node that finds damage doesn't start. Where the system can replace it, an operator does so after a while.
+    /// A node that finds damage doesn't start. If the system can replace it, an operator does so after a while.
     func refuseStart(_ index: Int, _ damage: LogDamage) {
         let host = hosts[index]
         guard !host.isLost else { return }

@@ -3,7 +3,7 @@ import ProtocolKit
 import Workload
 
 extension Engine {
-    /// Says something once a ticket is durable.
+    /// Sends a message, reply or notice once `ticket` is durable.
     @usableFromInline
     func say(_ saying: Saying, after ticket: Ticket, _ index: Int, _ host: Host, cause: Cause) {
         if ticket.rawValue <= host.ticketsDurable { return say(saying, from: index, cause: cause) }
@@ -50,7 +50,7 @@ extension Engine {
         }
     }
 
-    /// All effects of a step are taken in.
+    /// Finishes a step after all its effects have been processed.
     @usableFromInline
     func endEffects(_ index: Int, _ host: Host) {
         beginSync(index, host)
@@ -61,7 +61,7 @@ extension Engine {
         kill(index)
     }
 
-    /// Starts a sync where there is something to sync and none under way.
+    /// Starts a sync if writes are waiting and no sync is in progress.
     func beginSync(_ index: Int, _ host: Host) {
         guard host.disk.beginSync() else { return }
         guard !host.isDiskFull else { return stopForDisk(index, "no space left on device") }
@@ -84,7 +84,7 @@ extension Engine {
 
     func drawSync(_ host: Host) -> UInt64 {
         if options.countsCosts { return CostMeter.syncNanoseconds }
-        // In memory, or with the system's cache as the disk, a write is done when the turn ends.
+        // With memory or buffered durability, a write completes at the end of the pass.
         if options.durability != .synced { return 1 }
         let shortest = options.disk.minimumSyncNanoseconds
         let longest = max(shortest, options.disk.maximumSyncNanoseconds)
@@ -109,7 +109,7 @@ extension Engine {
         }
     }
 
-    /// Lets out what waited for a sync, tells the node, and starts the next one.
+    /// Releases the output that waited for a sync, notifies the node, and starts the next sync.
     func announce(_ index: Int, _ host: Host) {
         let cause = host.syncingCause
         beginSync(index, host)

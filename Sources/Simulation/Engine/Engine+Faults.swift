@@ -44,7 +44,7 @@ extension Engine {
         for ending in strike.endings { schedule(ending, after: strike.nanoseconds) }
     }
 
-    /// Lets what was to strike during a sync strike during this one.
+    /// Schedules the fault that was waiting for a sync at a random time within this one.
     func strikeDuringSync(_ host: Host, _ duration: UInt64) {
         guard let strike = host.strikeAtNextSync.take(), let fault = strike.duringSync, let node = fault.nodes.first
         else { return }
@@ -54,7 +54,7 @@ extension Engine {
         for ending in strike.endings { schedule(ending, after: max(time, duration) + 1 + strike.nanoseconds) }
     }
 
-    /// Lets a fault happen or end; scheduled ones only while faults are allowed.
+    /// Injects or ends a fault. Scheduled faults apply only during the chaos phase.
     func apply(_ fault: Fault, isScheduled: Bool) {
         guard !isScheduled || phase == .chaos else { return }
         guard fault.nodes.allSatisfy({ Int($0.rawValue) < members.count }),
@@ -90,7 +90,7 @@ extension Engine {
         }
     }
 
-    /// The random details of a fault that strikes now: they depend on the time and the node only.
+    /// The generator for the details of a fault injected now. Within a run it depends only on the time and the node.
     func faultDetails(_ node: Int) -> SeededGenerator { root.split(9).split(now).split(UInt64(node)) }
 
     private func place(_ node: NodeID) -> Int { Int(node.rawValue) }
@@ -106,9 +106,9 @@ extension Engine {
         }
     }
 
-    /// A node is at a named point of its algorithm.
+    /// Handles a node reaching a named crash point.
     ///
-    /// - Returns: whether a fault waited for it there: it is dead now.
+    /// - Returns: whether the node was killed there.
     @usableFromInline
     func reach(_ point: String, _ index: Int, _ host: Host) -> Bool {
         guard host.awaitedPoint == point else { return false }

@@ -42,8 +42,10 @@ extension Engine {
         }
     }
 
-    /// Which nodes aren't healed, and whether they run, cut off, or are dead. Those that are lost for good are among them;
-    /// those that have been replaced count as failed, for they may still lack what they had promised.
+    /// Chooses the nodes that aren't healed, and whether they are partitioned or dead.
+    ///
+    /// Permanently lost nodes are always included. Replaced nodes count as failed, because they may still lack state
+    /// that they had acknowledged.
     private func drawOutside() -> (nodes: [Int], isCutOff: Bool) {
         let lost = members.indices.filter { hosts[$0].isLost }
         let replaced = members.indices.filter { hosts[$0].wasReplaced && !hosts[$0].isLost }
@@ -60,7 +62,7 @@ extension Engine {
         return (order.prefix(1 + random.below(room)).sorted(), random.chance(0.5))
     }
 
-    /// Whether more nodes are lost for good than the system can do without: then nothing is to be expected.
+    /// Whether more nodes are permanently lost than the system tolerates, so that progress can't be expected.
     var isBeyondRepair: Bool { !world.model.bears(theLossOf: Set(members.indices.filter { hosts[$0].isLost })) }
 
     /// Begins to wait until the healed replicas agree.

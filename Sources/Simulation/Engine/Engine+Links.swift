@@ -3,10 +3,10 @@ import ProtocolKit
 import Workload
 
 extension Engine {
-    /// Whether the system takes links to be reliable: then a fault delays messages and loses none.
+    /// Whether the system assumes reliable links. If so, faults delay messages but never lose them.
     var isLossless: Bool { world.model.links == .reliable }
 
-    /// Sends a message through the network as it is.
+    /// Sends a message under the current network conditions.
     func transmit(_ message: Bytes, from: Int, to peer: NodeID, isOverhead: Bool, cause: Cause) {
         let to = Int(peer.rawValue)
         guard to < members.count, to != from else {
@@ -90,8 +90,7 @@ extension Engine {
         links.stalled[direction].append(slot)
     }
 
-    /// Lets what stands still go on once the link does; one that is cut or leads to a node that is down is scheduled when
-    /// that ends.
+    /// Schedules the delivery of stalled messages. If the link is cut or the receiver is down, this is done later.
     func scheduleUnstall(_ direction: Int) {
         guard links.stalledUntil[direction] != .max, hosts[direction % members.count].isUp || !isLossless else {
             return
@@ -99,7 +98,7 @@ extension Engine {
         queue.push(.unstall, at: max(now, links.stalledUntil[direction]), target: 0, payload: UInt32(direction))
     }
 
-    /// Delivers what stood still, unless the link was clogged again in the meantime.
+    /// Delivers stalled messages, unless the link was clogged again in the meantime.
     func unstall(_ direction: Int) {
         guard links.stalledUntil[direction] <= now, hosts[direction % members.count].isUp || !isLossless else {
             return scheduleUnstall(direction)
@@ -140,10 +139,10 @@ extension Engine {
         }
     }
 
-    /// Breaks the connection of two nodes; the ends that are up notice it some time later, after what still arrives.
+    /// Breaks the connection between two nodes. Running nodes notice after a delay and after the last delivery.
     ///
     /// - Parameters:
-    ///   - cutsFlight: whether what is on its way is lost.
+    ///   - cutsFlight: whether messages in flight are lost.
     ///   - isSlow: whether it takes a time-out to notice.
     func breakLink(_ a: Int, _ b: Int, cutsFlight: Bool, isSlow: Bool) {
         guard links.isUp(a, b) else {

@@ -3,7 +3,7 @@ import Workload
 
 /// The effect of a crash on unsynced data.
 enum CrashLoss {
-    /// A random part: what is left is what was written first.
+    /// A random prefix survives.
     case randomPart
     case everything
     /// The remaining data ends within a record.
@@ -11,7 +11,7 @@ enum CrashLoss {
 }
 
 extension Engine {
-    /// Starts a node with what its disk holds, or finds that it can't.
+    /// Starts a node from its disk, unless the disk is full or damaged.
     func start(_ index: Int) {
         let host = hosts[index]
         guard !host.isUp, host.isStarting else { return }
@@ -28,7 +28,7 @@ extension Engine {
 
     func begin(_ index: Int, _ host: Host, _ recovered: Recovery) {
         var recovery = recovered
-        // A replacement that has stored nothing yet remembers no more than it did at its first start.
+        // A node remains a replacement until it has stored something.
         host.isReplaced = host.isReplaced && host.disk.isEmpty
         recovery.isReplacement = host.isReplaced
         if host.isReplaced { coverage.replacements += 1 }
@@ -52,7 +52,7 @@ extension Engine {
         host.isUp = false
         host.isLost = !world.model.restarts
         system.stopNode(index)
-        // Draws of its own: leaving a kill out changes no other draw.
+        // Use a separate random stream, so that omitting a kill changes no other draw.
         var random = faultDetails(index)
         loseUnsynced(index, host, loss, &random)
         host.reset()
@@ -83,7 +83,7 @@ extension Engine {
         }
     }
 
-    /// Hands an event to a node: at once, or in a turn with others.
+    /// Delivers an event to a node, either immediately or batched with others in one pass.
     func deliver(_ event: NodeEvent, to index: Int, cause: Cause, generation: UInt32 = 0) {
         let host = hosts[index]
         guard host.isUp else { return }
@@ -103,7 +103,7 @@ extension Engine {
         endPass(index, host, cause: cause)
     }
 
-    /// Steps a random number of the inputs at hand, then ends the turn.
+    /// Handles a random number of the queued inputs, then ends the pass.
     func takeTurn(_ index: Int) {
         let host = hosts[index]
         guard host.isUp, host.isPassScheduled else { return }
@@ -114,7 +114,7 @@ extension Engine {
         if count > 1 { coverage.batchedPasses += 1 }
         let incarnation = host.incarnation
         var cause = Cause()
-        // The inbox is closed to direct delivery while the turn lasts.
+        // Block direct delivery during the pass.
         host.isPassScheduled = true
         for _ in 0..<count {
             let arrival = host.inbox[host.inboxHead]

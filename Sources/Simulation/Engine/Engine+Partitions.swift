@@ -2,7 +2,7 @@ import ProtocolKit
 import Workload
 
 extension Engine {
-    /// Loses what some nodes send to others.
+    /// Blocks messages from one set of nodes to another.
     func block(_ from: [Int], _ to: [Int]) {
         coverage.partitions += 1
         for a in from {
@@ -10,7 +10,7 @@ extension Engine {
         }
     }
 
-    /// Lets nothing through in one direction; reliable links deliver it once that ends.
+    /// Blocks one direction. Reliable links deliver the blocked messages after healing.
     private func cut(_ direction: Int) {
         if isLossless { links.stalledUntil[direction] = .max } else { links.isBlocked[direction] = true }
     }
@@ -41,8 +41,8 @@ extension Engine {
         }
     }
 
-    /// Lets messages of two nodes through again. A connection that was deaf in one direction breaks, as TCP's would in
-    /// the end: its ends learn that something may be lost.
+    /// Unblocks the link between two nodes. A connection that was blocked in one direction breaks, as it eventually
+    /// would with TCP, so both ends learn that messages may be lost.
     private func unblock(_ a: Int, _ b: Int) {
         let there = links.direction(a, b)
         let back = links.direction(b, a)

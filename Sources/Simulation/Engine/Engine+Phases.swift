@@ -8,7 +8,7 @@ extension Engine {
         if trace.isOn { trace.line(now, "-- operations and faults begin") }
         queue.push(.phaseEnd, at: now + options.chaosLimitNanoseconds, target: 0, payload: Phase.chaos.rawValue)
         beginFaults()
-        // Where costs are counted, one user acts at a time.
+        // When costs are counted, one user acts at a time.
         for user in options.countsCosts ? 0..<1 : users.indices {
             scheduleUser(user, after: drawPause(user, afterError: false))
         }
@@ -47,7 +47,7 @@ extension Engine {
         scheduleUser(0, after: 1)
     }
 
-    /// A phase has taken all the time it may.
+    /// Handles the expiry of a phase's time limit.
     func phaseTimeIsUp(_ number: UInt32) {
         guard number == phase.rawValue else { return }
         switch phase {

@@ -19,9 +19,9 @@ struct User {
 
 @usableFromInline
 enum NextOperation {
-    /// One of the prologue or the epilogue.
+    /// An operation of the prologue or epilogue.
     case scripted(Int)
-    /// The one that must follow the last.
+    /// The required follow-up to the previous operation.
     case followUp
     case drawn
 }
@@ -46,7 +46,7 @@ extension Engine {
     func userGoesOn(_ user: Int) {
         users[user].isScheduled = false
         let client = user / options.usersPerClient
-        // The users of a client that is down go on with the next one.
+        // If the client is down, its users resume when it restarts.
         guard clients[client].isUp, !users[user].isWaiting, let next = nextOperation(user) else { return }
         operationCount &+= 1
         users[user].operation = OperationID(operationCount &* UInt64(users.count) &+ UInt64(user))
@@ -78,7 +78,7 @@ extension Engine {
         }
     }
 
-    /// The user whose operation a client ends; nil, which breaks the contract, where that operation isn't under way.
+    /// The user that owns a completed operation. Reports a contract violation and returns nil if it isn't in flight.
     @usableFromInline
     func user(ending id: OperationID, at client: Int) -> Int? {
         let user = Int(id.rawValue % UInt64(users.count))
@@ -87,7 +87,7 @@ extension Engine {
         return nil
     }
 
-    /// Whether operations that must follow others are begun now.
+    /// Whether follow-up operations are issued in the current phase.
     @usableFromInline
     var takesFollowUps: Bool { phase == .chaos || phase == .recovery }
 
@@ -95,8 +95,8 @@ extension Engine {
     ///
     /// - Parameters:
     ///   - isAnswered: whether it was answered.
-    ///   - isKnown: whether its effect is known; what isn't answered had none then.
-    ///   - pause: how long to wait before the operation that must follow, or nil where none must.
+    ///   - isKnown: whether its effect is known. If true for an unanswered operation, it had no effect.
+    ///   - pause: the delay before the follow-up operation, or nil if there is none.
     @usableFromInline
     func endOperation(_ user: Int, isAnswered: Bool, isKnown: Bool, followUpAfter pause: UInt64?) {
         underWay -= 1

@@ -2,8 +2,8 @@ import ByteCoding
 import ProtocolKit
 import Workload
 
-/// The phases of a run: VOPR's two (safety under faults, then progress without them) between prologue and epilogue, and
-/// the quiet in which replicas come to agree.
+/// The phases of a run. Chaos (safety under faults) and recovery (liveness without them) are VOPR's two phases; in the
+/// quiet phase replicas converge.
 @usableFromInline
 enum Phase: UInt32 {
     case prologue, chaos, recovery, epilogue, quiet, finished
@@ -11,9 +11,8 @@ enum Phase: UInt32 {
 
 /// Runs one seed: virtual time, network, disks, clocks, crashes and users.
 ///
-/// This code knows no system's types and is compiled once. Nodes and clients are steps of a ``SystemUnderTest``, and what
-/// they say to each other is bytes here, as on a real network. Its properties are unchecked for the reason that ``Host``
-/// gives.
+/// The engine isn't generic, so it is compiled once. It steps nodes and clients through a ``SystemUnderTest`` and
+/// carries their messages as bytes, like a real network. See ``Host`` for why exclusivity checks are disabled.
 @usableFromInline
 final class Engine {
     /// Hands an event to a node.
@@ -35,7 +34,7 @@ final class Engine {
     let root: SeededGenerator
     /// The random delays between clients and nodes, by client and node.
     @exclusivity(unchecked) var clientRandom: [SeededGenerator]
-    /// Nanoseconds that the distance between a client and a node takes at least, by client and node.
+    /// The minimum propagation delay in nanoseconds, by client and node.
     let clientDistance: [UInt64]
 
     @exclusivity(unchecked) @usableFromInline var hosts: [Host] = []
@@ -46,7 +45,6 @@ final class Engine {
     @exclusivity(unchecked) var reads = Slab<(part: SnapshotPart, incarnation: UInt64)>()
 
     @exclusivity(unchecked) var clients: [SimulatedClient]
-    /// How many clients are paused.
     @exclusivity(unchecked) var pausedClients = 0
     @exclusivity(unchecked) var connections: [SimulatedConnection] = []
     /// The connection that a client uses to a node, -1 for none, by client and node.
@@ -60,17 +58,17 @@ final class Engine {
     @exclusivity(unchecked) var operationCount = UInt64(0)
     @exclusivity(unchecked) var started = 0
     @exclusivity(unchecked) var underWay = 0
-    /// How far prologue or epilogue is.
+    /// The index of the next operation in the prologue or epilogue.
     @exclusivity(unchecked) var scriptPosition = 0
 
     let world: FaultWorld
     @exclusivity(unchecked) var nemesis: Nemesis?
     @exclusivity(unchecked) var chaosBegan = UInt64(0)
-    /// The faults that struck, and what ended them, as a script that lets them strike again.
+    /// The faults injected and healed so far, as a replayable script.
     @exclusivity(unchecked) var struck: [ScheduledFault] = []
-    /// Which nodes the faults were ended for.
+    /// Whether each node was healed.
     @exclusivity(unchecked) var isHealed: [Bool]
-    /// When the replicas have to agree.
+    /// The deadline for replicas to converge.
     @exclusivity(unchecked) var quietUntil = UInt64(0)
     /// Nodes that refused to start with a damaged disk.
     @exclusivity(unchecked) var detected: [Halt] = []
@@ -117,7 +115,7 @@ final class Engine {
         current = Array(repeating: -1, count: places.count)
         isClientBlocked = Array(repeating: false, count: places.count)
         clients = (0..<options.clients).map { client in
-            // Where clients are no part of the algorithm they have perfect clocks.
+            // Clients have perfect clocks unless they take part in the algorithm.
             var random = root.split(11).split(UInt64(client))
             return SimulatedClient(
                 clock: drawClock(
@@ -133,7 +131,7 @@ final class Engine {
             host.clock = drawClock(&host.startRandom, options.clocks, isExact: options.countsCosts)
             host.isStarting = true
             hosts.append(host)
-            // Where costs are counted every node is there before the client, which so stays where it is told to begin.
+            // When costs are counted, all nodes start before the client, so that it stays with its preferred node.
             let delay = host.startRandom.below(UInt64(1_000_000))
             queue.push(.start, at: options.countsCosts ? now : now + delay, target: node, payload: 0)
         }
@@ -211,7 +209,7 @@ final class Engine {
         return drawDelay(&links.random[direction], links.distance[direction])
     }
 
-    /// One delay of a message between a client and a node, by their place.
+    /// Draws a message delay for the client-node pair with this index.
     func drawClientDelay(_ place: Int) -> UInt64 {
         if options.countsCosts { return CostMeter.delayNanoseconds }
         return drawDelay(&clientRandom[place], clientDistance[place])
@@ -225,7 +223,7 @@ final class Engine {
     }
 }
 
-/// Clocks as wrong as the options allow; exact ones start together.
+/// Draws a clock with errors within the options' bounds. Exact clocks have no offset.
 func drawClock(_ random: inout SeededGenerator, _ options: ClockOptions, isExact: Bool) -> SimulatedClock {
     if isExact { return SimulatedClock() }
     let offset = random.below(UInt64.seconds(1_000))

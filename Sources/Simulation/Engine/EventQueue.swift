@@ -32,9 +32,9 @@ enum EventKind: UInt8 {
     case clientGone
     /// Timer `payload` of client `target`.
     case clientTimer
-    /// User `payload` goes on.
+    /// User `payload` starts its next operation.
     case user
-    /// The fault kind `payload` strikes.
+    /// A random fault of kind `payload` is injected.
     case strike
     /// The scheduled fault `payload` happens.
     case fault
@@ -44,7 +44,7 @@ enum EventKind: UInt8 {
     case settle
     /// The time for phase `payload` is up.
     case phaseEnd
-    /// Client `target` starts anew.
+    /// Client `target` restarts.
     case clientStart
 }
 
@@ -110,7 +110,7 @@ struct EventQueue {
     }
 }
 
-/// Values kept under small numbers that are used again.
+/// Stores values in numbered slots that are reused.
 struct Slab<Element> {
     var elements: [Element?] = []
     var free: [UInt32] = []
@@ -130,7 +130,7 @@ struct Slab<Element> {
         return element
     }
 
-    /// Takes out what was inserted; each slot can be taken once.
+    /// Removes and returns the element in an occupied slot.
     mutating func take(_ slot: UInt32) -> Element {
         guard let element = elements[Int(slot)].take() else { preconditionFailure("slot \(slot) is empty") }
         free.append(slot)

@@ -29,11 +29,11 @@ enum ClientEvent {
     case timer(TimerID)
 }
 
-/// An event that waits for its node's turn.
+/// An event that waits for its node's next pass.
 struct Arrival {
     var event: NodeEvent
     var cause: Cause
-    /// Of a timer: the generation that came due; of a link: the connection that is up.
+    /// For a timer, the generation that fired; for a link, the connection's epoch.
     var generation: UInt32
 }
 
@@ -55,7 +55,7 @@ struct Held {
 struct Flight {
     var message: Bytes
     var from: Int
-    /// The connection that carries it; nil for one that outlives connections.
+    /// The epoch of the connection that carries the message; nil if it isn't tied to a connection.
     var epoch: UInt32?
     var cause: Cause
 }
@@ -63,7 +63,7 @@ struct Flight {
 /// A request, response or notice on its way.
 struct ClientFlight {
     var content: Bytes
-    /// The request that it is or answers; nil for a notice.
+    /// The ID of the request; nil for a notice.
     var id: RequestID?
     var connection: Int
     var cause: Cause

@@ -1,8 +1,10 @@
 import ProtocolKit
 import Workload
 
-/// The machine that a node runs on. One thread runs an engine and its hosts, step after step, so that their properties
-/// are not checked for overlapping access: the checks took a third of the time.
+/// The machine that a node runs on.
+///
+/// One thread runs an engine and its hosts sequentially, so exclusivity checks are disabled. They took a third of the
+/// run time.
 @usableFromInline
 final class Host {
     @exclusivity(unchecked) @usableFromInline var disk: SimulatedDisk
@@ -30,17 +32,17 @@ final class Host {
     @exclusivity(unchecked) var hasUnannouncedSync = false
     @exclusivity(unchecked) var incarnation = UInt64(0)
     @exclusivity(unchecked) var syncFactor = UInt64(1)
-    /// The fault that strikes during the next sync.
+    /// The fault to inject during the next sync.
     @exclusivity(unchecked) var strikeAtNextSync: Strike?
-    /// A crash that waits for something to be unsynced.
+    /// A crash deferred until there are unsynced writes.
     @exclusivity(unchecked) var crashAtNextSync: Fault?
-    /// The point of its algorithm at which it is to be killed, and what ends that.
+    /// The crash point at which to kill the node; `strikeAtPoint` holds the matching restart.
     @exclusivity(unchecked) var awaitedPoint: String?
     @exclusivity(unchecked) var strikeAtPoint: Strike?
     /// The next sync fails.
     @exclusivity(unchecked) var failsNextSync = false
     @exclusivity(unchecked) var isDiskFull = false
-    /// It can't start any more: its disk is damaged, or nodes of this system never start again.
+    /// Whether the node can never restart, because its disk is damaged or the system is crash-stop.
     @exclusivity(unchecked) var isLost = false
     /// Its disk was lost, and nothing has been stored since.
     @exclusivity(unchecked) var isReplaced = false {
@@ -48,7 +50,7 @@ final class Host {
     }
     @exclusivity(unchecked) var wasReplaced = false
 
-    /// The random durations of syncs, turns and starts.
+    /// The random durations of syncs, passes and starts.
     @exclusivity(unchecked) var diskRandom: SeededGenerator
     @exclusivity(unchecked) var passRandom: SeededGenerator
     @exclusivity(unchecked) var startRandom: SeededGenerator

@@ -7,7 +7,7 @@ struct Strike {
     var nanoseconds = UInt64(0)
     /// The fault during the node's next sync, in place of ``faults``.
     var duringSync: Fault?
-    /// The ending only counts from the moment when the node reaches the point at which it is killed.
+    /// Whether the fault's duration starts only when the node reaches its crash point.
     var isAtPoint = false
 }
 
@@ -18,9 +18,9 @@ struct Nemesis {
     private let clients: Int
     private let jump: UInt64
     private var random: SeededGenerator
-    /// The random times of fault kinds that only some systems have, by kind.
+    /// Separate random streams, by kind, for the faults that only some systems support.
     private var ownRandom: [SeededGenerator]
-    /// Nodes that may lose what they had promised to remember; never more than the system bears.
+    /// Nodes that may lose their durable state; never more than the system tolerates.
     private var victims: [NodeID] = []
 
     init(rates: FaultRates, world: FaultWorld, clients: Int, clocks: ClockOptions, random: SeededGenerator) {
@@ -32,7 +32,7 @@ struct Nemesis {
         ownRandom = FaultRates.Kind.allCases.map { random.split(UInt64($0.rawValue)) }
     }
 
-    /// Nanoseconds until the next strike of a kind, or nil when it never strikes.
+    /// Nanoseconds until the next fault of a kind, or nil if the kind is disabled.
     mutating func pause(before kind: FaultRates.Kind) -> UInt64? {
         guard rates[kind].interval > 0, world.allows(kind) else { return nil }
         return drawing(for: kind) { 1 + UInt64($0.random.exponential(mean: Double($0.rates[kind].interval))) }
@@ -105,7 +105,7 @@ struct Nemesis {
 
     private mutating func drawJump() -> Int64 { Int64(random.below(2 * jump + 1)) - Int64(jump) }
 
-    /// The node itself where it remembers enough after a crash; otherwise one that may be lost.
+    /// The node to crash: `node` if it can recover, otherwise a node whose loss the system tolerates.
     private mutating func crashing(_ node: NodeID) -> NodeID {
         world.losesAllInCrash || !world.model.restarts ? victim(node) : node
     }
@@ -133,7 +133,7 @@ struct Nemesis {
 
     private var all: [NodeID] { (0..<UInt32(world.nodes)).map(NodeID.init) }
 
-    /// The node itself where it may still lose its disk, or one that has.
+    /// Returns `node` if the system tolerates losing its disk too, otherwise an earlier victim.
     private mutating func victim(_ node: NodeID) -> NodeID {
         if victims.contains(node) { return node }
         if world.model.bears(theLossOf: Set((victims + [node]).map { Int($0.rawValue) })) {

@@ -2,16 +2,16 @@ import ProtocolKit
 
 /// The timers of one node or client.
 ///
-/// A timer that is set again later keeps its event in the queue, which finds the new deadline when it comes up: a
-/// time-out that every message puts off costs no events.
+/// Postponing a timer leaves its event in the queue; when the event fires, it is rescheduled for the new deadline. So a
+/// time-out that every message resets needs no event per message.
 @usableFromInline
 struct TimerTable {
     struct Timer {
         /// When it is due, 0 when it isn't set.
         var deadline = UInt64(0)
-        /// When its event comes up, 0 when it has none.
+        /// When its queued event fires; 0 if there is none.
         var queuedAt = UInt64(0)
-        /// New with every change: one that has come due and is then set or cancelled isn't handed over.
+        /// Changes with every update, so that an expired timer isn't delivered if it has since been reset or cancelled.
         var generation = UInt32(0)
     }
 
@@ -74,7 +74,7 @@ struct TimerTable {
         return .due(generation: timer.generation)
     }
 
-    /// A timer's event comes up later than it was to.
+    /// Records that a timer's queued event was postponed.
     mutating func delayEvent(_ id: UInt32, from former: UInt64, to time: UInt64) {
         if self[id].queuedAt == former { self[id].queuedAt = time }
     }

@@ -7,19 +7,16 @@ import Workload
     import Darwin
 #endif
 
-/// How long messages are on their way, in nanoseconds, apart from the distance between regions.
+/// The distribution of message delays in nanoseconds, excluding the delay between regions.
 public enum DelayDistribution: Sendable, Hashable {
-    /// All equally long.
     case constant(UInt64)
-    /// Everything between two bounds equally likely.
     case uniform(ClosedRange<UInt64>)
     /// The part above the minimum is exponentially distributed, and cut off at the maximum.
     case exponential(minimum: UInt64, mean: UInt64, maximum: UInt64)
     /// The logarithm is normally distributed with standard deviation `sigma` (0.5 is what measured paths show, 1 has a
-    /// long tail); cut off at the longest.
+    /// long tail); cut off at the maximum.
     case logNormal(median: UInt64, sigma: Double, maximum: UInt64)
 
-    /// One delay.
     public func draw(_ random: inout SeededGenerator) -> UInt64 {
         switch self {
         case .constant(let delay): return delay
@@ -67,7 +64,7 @@ extension DelayDistribution: CustomStringConvertible {
         "constant 300us", "uniform 100us 2ms", "exponential 50us 300us 10ms", "log-normal 300us 0.5 10ms",
     ]
 
-    /// Reads what ``description`` writes; nil where the text is of none of the ``forms``.
+    /// Parses the format of ``description``; nil if the text matches none of the ``forms``.
     public init?(parsing text: String) {
         let words = text.split(separator: " ").map(String.init)
         guard let name = words.first else { return nil }

@@ -1,7 +1,7 @@
 import ProtocolKit
 import Workload
 
-/// The connections between nodes, one for each pair, and what lies in the way of messages.
+/// The connections between nodes, one for each pair, and the faults that affect them.
 struct LinkTable {
     let count: Int
     /// Whether the pair is connected, by pair.
@@ -24,15 +24,15 @@ struct LinkTable {
     var isBlocked: [Bool]
     /// Nanoseconds added to the delay, by direction.
     var extraDelay: [UInt64]
-    /// Nanoseconds that the distance takes at least, by direction.
+    /// The minimum propagation delay in nanoseconds, by direction.
     let distance: [UInt64]
     /// The time until which a path is busy with earlier messages, by direction.
     var busyUntil: [UInt64]
     /// Until when nothing arrives, by direction.
     var stalledUntil: [UInt64]
-    /// The messages that have come and stand still, in order, by direction.
+    /// Stalled messages in arrival order, by direction.
     var stalled: [[UInt32]]
-    /// The random delays and mishaps of each direction. Each has a stream of its own, so that events on one link change
+    /// The random delays and faults of each direction. Each has a stream of its own, so that events on one link change
     /// no draw on another.
     var random: [SeededGenerator]
 
@@ -60,7 +60,7 @@ struct LinkTable {
 
     func pair(_ a: Int, _ b: Int) -> Int { min(a, b) &* count &+ max(a, b) }
 
-    /// The number of the connection that a message leaves by, or nil when it leaves by none that is up.
+    /// The epoch of the connection that the sender uses, or nil if that connection is down.
     func epoch(_ from: Int, _ to: Int) -> UInt32? {
         let pair = pair(from, to)
         return isConnected[pair] && known[direction(from, to)] == epochs[pair] ? epochs[pair] : nil
@@ -72,13 +72,13 @@ struct LinkTable {
     /// The sender has handled the notice that a connection is up.
     mutating func learn(_ from: Int, _ to: Int, epoch: UInt32) { known[direction(from, to)] = epoch }
 
-    /// Takes a message into the queue of a path.
+    /// Adds a message to a link's send queue.
     ///
-    /// - Returns: how long it takes until the last byte has left, or nil where there is no room.
+    /// - Returns: how long it takes until the last byte has left, or nil if the queue is full.
     mutating func admit(_ bytes: Int, on direction: Int, at now: UInt64, _ network: NetworkOptions) -> UInt64? {
         let rate = Double(network.capacityBytesPerSecond) / 1e9
         let waiting = busyUntil[direction] > now ? busyUntil[direction] - now : 0
-        // A message that alone is longer than the queue passes when nothing waits.
+        // A message larger than the queue is accepted if the queue is empty.
         if waiting > 0, Double(waiting) * rate + Double(bytes) > Double(network.queueBytes) { return nil }
         let wait = waiting + UInt64(Double(bytes) / rate)
         busyUntil[direction] = now + wait

@@ -2,23 +2,22 @@ import ProtocolKit
 
 /// An error in a region matrix's text.
 public struct RegionMatrixError: Error, Sendable, Hashable, CustomStringConvertible {
-    /// The line, from 1; nil where the whole is meant.
+    /// The line, from 1; nil if the error concerns the whole text.
     public let line: Int?
     /// The error and its correction.
     public let reason: String
-    /// The line and the reason.
     public var description: String { line.map { "line \($0): \(reason)" } ?? reason }
 }
 
 extension RegionMatrix {
-    /// Most regions of a matrix.
+    /// The maximum number of regions.
     public static let mostRegions = 64
-    /// Longest round trip.
+    /// The longest round trip allowed.
     public static let longest = UInt64.seconds(60)
 
-    /// Reads a matrix: a line for each two regions, `paris tokyo: 225ms`, in any order; regions are placed in the order
-    /// in which they come up. A region's round trip within itself is 0 unless a line says otherwise; `#` begins a
-    /// comment. The form is YAML's, a mapping of pairs to times.
+    /// Reads a matrix: a line for each pair of regions, `paris tokyo: 225ms`, in any order; regions are placed in order
+    /// of appearance. A region's round trip within itself is 0 unless a line says otherwise; `#` begins a comment. The
+    /// format is a YAML mapping of pairs to times.
     ///
     /// - Throws: ``RegionMatrixError`` with the line.
     public init(parsing text: String, name: String) throws(RegionMatrixError) {

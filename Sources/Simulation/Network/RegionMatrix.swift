@@ -1,19 +1,18 @@
 import ProtocolKit
 
-/// How far apart regions are: the round trip between each two of them. Nodes and clients are placed in turn: node 0 and
-/// client 0 in the first region, node 1 and client 1 in the second, and so on round the list.
+/// The round-trip times between regions. Nodes and clients are placed round-robin: node 0 and client 0 in the first
+/// region, node 1 and client 1 in the second, and so on.
 public struct RegionMatrix: Sendable, Hashable {
-    /// The name of the matrix.
     public let name: String
     /// The regions' names, in the order in which nodes are placed.
     public let regions: [String]
-    /// Round trips in nanoseconds between each two regions, by row and column. A message between two takes half of it,
-    /// plus the delay of ``NetworkOptions/delay``.
+    /// Round trips in nanoseconds between regions, by row and column. A message takes half a round trip, plus the delay
+    /// of ``NetworkOptions/delay``.
     public let roundTrips: [[UInt64]]
     /// The mean extra delay of a path, as a share of its shortest time.
     public let jitter: Double
 
-    /// A matrix of its parts; it has to be square and as large as the list of regions.
+    /// Creates a matrix. `roundTrips` must be square, with one row per region.
     public init(name: String, regions: [String], roundTrips: [[UInt64]], jitter: Double = 0.02) {
         precondition(roundTrips.count == regions.count && roundTrips.allSatisfy { $0.count == regions.count })
         self.name = name
@@ -33,7 +32,7 @@ public struct RegionMatrix: Sendable, Hashable {
 }
 
 extension RegionMatrix {
-    /// The matrices with a name.
+    /// The built-in matrices.
     public static let named = [lan, threeRegions, fiveRegions]
 
     /// The named matrix, or nil.

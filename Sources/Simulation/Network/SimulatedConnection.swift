@@ -1,11 +1,11 @@
 import ByteCoding
 import ProtocolKit
 
-/// A client's connection to a node: requests arrive in order and are answered in order, as RESP has it.
+/// A client's connection to a node: requests arrive in order and are answered in order, as in RESP.
 final class SimulatedConnection {
     let client: Int
     let node: Int
-    /// Whether the client thinks of it as being made or made.
+    /// Whether the client is still connecting.
     @exclusivity(unchecked) var isConnecting = true
     @exclusivity(unchecked) var isOpenAtClient = false
     @exclusivity(unchecked) var isOpenAtNode = false
@@ -20,7 +20,7 @@ final class SimulatedConnection {
     @exclusivity(unchecked) var head = 0
     @exclusivity(unchecked) var firstUnanswered = UInt64(0)
 
-    /// Notices, each with the sequence number of the first request whose answer may come behind it.
+    /// Notices, each with the sequence number of the first request whose answer may follow it.
     @exclusivity(unchecked) var notices: [(behind: UInt64, content: Bytes, cause: Cause)] = []
 
     init(client: Int, node: Int) {
@@ -28,13 +28,13 @@ final class SimulatedConnection {
         self.node = node
     }
 
-    /// Takes an arrived request in; its sequence number.
+    /// Registers a received request and returns its sequence number.
     func admit(_ id: RequestID) -> UInt64 {
         unanswered.append((id, nil, Cause()))
         return firstUnanswered + UInt64(unanswered.count - head - 1)
     }
 
-    /// Puts an answer in its place; false when there is no such request or it has its answer.
+    /// Stores a response. Returns false if the request is unknown or already answered.
     func settle(_ sequence: UInt64, _ response: Bytes, cause: Cause) -> Bool {
         guard sequence >= firstUnanswered else { return false }
         let place = head + Int(sequence - firstUnanswered)
@@ -44,12 +44,12 @@ final class SimulatedConnection {
         return true
     }
 
-    /// How many requests lie between the first without an answer sent and the last that has one.
+    /// The number of requests from the first with an unsent response through the last whose response is ready.
     var answersWaiting: UInt64 {
         UInt64((unanswered[head...].lastIndex { $0.response != nil } ?? head - 1) - head + 1)
     }
 
-    /// The next notice, if all answers are sent that were given before it.
+    /// The next notice, once all earlier responses have been sent.
     func nextNotice() -> (content: Bytes, cause: Cause)? {
         guard let next = notices.first, next.behind <= firstUnanswered else { return nil }
         notices.removeFirst()

@@ -1,15 +1,15 @@
 import ProtocolKit
 
-/// Which faults strike while operations run. They are healed before progress is required.
+/// The faults to inject while operations run. They are healed before progress is required.
 public enum FaultPlan: Sendable {
-    /// None.
     case none
-    /// These, at these times in nanoseconds after the prologue.
+    /// The given faults, at times measured from the end of the prologue.
     case script([ScheduledFault])
     /// Drawn from the seed.
     ///
-    /// With `swarm`, each kind of fault is left out of about half of the seeds, and what is left strikes more or less
-    /// often (Groce et al., "Swarm testing", ISSTA 2012): a kind that is always there can mask what another would show.
+    /// With `swarm`, each kind of fault is disabled for about half of the seeds, and the rates of the others vary
+    /// (Groce et al., "Swarm testing", ISSTA 2012). A kind that is always present can mask bugs that another would
+    /// expose.
     case random(FaultRates, swarm: Bool = true)
 }
 
@@ -17,9 +17,7 @@ public enum FaultPlan: Sendable {
 public struct ScheduledFault: Sendable, Hashable {
     /// Nanoseconds after the prologue.
     public var nanoseconds: UInt64
-    /// The fault itself.
     public var fault: Fault
-    /// A fault at a time.
     public init(at nanoseconds: UInt64, _ fault: Fault) {
         self.nanoseconds = nanoseconds
         self.fault = fault

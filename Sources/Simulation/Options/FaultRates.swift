@@ -1,18 +1,18 @@
 import ProtocolKit
 
-/// How often each kind of fault strikes and how long it lasts. Strikes of a kind are a Poisson process.
+/// The frequency and duration of each kind of fault. Faults of one kind arrive as a Poisson process.
 public struct FaultRates: Sendable, Hashable {
-    /// A kind of fault that strikes by itself; the raw value is its position in all.
+    /// A kind of randomly injected fault. The raw value is its index in `allCases`.
     public enum Kind: UInt8, CaseIterable, Sendable {
-        /// A node is killed and restarted; every other time during its next sync, where most can be lost.
+        /// A node is killed and restarted. Half of the crashes happen during its next sync, when the most can be lost.
         case crash
         /// All nodes are killed at once and restarted.
         case blackout
         /// A node is paused and resumed.
         case pause
-        /// Nodes and clients are cut in two.
+        /// Nodes and clients are split into two groups.
         case partition
-        /// One node isn't heard by another, or by all others.
+        /// Messages between one node and one or all others are lost in one direction.
         case oneWay
         /// A link is slow.
         case slowLink
@@ -26,48 +26,46 @@ public struct FaultRates: Sendable, Hashable {
         case clockJump
         /// A node is killed while it writes, and a record is cut short.
         case tornWrite
-        /// A sync fails, at which the node stops.
+        /// A sync fails, and the node stops.
         case syncError
         /// A disk has no room for a while.
         case diskFull
         /// A bit on a disk is flipped, and its node is killed.
         case bitFlip
-        /// A record went to a place that isn't its own, and the node is killed.
+        /// A record is written to the wrong offset, and the node is killed.
         case misdirectedWrite
         /// A node starts again with an empty disk.
         case wipe
         /// A node is killed at a named point of its algorithm and restarted.
         case crashPoint
-        /// A client is killed and started anew.
+        /// A client is killed and restarted.
         case clientCrash
         /// A client is paused and resumed.
         case clientPause
         /// A client's wall clock jumps.
         case clientClockJump
 
-        /// Whether only some systems can have it. Such a kind draws from a stream of its own, so that it changes no run of
-        /// the others.
+        /// Whether only some systems support this kind. Such kinds use their own random streams, so that they don't
+        /// change the runs of other systems.
         public var isParticular: Bool { rawValue >= Kind.crashPoint.rawValue }
 
-        /// The name on the command line: that of the fault, or a word for several.
+        /// The name on the command line.
         public var name: String {
             if self == .slowLink { return "delay" }
             return "\(self)".map { $0.isUppercase ? "-" + $0.lowercased() : "\($0)" }.joined()
         }
     }
 
-    /// One kind's mean interval and how long each strike lasts, both in nanoseconds; an interval of 0 means never.
+    /// One kind's mean interval and how long each fault lasts, both in nanoseconds; an interval of 0 means never.
     public struct Rate: Sendable, Hashable {
-        /// Mean time between strikes.
+        /// Mean time between faults.
         public var interval: UInt64
         /// Shortest and longest duration.
         public var duration: ClosedRange<UInt64>
-        /// A rate of its parts.
         public init(every interval: UInt64, lasting duration: ClosedRange<UInt64> = 0...0) {
             self.interval = interval
             self.duration = duration
         }
-        /// Never.
         public static let never = Rate(every: 0)
     }
 
@@ -78,7 +76,6 @@ public struct FaultRates: Sendable, Hashable {
         rates = Array(repeating: .never, count: Kind.allCases.count)
     }
 
-    /// The rate of a kind.
     public subscript(kind: Kind) -> Rate {
         get { rates[Int(kind.rawValue)] }
         set { rates[Int(kind.rawValue)] = newValue }

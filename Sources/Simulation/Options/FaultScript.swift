@@ -2,13 +2,13 @@ import ProtocolKit
 
 /// A script of faults as text: `@1s kill 0; @1500ms restart 0`. Times count from the end of the prologue.
 public enum FaultScript {
-    /// Most faults of a script.
+    /// The maximum number of faults in a script.
     public static let bound = 100_000
 
     /// A script without faults.
     public static let empty = "@"
 
-    /// The text; ``read(_:)`` gives back the same faults.
+    /// Formats faults as a script that ``read(_:)`` can parse.
     public static func write(_ faults: [ScheduledFault]) -> String {
         guard !faults.isEmpty else { return empty }
         return faults.map { "@\(DurationText.write($0.nanoseconds)) \($0.fault)" }.joined(separator: "; ")
@@ -16,7 +16,7 @@ public enum FaultScript {
 
     /// The faults of a text, in the order written. `restart` without a node starts the one that was killed last before it.
     ///
-    /// - Throws: `FaultTextError` that names what is possible.
+    /// - Throws: `FaultTextError` listing the valid forms.
     public static func read(_ text: String) throws(FaultTextError) -> [ScheduledFault] {
         var parts: [(time: UInt64, text: String)] = []
         if text == empty { return [] }
@@ -31,7 +31,7 @@ public enum FaultScript {
         }
         var sequence = FaultSequence()
         var faults = parts.map { ScheduledFault(at: $0.time, .heal) }
-        // Which node was killed last is a matter of time, not of the order written.
+        // "Killed last" refers to the faults' times, not their order in the text.
         for place in parts.indices.sorted(by: { (parts[$0].time, $0) < (parts[$1].time, $1) }) {
             faults[place] = ScheduledFault(at: parts[place].time, try sequence.read(parts[place].text))
         }

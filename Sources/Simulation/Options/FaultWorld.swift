@@ -1,20 +1,19 @@
 import ProtocolKit
 
-/// The faults that a system on so many nodes is expected to tolerate.
+/// The faults that a system of a given size is expected to tolerate.
 ///
-/// This is the one place where its `FaultModel` becomes faults: random faults keep to it, and each omitted kind can be
-/// explained.
+/// This is the only place that maps a `FaultModel` to faults. Random faults stay within the model, and each excluded
+/// kind has a stated reason.
 public struct FaultWorld: Sendable, Hashable {
-    /// Number of nodes.
     public let nodes: Int
     /// The faults that the system claims to tolerate.
     public let model: FaultModel
-    /// How durable what was said to be durable is.
+    /// The durability of acknowledged writes.
     public let durability: Durability
     /// Where in its algorithm a node can be killed.
     public let crashPoints: [CrashPoint]
 
-    /// The faults that a system on so many nodes tolerates.
+    /// The faults that a system of the given size tolerates.
     @inlinable
     public init<System: ClusterSystem>(_ system: System, nodes: Int, durability: Durability) {
         self.init(
@@ -34,10 +33,10 @@ public struct FaultWorld: Sendable, Hashable {
     /// Whether a node that has lost its disk can be started again.
     var canReplace: Bool { model.replacesNodes && model.tolerated > 0 }
 
-    /// Whether a kind of fault leaves the system's promises within reach.
+    /// Whether the system is expected to tolerate a kind of fault.
     public func allows(_ kind: FaultRates.Kind) -> Bool { objection(to: kind) == nil }
 
-    /// Why a kind of fault doesn't strike; nil where it may.
+    /// The reason why a kind of fault is excluded; nil if it is allowed.
     public func objection(to kind: FaultRates.Kind) -> String? {
         let hasDisk = durability != .memory
         let needsDisk = hasDisk ? nil : "nothing is on disk with durability memory"
@@ -65,7 +64,7 @@ public struct FaultWorld: Sendable, Hashable {
 
     private var needsClients: String? { model.includesClients ? nil : "clients are no part of the algorithm" }
 
-    /// Why messages are neither lost nor repeated nor overtaken; nil where they may be.
+    /// The reason why message loss, duplication and reordering are excluded; nil if they are allowed.
     public var objectionToMishaps: String? { model.links == .lossy ? nil : "links are taken to be reliable" }
 
     /// Options without the faults that the system isn't expected to tolerate.

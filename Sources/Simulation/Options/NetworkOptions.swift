@@ -1,34 +1,33 @@
 import ProtocolKit
 
-/// How the simulated network behaves. Without loss, duplication and reordering it is TCP's: first in, first out, and
-/// messages are lost only with their connection, which both ends are told.
+/// How the simulated network behaves. Without loss, duplication and reordering it acts like TCP: delivery is FIFO, and
+/// messages are lost only if the connection breaks, which both ends notice.
 public struct NetworkOptions: Sendable, Hashable {
     /// How long a message takes within a region.
     public var delay = DelayDistribution.exponential(
         minimum: .microseconds(50), mean: .microseconds(300), maximum: .milliseconds(10))
-    /// How far apart nodes and clients are beside that.
+    /// The additional delays between regions.
     public var regions = RegionMatrix.lan
-    /// Probability that a message between nodes is lost without a word, from the moment when faults begin.
+    /// Probability that a message between nodes is silently lost, once faults begin.
     public var loss = 0.0
-    /// Probability that a message between nodes arrives twice, likewise.
+    /// Probability that a message between nodes arrives twice, once faults begin.
     public var duplication = 0.0
-    /// Probability that a message between nodes can be overtaken, likewise.
+    /// Probability that a message between nodes can be overtaken, once faults begin.
     public var reordering = 0.0
-    /// Whether a seed that draws a network of its own draws loss, duplication and reordering too.
+    /// Whether varying the network by seed also varies loss, duplication and reordering.
     public var variesMishaps = true
-    /// Bytes a second that the path from one node to another carries; 0 for any number.
+    /// The bandwidth of each direction of a link; 0 for unlimited.
     public var capacityBytesPerSecond = UInt64(0)
-    /// Bytes that wait for a path at most: where more would, the connection breaks, as the real runtime has it.
+    /// The size of a link's send queue. An overflow breaks the connection, as in the real runtime.
     public var queueBytes = UInt64(1) << 20
     /// Longest time until the ends of a broken connection notice, in nanoseconds.
     public var detectionNanoseconds = UInt64.milliseconds(50)
-    /// The usual network.
     public init() {}
 }
 
 extension SimulationOptions {
-    /// Spreads nodes and clients over regions, and lets time-outs of clients and connections allow for the distance.
-    /// Time-outs of the system are options of its own.
+    /// Spreads nodes and clients over regions and extends client and connection time-outs to match. The system's own
+    /// time-outs are separate options.
     public mutating func spread(over regions: RegionMatrix) {
         network.regions = regions
         network.detectionNanoseconds += 2 * regions.longestRoundTrip

@@ -8,9 +8,10 @@ import Workload
 #endif
 
 extension SimulationOptions {
-    /// These options with everything that the seed decides: which faults strike and how often, and where
-    /// ``variesBySeed`` says so, the network, disks, clocks, load and rare options of the system. The result draws
-    /// nothing further.
+    /// Resolves the options that depend on the seed.
+    ///
+    /// These are the kinds and rates of faults and, with ``variesBySeed``, the network, disks, clocks, load and the
+    /// system's rare options. Resolving the result again changes nothing.
     public func drawn(for system: SimulatedSystem) -> SimulationOptions {
         var options = self
         var random = SeededGenerator(seed: seed).split(8)
@@ -49,7 +50,7 @@ extension FaultRates {
     fileprivate func drawn(_ random: inout SeededGenerator) -> FaultRates {
         var drawn = self
         for kind in Kind.allCases {
-            // A stream for each: a kind that is added changes no other.
+            // Each kind has its own stream, so that adding a kind doesn't affect the others.
             var own = random.split(UInt64(kind.rawValue))
             drawn[kind].interval = own.chance(0.5) ? own.scaled(self[kind].interval, 0.4...2.5) : 0
         }
@@ -87,7 +88,7 @@ extension ClockOptions {
 }
 
 extension SeededGenerator {
-    /// A number between two bounds of which the logarithm is uniform: every factor equally likely.
+    /// Draws from a log-uniform distribution.
     fileprivate mutating func logUniform(_ range: ClosedRange<Double>) -> Double {
         range.lowerBound * exp(unitInterval() * log(range.upperBound / range.lowerBound))
     }

@@ -7,34 +7,30 @@ public struct SimulationOptions: Sendable {
     public var variant = VariantOptions()
     /// A planted fault of the system, by name.
     public var mutation: String?
-    /// Number of nodes.
     public var nodes: Int
-    /// Number of clients.
     public var clients = 3
     /// Users of each client, each with one operation under way.
     public var usersPerClient = 2
-    /// Operations that all users start together while faults strike.
+    /// The total number of operations started during the fault phase.
     public var operations = 500
     /// The load; its seed is mixed with ``seed``.
     public var workload: WorkloadOptions
     /// The seed of all random choices.
     public var seed: UInt64
-    /// The faults.
     public var faults = FaultPlan.none
-    /// How durable what nodes call durable is: a crash takes what isn't. In memory a crash takes everything, so that nodes
-    /// crash only where the system can replace them; buffered writes survive the process and no disk fault touches them.
+    /// The durability of acknowledged writes.
+    ///
+    /// With `memory` a crash loses everything, so nodes crash only if the system can replace them. Buffered writes
+    /// survive a process crash and aren't affected by disk faults.
     public var durability = Durability.synced
-    /// Whether each seed draws a network, disks, clocks, a load and rare options of the system of its own.
+    /// Whether the seed also varies the network, disks, clocks, load and the system's rare options.
     public var variesBySeed = false
-    /// Whether half of the runs heal no more than a quorum once the faults end, where the system tolerates it.
+    /// Whether half of the runs heal no more than a quorum once the faults end, if the system tolerates it.
     public var healsQuorums = true
-    /// The network.
     public var network = NetworkOptions()
-    /// The disks.
     public var disk = DiskOptions()
-    /// The clocks.
     public var clocks = ClockOptions()
-    /// Probability that an input waits for others to be handled with it in one turn.
+    /// Probability that an input waits for others to be handled with it in one pass.
     public var batchProbability = 0.25
     /// Longest such wait in nanoseconds.
     public var batchDelayNanoseconds = UInt64.microseconds(300)
@@ -57,11 +53,11 @@ public struct SimulationOptions: Sendable {
     public var traceLimit = 0
     /// How long judging may take, in nanoseconds.
     public var judgeBudgetNanoseconds = UInt64.seconds(10)
-    /// Whether costs are counted: everything takes a fixed time and each input is a turn of its own.
+    /// Whether costs are counted: everything takes a fixed time and each input is handled in its own pass.
     @usableFromInline var countsCosts = false
-    /// The node that all clients ask first; nil for another one each.
+    /// The node that all clients ask first; nil spreads the clients over the nodes.
     @usableFromInline var preferredNode: Int?
-    /// Is given every `Input` of every node before the node is, with the node's place: how real traffic is recorded.
+    /// Called with the node's index and each `Input` before the node handles it. Used to record real traffic.
     @usableFromInline package var observesInput: (@Sendable (_ node: Int, _ input: Any) -> Void)?
 
     /// A run of a system with its usual number of nodes and its service's usual mix on a few keys, without faults.
@@ -72,7 +68,7 @@ public struct SimulationOptions: Sendable {
         self.seed = seed
     }
 
-    /// The same run with random faults of every kind and a network that loses, repeats and overtakes.
+    /// The same run with random faults of every kind and a network that loses, duplicates and reorders.
     public static func chaos(for system: SimulatedSystem, seed: UInt64 = 1) -> SimulationOptions {
         var options = SimulationOptions(for: system, seed: seed)
         options.faults = .random(.chaos)
@@ -85,7 +81,6 @@ public struct SimulationOptions: Sendable {
         return options
     }
 
-    /// The nodes.
     @usableFromInline var members: [NodeID] { (0..<UInt32(nodes)).map(NodeID.init) }
 
     /// The load with a seed that follows from the run's.
@@ -97,7 +92,7 @@ public struct SimulationOptions: Sendable {
     }
 }
 
-/// How the simulated disks behave. Syncs are grouped: what comes during one is synced by the next.
+/// How the simulated disks behave. Syncs are grouped: writes issued during a sync are covered by the next.
 public struct DiskOptions: Sendable, Hashable {
     /// Shortest sync in nanoseconds.
     public var minimumSyncNanoseconds = UInt64.microseconds(50)
@@ -109,7 +104,6 @@ public struct DiskOptions: Sendable, Hashable {
     public var lieAboutSync = false
     /// A planted fault of the runtime: damage at rest isn't noticed.
     public var ignoresChecksums = false
-    /// The usual disks.
     public init() {}
 }
 
@@ -119,7 +113,7 @@ public struct ClockOptions: Sendable, Hashable {
     public var skewNanoseconds = UInt64(0)
     /// Largest error of any clock's rate.
     public var driftPartsPerMillion = UInt64(0)
-    /// Largest jump that a fault makes a wall clock do, in nanoseconds.
+    /// The largest injected wall-clock jump, in nanoseconds.
     public var jumpNanoseconds = UInt64.seconds(2)
     /// Exact clocks.
     public init() {}

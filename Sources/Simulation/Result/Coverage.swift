@@ -1,10 +1,10 @@
 import ProtocolKit
 
-/// The events that a run, or many, went through: a campaign that never crashed a node has shown little.
+/// Counts of the events in one or more runs, which show how much a campaign exercised.
 public struct Coverage: Sendable, Hashable {
     /// Messages between nodes that were sent, except ``linkMessages``.
     public var messagesSent = UInt64(0)
-    /// Messages that only make links reliable: acknowledgements and repetitions.
+    /// Messages that only make links reliable: acknowledgements and retransmissions.
     public var linkMessages = UInt64(0)
     /// Messages lost, by chance, by a partition or with a connection.
     public var messagesDropped = UInt64(0)
@@ -12,23 +12,18 @@ public struct Coverage: Sendable, Hashable {
     public var messagesDuplicated = UInt64(0)
     /// Messages that could be overtaken.
     public var messagesReordered = UInt64(0)
-    /// Messages that stood still on a clogged link and arrived later.
+    /// Messages that were held on a clogged link and arrived later.
     public var messagesStalled = UInt64(0)
-    /// Links that were clogged.
     public var clogs = UInt64(0)
-    /// Connections that ended because too much waited for a path.
+    /// Connections broken by a full send queue.
     public var queuesOverflowed = UInt64(0)
     /// Nodes killed.
     public var crashes = UInt64(0)
-    /// Nodes started again.
     public var restarts = UInt64(0)
-    /// Nodes paused.
     public var pauses = UInt64(0)
     /// Nodes killed at a named point of their algorithm.
     public var crashesAtPoints = UInt64(0)
-    /// Clients killed.
     public var clientsCrashed = UInt64(0)
-    /// Clients paused.
     public var clientsPaused = UInt64(0)
     /// Partitions, one-way ones included.
     public var partitions = UInt64(0)
@@ -36,13 +31,10 @@ public struct Coverage: Sendable, Hashable {
     public var linksBroken = UInt64(0)
     /// Connections of clients that broke.
     public var clientsDisconnected = UInt64(0)
-    /// Syncs done.
     public var syncs = UInt64(0)
-    /// Bytes that crashes took because they weren't synced.
     public var unsyncedBytesLost = UInt64(0)
-    /// Writes of which a crash left a part.
     public var writesTorn = UInt64(0)
-    /// Disks of which something was damaged at rest.
+    /// Disks corrupted at rest.
     public var disksDamaged = UInt64(0)
     /// Nodes that found damage and refused to start.
     public var corruptionsDetected = UInt64(0)
@@ -54,12 +46,11 @@ public struct Coverage: Sendable, Hashable {
     public var quorumsHealed = UInt64(0)
     /// Runs at whose end replicas were compared and agreed.
     public var convergences = UInt64(0)
-    /// Turns with more than one input.
+    /// Passes with more than one input.
     public var batchedPasses = UInt64(0)
     /// Events that protocols counted, by raw value of ``ProtocolEvent``.
     public var events = [UInt64](repeating: 0, count: ProtocolEvent.allCases.count)
 
-    /// Nothing yet.
     public init() {}
 
     /// How often a protocol event happened.
@@ -67,7 +58,6 @@ public struct Coverage: Sendable, Hashable {
         events[Int(event.rawValue)]
     }
 
-    /// Adds another run's.
     public static func += (total: inout Coverage, other: Coverage) {
         total.messagesSent += other.messagesSent
         total.linkMessages += other.linkMessages

@@ -1,9 +1,7 @@
 import ProtocolKit
 import Verification
 
-/// The result of one simulated run.
 public struct SimulationResult: Sendable {
-    /// The seed.
     public var seed: UInt64
     /// The service's verdicts on the history.
     public var verdicts: [JudgedProperty]
@@ -13,19 +11,17 @@ public struct SimulationResult: Sendable {
     public var violation: InvariantViolation?
     /// Nodes that stopped themselves.
     public var halts: [Halt]
-    /// Nodes that refused to start because their disk was damaged, and how they knew.
+    /// Nodes that refused to start because their disk was damaged, with the reason.
     public var detected: [Halt]
-    /// The faults that struck and what ended them, in order: as a script they let the same run happen again.
+    /// The faults injected and healed, in order. Used as a script, they reproduce the run.
     public var faults: [ScheduledFault]
-    /// Whether all was answered after the faults had been healed.
+    /// Whether all operations were answered after the faults had been healed.
     public var liveness: Liveness
-    /// The events that the run went through.
     public var coverage: Coverage
-    /// Inputs that nodes and clients handled, the ends of turns not counted.
+    /// Inputs that nodes and clients handled, excluding `passEnded`.
     public var steps: UInt64
     /// How long the run took in virtual time, in nanoseconds.
     public var virtualNanoseconds: UInt64
-    /// Operations answered.
     public var answered: Int
     /// Operations that surely had no effect.
     public var failed: Int
@@ -33,18 +29,17 @@ public struct SimulationResult: Sendable {
     public var indeterminate: Int
     /// A digest of every event in order: equal for equal runs.
     public var fingerprint: UInt64
-    /// The newest lines of the trace, where it was on.
+    /// The newest lines of the trace, if tracing was on.
     public var trace: String
 
-    /// The name of what didn't hold: an invariant, a judged property, `halt` or `liveness`; nil where everything that was
-    /// checked held or nothing was shown.
+    /// The name of the violated invariant or property, or `halt` or `liveness`; nil if there was no violation.
     public var brokenProperty: String? {
         guard outcome.isViolated else { return nil }
         return violation?.name ?? verdicts.first(where: \.verdict.isViolated)?.property
             ?? (halts.isEmpty ? "liveness" : "halt")
     }
 
-    /// The worst finding of the run: a broken rule, then a missing answer, then an undecided judge.
+    /// The run's worst finding: a safety violation, then a liveness violation, then an unknown verdict.
     public var outcome: SimulationOutcome {
         if let violation {
             return .violated("\(violation.name): \(violation.message) (step \(violation.step))")
@@ -67,21 +62,17 @@ public struct SimulationResult: Sendable {
     }
 }
 
-/// The finding of a run.
 public enum SimulationOutcome: Sendable, Hashable, CustomStringConvertible {
     /// Everything that was checked held.
     case passed
-    /// Something didn't hold.
     case violated(String)
-    /// Nothing is shown either way.
+    /// The run is inconclusive.
     case unknown(String)
 
-    /// Whether something didn't hold.
     public var isViolated: Bool {
         if case .violated = self { true } else { false }
     }
 
-    /// In words.
     public var description: String {
         switch self {
         case .passed: "passed"
@@ -91,11 +82,9 @@ public enum SimulationOutcome: Sendable, Hashable, CustomStringConvertible {
     }
 }
 
-/// A broken invariant and where.
 public struct InvariantViolation: Sendable, Hashable {
     /// The invariant's name; `contract` and `codec` are the simulator's own.
     public var name: String
-    /// The error.
     public var message: String
     /// The step after which it was seen.
     public var step: UInt64
@@ -103,9 +92,7 @@ public struct InvariantViolation: Sendable, Hashable {
 
 /// A node that stopped itself.
 public struct Halt: Sendable, Hashable {
-    /// Which.
     public var node: NodeID
-    /// Why, in its own words.
     public var reason: String
 }
 
@@ -113,8 +100,8 @@ public struct Halt: Sendable, Hashable {
 public enum Liveness: Sendable, Hashable {
     /// Everything was answered in time.
     case held
-    /// Something wasn't.
+    /// An operation wasn't answered in time.
     case violated(String)
-    /// The run ended before.
+    /// The run ended before liveness could be checked.
     case notChecked(String)
 }

@@ -17,7 +17,7 @@ struct ShrinkSearch {
     private var best: Candidate
     private var result: SimulationResult
 
-    /// A search that begins with the faults of a failed run; nil where nothing failed or the script doesn't.
+    /// Starts from the faults of a failed run; nil if the run didn't fail or replaying its faults doesn't reproduce it.
     init?(
         failure: SimulationResult, options: SimulationOptions, nodeRange: ClosedRange<Int>, replays: Int,
         isCancelled: @escaping () -> Bool, run: @escaping (SimulationOptions) -> SimulationResult
@@ -54,13 +54,13 @@ struct ShrinkSearch {
             isMinimal: isMinimal, originalFaults: originalFaults)
     }
 
-    /// The parts that a pass over everything may make smaller.
+    /// The dimensions that shrinking reduces.
     private var size: [Int] {
         [best.script.count, best.options.operations, best.options.nodes, best.options.clients]
             + [best.options.usersPerClient]
     }
 
-    /// Runs a candidate and keeps it where it breaks the same property.
+    /// Runs a candidate and keeps it if it breaks the same property.
     private mutating func fails(_ candidate: Candidate) -> Bool {
         guard left > 0, !isCancelled() else {
             left = 0
@@ -140,7 +140,7 @@ struct ShrinkSearch {
         return left > 0
     }
 
-    /// Times that people can read, where the property stays broken.
+    /// Rounds the faults' times for readability, as long as the property is still violated.
     private mutating func roundTimes() {
         for grain in [UInt64.milliseconds(100), .milliseconds(10), .milliseconds(1), .microseconds(10)] {
             for place in best.script.indices where best.script[place].nanoseconds % grain != 0 {

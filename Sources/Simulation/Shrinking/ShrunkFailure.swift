@@ -1,24 +1,23 @@
 import ProtocolKit
 
-/// A failure as small as it got.
+/// A failing run after shrinking.
 public struct ShrunkFailure: Sendable {
     /// The run that still fails: its faults are a script.
     public var options: SimulationOptions
-    /// The faults.
     public var script: [ScheduledFault]
     /// The result of the shrunk run.
     public var result: SimulationResult
     /// How many runs it took.
     public var replays: Int
-    /// Whether no single fault could be left out; not when the runs allowed were used up first.
+    /// Whether no single fault can be removed; false if the replay budget ran out first.
     public var isMinimal: Bool
-    /// Faults that struck in the run as it was found.
+    /// The number of faults in the original run.
     public var originalFaults: Int
 }
 
 /// Makes failing runs small enough to read.
 public enum FailureShrinker {
-    /// Runs that shrinking may take unless said otherwise.
+    /// The default maximum number of replays.
     public static let usualReplays = 600
 
     /// Shrinks a failing run: fewer operations, faults, nodes, clients and users, and rounder times, as long as the
@@ -29,8 +28,8 @@ public enum FailureShrinker {
     ///   - failure: its result.
     ///   - replays: how many runs may be done.
     ///   - isCancelled: asked before each run.
-    /// - Returns: the smallest run found, or nil where the faults that struck, as a script, don't break the property.
-    /// - Throws: ``OptionError`` naming the valid options where one is unknown or out of range.
+    /// - Returns: the smallest run found, or nil if replaying the faults as a script doesn't reproduce the failure.
+    /// - Throws: ``OptionError`` naming the valid options if one is unknown or out of range.
     public static func shrink(
         _ system: SimulatedSystem, options: SimulationOptions, failure: SimulationResult,
         replays: Int = FailureShrinker.usualReplays, isCancelled: @escaping () -> Bool = { false }

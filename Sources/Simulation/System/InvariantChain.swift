@@ -1,7 +1,7 @@
 import ProtocolKit
 
-/// A system's invariants, one after the other. A chain of constants is walked without counting references; over an array
-/// of closures the counting took about as long as the checks.
+/// A system's invariants as a linked list. Immutable links can be traversed without reference counting, which took
+/// about as long as the checks themselves with an array of closures.
 @usableFromInline
 final class InvariantChain<Node: ProtocolNode> {
     @usableFromInline let first: InvariantCheck<Node>
@@ -19,7 +19,7 @@ final class InvariantChain<Node: ProtocolNode> {
         rest = InvariantChain(checks.dropFirst())
     }
 
-    /// The first that a node's step has broken, and how.
+    /// The first invariant that a node's step violated, with its message.
     @inlinable
     func broken(_ nodes: NodeStates<Node>, changed: Int) -> (name: String, message: String)? {
         if let message = first.check(nodes, changed) { return (first.name, message) }

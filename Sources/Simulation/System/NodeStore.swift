@@ -1,10 +1,10 @@
 import ProtocolKit
 
-/// The nodes in memory of their own, so that a step and its checks work on them in place.
+/// Manually allocated storage for nodes, so that steps and checks access them in place.
 @usableFromInline
 final class NodeStore<Node: ProtocolNode> {
     @usableFromInline let nodes: UnsafeMutablePointer<Node>
-    /// The start that each node is on, from 1; 0 while it is down and its place is not initialised.
+    /// Each node's incarnation, from 1; 0 while it is down and its slot is uninitialised.
     @usableFromInline let starts: UnsafeMutableBufferPointer<UInt64>
 
     @inlinable

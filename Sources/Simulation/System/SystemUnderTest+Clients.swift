@@ -3,7 +3,7 @@ import ProtocolKit
 import RESP
 
 extension SystemUnderTest {
-    /// Steps a client and does what it wants done.
+    /// Steps a client and performs its effects.
     @inlinable
     func step(client index: Int, _ event: ClientEvent, cause: Cause, in engine: Engine) {
         do {
@@ -38,7 +38,7 @@ extension SystemUnderTest {
     func input(_ event: ClientEvent, of index: Int, _ engine: Engine) throws -> ClientInput<Client> {
         switch event {
         case .start(let seed):
-            // One that was killed remembers nothing.
+            // A restarted client has no state.
             clients[index] = Self.makeClient(index, system, options)
             return .start(seed: seed)
         case .invoke(let next, let user): return .invoke(engine.users[user].operation, begin(next, user, engine))
@@ -75,7 +75,7 @@ extension SystemUnderTest {
         }
     }
 
-    /// Takes down how a user's operation ended, and lets the user go on.
+    /// Records the completion of a user's operation and schedules the next one.
     @inlinable
     func complete(_ user: Int, _ completion: Completion<Client.Result>, cause: Cause, in engine: Engine) {
         guard let operation = users[user].operation.take() else { return }

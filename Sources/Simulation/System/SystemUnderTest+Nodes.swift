@@ -7,7 +7,7 @@ extension SystemUnderTest {
     @inlinable
     func step(_ index: Int, _ event: NodeEvent, cause: Cause, in engine: Engine) {
         do {
-            // An input isn't handed on as an optional: that costs as much as a short step.
+            // Don't pass the input as an optional: that costs as much as a short step.
             let input = try input(event, of: index, engine)
             if case .passEnded = event {
             } else {
@@ -72,7 +72,7 @@ extension SystemUnderTest {
         let host = engine.hosts[index]
         var list: [Effect<Node>] = []
         swap(&list, &effects[index].list)
-        // Taken out from the end, effects are moved and not copied.
+        // Popping from the end moves the effects instead of copying them.
         list.reverseByMoving()
         while !list.isEmpty {
             switch list.removeLast() {
@@ -88,7 +88,7 @@ extension SystemUnderTest {
             case .notify(let notice, let connection, let ticket):
                 engine.say(.notice(encoded(notice), to: connection), after: ticket, index, host, cause: cause)
             case .reach(let point):
-                // The events that follow never happen.
+                // If the node is killed here, its remaining effects are dropped.
                 if engine.reach(point, index, host) { list.removeAll(keepingCapacity: true) }
             case .disconnect(let connection): engine.disconnect(connection, by: index)
             case .append(let record): engine.persist(.append(record), index, host, cause: cause)

@@ -7,7 +7,7 @@ import Workload
 /// The part of a simulated run that knows a system's types: its nodes, clients, operations, judge and invariants. It
 /// turns the ``Engine``'s bytes into values, and back, as the real runtimes do.
 ///
-/// It is compiled for each system, so code that needs no types belongs into the engine.
+/// It is compiled for each system, so code that needs no types belongs in the engine.
 @usableFromInline
 final class SystemUnderTest<System: ClusterSystem> {
     @usableFromInline typealias Node = System.Node
@@ -56,7 +56,7 @@ final class SystemUnderTest<System: ClusterSystem> {
         invariants = InvariantChain(System.invariants)
     }
 
-    /// A client as it is before its start, at the node that the system wants it to talk to.
+    /// Creates an unstarted client, attached to the node that the system assigns to it.
     @inlinable
     static func makeClient(_ number: Int, _ system: System, _ options: SimulationOptions) -> Client {
         let members = options.members
@@ -80,22 +80,22 @@ final class SystemUnderTest<System: ClusterSystem> {
     }
 }
 
-/// The engine's occasional questions that need a system's own types.
+/// The type-erased interface for the engine's infrequent calls into the system.
 @usableFromInline
 protocol AnySystemUnderTest: AnyObject {
     /// Number of operations to be done before the load.
     var prologueCount: Int { get }
     /// Number of operations to be done after it.
     var epilogueCount: Int { get }
-    /// Forgets a node, which has crashed.
+    /// Discards the state of a crashed node.
     func stopNode(_ node: Int)
-    /// Lets a node say when it reaches a point of its algorithm.
+    /// Makes a node report the crash points that it reaches.
     func await(pointAt node: Int)
     /// The status that a running node reports.
     func status(of node: Int) -> NodeStatus
     /// The state that a running node reports.
     func replicaState(of node: Int) -> ReplicaState?
-    /// Ends a user's operation, of which nothing more will be heard.
+    /// Completes a user's operation as indeterminate.
     func abandon(operationOf user: Int, _ error: OperationError, in engine: Engine)
     func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty]
     /// Figures that the judge takes from the history.

@@ -1,15 +1,15 @@
-/// Judges the bank workload: all or nothing for every transfer, and no money made or lost.
+/// Checks the bank workload: every transfer is atomic, and money is conserved.
 ///
-/// The properties are those of atomic commitment as Bernstein, Hadzilacos & Goodman state them ("Concurrency Control and
-/// Recovery in Database Systems", 1987, section 7.3): AC1, all participants that decide reach the same decision; AC2, a
-/// decision is not reversed; AC3, commit only if all voted yes. (AC4 and AC5 are about progress.) With them: what was
-/// acknowledged as committed stays, what was called aborted left no trace, and balances add up.
+/// The properties are those of atomic commitment as Bernstein, Hadzilacos & Goodman state them ("Concurrency Control
+/// and Recovery in Database Systems", 1987, section 7.3): AC1, all participants that decide reach the same decision;
+/// AC2, a decision is not reversed; AC3, commit only if all voted yes. (AC4 and AC5 are about progress.) In addition,
+/// acknowledged commits are durable, aborted transfers leave no trace, and balances add up.
 public enum AtomicityChecker {
     /// Judges `history`.
     ///
-    /// Unknown when nothing committed, when neither balances nor audits were read, when a transaction is still in doubt
-    /// on a participant, when transfers without an answer can't be told apart by their effects, or when that could not be
-    /// found out before `deadline`; a violation found by then outranks that.
+    /// The verdict is unknown if nothing committed, neither balances nor audits were read, a transaction is still in
+    /// doubt on a participant, unanswered transfers can't be told apart by their effects, or `deadline` passed. A
+    /// violation takes precedence over an unknown verdict.
     ///
     /// - Complexity: O(n log n) in transfers, log entries and audits.
     public static func check(_ history: BankHistory, deadline: ContinuousClock.Instant? = nil) -> Verdict {

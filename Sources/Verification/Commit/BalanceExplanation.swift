@@ -1,8 +1,8 @@
-/// Whether the final balances are what the transfers that took effect make of the initial ones.
+/// Checks that the final balances equal the initial balances plus the transfers that took effect.
 ///
-/// Transfers of unknown fate may have taken effect or not. They are settled one by one: an account that only one of them
-/// touches tells by its balance whether that one took effect, which settles its other accounts further. What is left in
-/// the end is a subset-sum problem; a small one is tried out, a large one is unknown.
+/// Indeterminate transfers are resolved one by one. If only one of them touches an account, the balance shows whether
+/// it took effect, which may in turn resolve its other accounts. The remainder is a subset-sum problem: a small
+/// instance is solved by brute force, a large one gives an unknown verdict.
 struct BalanceExplanation {
     private(set) var verdict = Verdict.correct
 
@@ -81,7 +81,7 @@ struct BalanceExplanation {
         }
     }
 
-    /// Whether some of the transfers left explain what is missing; nil when time ran out.
+    /// Whether a subset of the remaining transfers explains the differences; `nil` if time ran out.
     private mutating func isExplained(_ left: ArraySlice<Int>) -> Bool? {
         trials += 1
         if trials % 256 == 0, isOutOfTime { return nil }

@@ -1,4 +1,4 @@
-/// A transfer from one account to another, or to several neighbours, as its client saw it.
+/// A transfer from one account to another, or to several consecutive accounts, as its client saw it.
 public struct TransferRecord: Sendable, Hashable {
     /// What the client was told.
     public enum Outcome: UInt8, Sendable, Hashable, CaseIterable, Codable {
@@ -14,11 +14,11 @@ public struct TransferRecord: Sendable, Hashable {
     public var transaction: UInt64
     /// The account that pays.
     public var from: UInt32
-    /// The account that receives, or the first of them.
+    /// The first receiving account.
     public var to: UInt32
-    /// How much each of them receives.
+    /// The amount that each receiving account gets.
     public var amount: Int64
-    /// How many accounts receive: this one and those after it.
+    /// The number of consecutive receiving accounts, starting at `to`.
     public var receivers: UInt16
     /// What the client was told.
     public var outcome: Outcome
@@ -50,7 +50,7 @@ public struct TransferRecord: Sendable, Hashable {
     /// The highest account number that it names.
     public var lastAccount: Int { max(Int(from), lastPayee) }
 
-    /// Hands out each account that it touches, with what it adds to the balance.
+    /// Calls `body` with each affected account and the change to its balance.
     public func forEachChange(_ body: (_ account: Int, _ change: Int64) -> Void) {
         for place in 0..<Int(receivers) { body(Int(to) + place, amount) }
         body(Int(from), -amount &* Int64(receivers))
@@ -82,7 +82,7 @@ public struct ParticipantEntry: Sendable, Hashable {
 
     /// The transaction.
     public var transaction: UInt64
-    /// What was done.
+    /// The step that the participant logged.
     public var step: Step
 
     /// An entry.
@@ -116,11 +116,11 @@ public struct AuditRecord: Sendable, Hashable {
     }
 }
 
-/// All that is known of a run of the bank workload.
+/// The recorded history of a run of the bank workload.
 public struct BankHistory: Sendable {
     /// The balance of each account at the start; account numbers are indices.
     public var initialBalances: [Int64]
-    /// The balance of each account after all is quiet, or `nil` when it was not read.
+    /// The balance of each account after the system has quiesced, or `nil` when it was not read.
     public var finalBalances: [Int64]?
     /// All transfers that were asked for.
     public var transfers: [TransferRecord]
@@ -130,10 +130,10 @@ public struct BankHistory: Sendable {
     public var participantLogs: [[ParticipantEntry]]
     /// For each account the participant that keeps it, an index into `participantLogs`; empty when not known.
     public var homes: [Int]
-    /// Whether the logs hold votes. (Where both accounts are kept by one participant, none is needed.)
+    /// Whether the logs contain votes. A transfer within one participant needs no vote.
     public var logsHoldVotes: Bool
 
-    /// A history; whatever is not known is left empty.
+    /// Creates a history; leave unknown parts empty.
     public init(
         initialBalances: [Int64], finalBalances: [Int64]?, transfers: [TransferRecord], audits: [AuditRecord] = [],
         participantLogs: [[ParticipantEntry]] = [], homes: [Int] = [], logsHoldVotes: Bool = false

@@ -1,4 +1,4 @@
-/// What became of each transaction, from clients and participants' logs, and whether they agree on it.
+/// Derives each transaction's outcome from the clients and the participants' logs, and checks that they agree.
 struct TransactionDecisions {
     /// Whether a transfer took effect.
     enum Fate {
@@ -37,7 +37,7 @@ struct TransactionDecisions {
         for transfer in history.transfers { verdict = verdict.combined(with: judge(transfer, history)) }
     }
 
-    /// Whether `transfer` took effect; logs, where there are any, know better than its client.
+    /// Whether `transfer` took effect. The logs, if available, take precedence over the client's view.
     func fate(_ transfer: TransferRecord) -> Fate {
         if hasLogs { return has(transfer.transaction, .committed) ? .committed : .aborted }
         return switch transfer.outcome {
@@ -51,7 +51,7 @@ struct TransactionDecisions {
         decided[transaction]?.contains { $0.step == step && (participant ?? $0.participant) == $0.participant } ?? false
     }
 
-    /// AC1 and AC2: never a commit here and an abort there, or first the one and then the other.
+    /// Checks AC1 and AC2: no transaction is both committed and aborted, whether on one participant or on two.
     private func agreement(_ transaction: UInt64) -> Verdict {
         if has(transaction, .committed), has(transaction, .aborted) {
             return violation("AC1: transaction \(transaction) is committed here and aborted there", transaction)

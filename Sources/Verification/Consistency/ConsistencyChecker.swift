@@ -1,4 +1,4 @@
-/// Judges whether a key-value history keeps what a ``ConsistencyModel`` promises.
+/// Checks a key-value history against a ``ConsistencyModel``.
 ///
 /// | model | judged by | key by key | cost |
 /// |---|---|---|---|
@@ -8,25 +8,25 @@
 /// | session | ``SessionGuarantees`` | yes | O(n log n) for distinct values, else a bounded search |
 /// | eventual | ``NoThinAir`` | yes | O(n log n) |
 ///
-/// The *session* of an operation is its ``KeyValueOperation/client``: a history has a number of its own for every
-/// connection of every user. Within a session an operation follows another when it was sent after the other's answer
-/// had come; what is under way at once, and what never returned, is in no order. Keys start absent.
+/// The *session* of an operation is its ``KeyValueOperation/client``; every connection of every user has its own
+/// number. Within a session, an operation follows another if it was sent after the other returned. Concurrent
+/// operations and operations that never returned are unordered. Keys start absent.
 public enum ConsistencyChecker {
-    /// What a search may use.
+    /// The time and memory limits of a search.
     public typealias Budget = LinearizabilityChecker.Budget
 
     /// Judges `history`, which may be in any order, by `model`.
     ///
-    /// Unknown when nothing was observed or nothing was written, when an operation returns before it was invoked, when a
-    /// search went past `budget`, or when the model says nothing about an operation (regularity about increments). A
-    /// violation outranks that.
+    /// The verdict is unknown if nothing was observed or nothing was written, an operation returns before it was
+    /// invoked, a search exceeds `budget`, or the model doesn't cover an operation (regularity doesn't cover
+    /// increments). A violation takes precedence over an unknown verdict.
     public static func check(
         history: [KeyValueOperation], model: ConsistencyModel, budget: Budget = Budget()
     ) -> Verdict {
         judge(history: history, model: model, budget: budget).verdict()
     }
 
-    /// As ``check(history:model:budget:)``, with the operations themselves that show a violation.
+    /// Like ``check(history:model:budget:)``, but returns the operations that show a violation.
     public static func judge(
         history: [KeyValueOperation], model: ConsistencyModel, budget: Budget = Budget()
     ) -> ConsistencyFinding {

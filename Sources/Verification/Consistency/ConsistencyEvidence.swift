@@ -1,14 +1,13 @@
-/// What a run's clients were given, whatever the system promises: which models the history keeps, and how old what they
-/// read was.
+/// The consistency observed in a run, regardless of the system's promise: the models satisfied and read staleness.
 public struct ConsistencyEvidence: Sendable, Hashable, Codable {
-    /// A model and what was found.
+    /// A model and its verdict.
     public struct Level: Sendable, Hashable, Codable {
         /// The model.
         public var model: ConsistencyModel
-        /// Whether the history keeps it.
+        /// Whether the history satisfies the model.
         public var verdict: Verdict
 
-        /// A level of its parts.
+        /// Creates a level.
         public init(model: ConsistencyModel, verdict: Verdict) {
             self.model = model
             self.verdict = verdict
@@ -20,7 +19,7 @@ public struct ConsistencyEvidence: Sendable, Hashable, Codable {
     /// How old the reads were.
     public var staleness: StalenessReport
 
-    /// Evidence of its parts.
+    /// Creates evidence from existing results.
     public init(levels: [Level], staleness: StalenessReport) {
         self.levels = levels
         self.staleness = staleness
@@ -29,8 +28,8 @@ public struct ConsistencyEvidence: Sendable, Hashable, Codable {
     /// Judges a history by every model.
     ///
     /// - Parameters:
-    ///   - known: models that have been judged, by other means perhaps, and what came out.
-    ///   - budget: what judging the others may take, together.
+    ///   - known: verdicts that are already available, possibly from other checkers.
+    ///   - budget: the total budget for checking the other models.
     public init(
         history: [KeyValueOperation], known: [ConsistencyModel: Verdict] = [:],
         budget: ConsistencyChecker.Budget = .init()
@@ -39,8 +38,8 @@ public struct ConsistencyEvidence: Sendable, Hashable, Codable {
         staleness = Staleness.measure(history)
     }
 
-    /// Judges by every model, from the strongest to the weakest, each within a share of `budget`. A model that is `known`,
-    /// or that follows from a stronger one that is kept, is not judged again.
+    /// Checks every model, strongest first, each within a share of `budget`. Skips models that are `known` or implied
+    /// by a stronger model that holds.
     private static func levels(
         of history: [KeyValueOperation], known: [ConsistencyModel: Verdict], budget: ConsistencyChecker.Budget
     ) -> [Level] {
@@ -62,9 +61,9 @@ public struct ConsistencyEvidence: Sendable, Hashable, Codable {
         return levels
     }
 
-    /// The strongest model that the history is proved to keep; `nil` when none is.
+    /// The strongest model that the history is proved to satisfy; `nil` when none is.
     public var earned: ConsistencyModel? { levels.first { $0.verdict.isCorrect }?.model }
 
-    /// Whether every model stronger than the earned one is proved not to be kept.
+    /// Whether every model stronger than ``earned`` is proved to be violated.
     public var isSettled: Bool { !levels.prefix { !$0.verdict.isCorrect }.contains { $0.verdict.isUnknown } }
 }

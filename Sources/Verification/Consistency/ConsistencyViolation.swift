@@ -2,19 +2,18 @@
 public struct ConsistencyViolation: Sendable, Hashable {
     /// The model.
     public var model: ConsistencyModel
-    /// The key, where one key alone shows it.
+    /// The key, if a single key shows the violation.
     public var key: UInt32?
     /// What is wrong, in a line.
     public var reason: String
-    /// The operations that show it, once each: none can be left out, as far as the budget allowed to try.
+    /// The operations that show the violation, without duplicates and minimised as far as the budget allowed.
     public var operations: [KeyValueOperation]
-    /// The one that can't be explained: the first to answer what no order allows any more; `nil` where none is singled
-    /// out.
+    /// The first operation whose result no order can explain; `nil` if none was identified.
     public var offender: KeyValueOperation?
-    /// Whether the operations are a part that is wrong whatever the key held before them; else it held nothing.
+    /// Whether the operations violate the model for any initial value of the key. If false, the key starts absent.
     public var isWhateverCameBefore: Bool
 
-    /// A violation of its parts; operations that come twice are kept once.
+    /// Creates a violation, removing duplicate operations.
     public init(
         model: ConsistencyModel, key: UInt32?, reason: String, operations: [KeyValueOperation],
         offender: KeyValueOperation? = nil, isWhateverCameBefore: Bool = false
@@ -28,10 +27,10 @@ public struct ConsistencyViolation: Sendable, Hashable {
         self.isWhateverCameBefore = isWhateverCameBefore
     }
 
-    /// The most events that are shown.
+    /// The maximum number of events shown.
     private static let shown = 24
 
-    /// The violation for people, with the names of the history; the middle of a long window is left out.
+    /// A readable counter-example that uses the history's names. The middle of a long window is omitted.
     public func counterexample(names: HistoryNames = .numbers) -> Counterexample {
         let shown =
             operations.count <= Self.shown
@@ -54,7 +53,7 @@ extension HistoryNames {
 }
 
 extension ConsistencyModel {
-    /// The model's absence as the beginning of a sentence.
+    /// The phrase that opens the summary of a violation.
     var broken: String {
         switch self {
         case .linearizable: "not linearizable"
@@ -66,11 +65,11 @@ extension ConsistencyModel {
     }
 }
 
-/// What a checker found out about a history.
+/// The result of checking a history.
 public enum ConsistencyFinding: Sendable, Hashable {
-    /// The history keeps the model.
+    /// The history satisfies the model.
     case correct
-    /// It doesn't.
+    /// The history violates the model.
     case violated(ConsistencyViolation)
     /// Nothing is proved either way.
     case unknown(reason: String)

@@ -1,11 +1,11 @@
-/// What a history has shown so far: without a read and a write it could not have shown a fault.
+/// Tracks whether a history has a read and a write. Without both it can't reveal a fault.
 struct HistoryEvidence: Sendable {
     private var hasObserved = false
     private var hasWritten = false
 
-    /// Takes in operations.
+    /// Adds operations.
     ///
-    /// - Returns: why they can't be judged by any model, or `nil`: they are malformed or too many.
+    /// - Returns: the reason if the operations are malformed or too many to check, otherwise `nil`.
     mutating func add(_ operations: UnsafeBufferPointer<KeyValueOperation>) -> String? {
         if operations.count >= Int(Int32.max) { return "more than 2^31 operations in one history" }
         for operation in operations where operation.outcome != .failed {
@@ -13,14 +13,14 @@ struct HistoryEvidence: Sendable {
                 return "\(operation) of client \(operation.client) returned before it was invoked"
             }
             hasObserved = hasObserved || operation.observes
-            // What was seen without having been written is no reason to look away.
+            // An observed value counts as a write, so that a read of a value that was never written is still checked.
             hasWritten =
                 hasWritten || operation.writes || operation.valueSeen.map { $0 != ValueIdentity.absent } ?? false
         }
         return nil
     }
 
-    /// Why nothing can be proved by what was taken in, or `nil`.
+    /// The reason why the operations added so far prove nothing, or `nil`.
     var reasonNotToJudge: String? {
         if !hasObserved { return "nothing was observed: no read and no other telling result" }
         if !hasWritten { return "nothing was written" }
@@ -38,7 +38,7 @@ extension UnsafeBufferPointer<KeyValueOperation> {
 }
 
 extension KeyValueOperation {
-    /// Whether the answer tells something about the state.
+    /// Whether the result reveals anything about the state.
     var observes: Bool {
         guard hasReturned else { return false }
         return switch kind {

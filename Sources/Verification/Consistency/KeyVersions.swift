@@ -1,7 +1,7 @@
-/// Which version of a key each operation wrote and which it saw, as far as its values tell.
+/// The version of a key that each operation wrote and saw, as far as the values determine it.
 ///
-/// Every write that may have happened makes a version of its own; version 0 is the initial, absent value. An operation saw
-/// a version when only one write made the value that it saw.
+/// Every write that may have happened creates a version; version 0 is the initial, absent value. The version that an
+/// operation saw is known only if exactly one write produced that value.
 struct KeyVersions {
     /// For each version the position of its write in the group, −1 for the initial one.
     private(set) var writer: ContiguousArray<Int32> = [-1]
@@ -9,11 +9,11 @@ struct KeyVersions {
     private(set) var written: ContiguousArray<Int32>
     /// For each position the version that it saw, or −1.
     private(set) var seen: ContiguousArray<Int32>
-    /// Whether everything that was observed is told by ``seen``.
+    /// Whether ``seen`` captures every observation.
     private(set) var isComplete = true
     /// Whether every version is known to have been in place: its write returned, or a read saw it.
     private(set) var isCertain = true
-    /// Whether a compare-and-set may have succeeded, so that two versions must be neighbours.
+    /// Whether a compare-and-set may have succeeded, so that two versions must be adjacent.
     private(set) var hasNeighbours = false
     /// Whether a read saw the initial version.
     private(set) var isInitialSeen = false
@@ -25,7 +25,7 @@ struct KeyVersions {
         for position in 0..<group.count where group[position].isTold {
             let operation = group[position]
             guard let value = operation.valueSeen else {
-                // A mismatch, a removal or the result of an increment or append tells something else.
+                // A mismatch, a removal, or the result of an increment or append doesn't identify a version.
                 isComplete = isComplete && !operation.observes
                 continue
             }
@@ -52,7 +52,7 @@ struct KeyVersions {
             writer.append(Int32(truncatingIfNeeded: position))
             let kind = group[position].kind
             hasNeighbours = hasNeighbours || kind == .compareAndSet
-            // What an increment, append or concatenation leaves depends on what was there.
+            // The value after an increment, append or concatenation depends on the previous value.
             if kind == .increment || kind == .append || kind == .concatenate { continue }
             let (number, isNew) = values.insert(group[position].valueLeft)
             if isNew {

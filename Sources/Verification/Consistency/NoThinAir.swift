@@ -1,13 +1,13 @@
-/// Judges what even an eventually consistent store owes its clients: every value that is seen was written.
+/// Checks that every observed value was written, which even an eventually consistent store guarantees.
 ///
-/// Each told answer on its own: a value that was read (or found by a compare-and-set) was written to the key by an
-/// operation that was not refused. That a key is absent may always be answered. Of integers and lists a history holds no
-/// more than totals, so these are held against bounds: an integer within the sums of the decrements and of the
-/// increments, a list no longer than the appends; texts that are joined are not looked into. That replicas agree in the
-/// end is judged by ``ReplicaConvergence``.
+/// Each recorded result is checked separately. A value that was read, or matched by a compare-and-set, must have been
+/// written to the key by an operation that wasn't refused. "Absent" is always a valid result. For integers and lists a
+/// history records only totals, so they are checked against bounds: an integer lies between the sum of the decrements
+/// and the sum of the increments, and a list is no longer than the number of appends. Concatenated strings aren't
+/// checked. ``ReplicaConvergence`` checks that replicas eventually agree.
 ///
-/// Models that rest on real time ask for more: the write, increment or append began before the answer had come. The
-/// others don't, since the clocks of two clients may differ.
+/// Models based on real time also require that the write, increment or append began before the read returned. The other
+/// models don't, since the clocks of two clients may differ.
 enum NoThinAir {
     static func judge(_ group: KeyGroup, inRealTime: Bool) -> KeyJudgement {
         let writes = BegunWrites(group, inRealTime: inRealTime)
@@ -20,19 +20,19 @@ enum NoThinAir {
     }
 }
 
-/// The writes of a key by when they began.
+/// The writes of a key, by invocation time.
 private struct BegunWrites {
     private let group: KeyGroup
     private let inRealTime: Bool
-    /// For each written value (piece) when the first write of it began.
+    /// The invocation time of the first write of each value or list piece.
     private var began: ContiguousArray<UInt64> = []
     private var values: ValueTable
     private var hasTexts = false
-    /// When each write that leaves something began, in order.
+    /// The sorted invocation times of all writes except deletes.
     private var leaving: [UInt64] = []
-    /// When each append or write that it may build upon began, in order.
+    /// The sorted invocation times of appends and of writes that an append may extend.
     private var pieces: [UInt64] = []
-    /// The increments in order of their beginning, and the sums of the positive and the negative ones up to each.
+    /// The increments by invocation time, with running sums of the positive and of the negative deltas.
     private var increments: [(began: UInt64, up: Int64, down: Int64)] = []
 
     init(_ group: KeyGroup, inRealTime: Bool) {
@@ -65,7 +65,7 @@ private struct BegunWrites {
         leaving.append(time)
     }
 
-    /// What can't be true about an answer that was told, or `nil`.
+    /// The reason why a recorded result is impossible, or `nil`.
     func objection(to operation: KeyValueOperation) -> String? {
         let ended = inRealTime ? operation.returnedNanoseconds : .max
         switch operation.kind {
@@ -110,7 +110,7 @@ private struct BegunWrites {
         times.partitioningIndex { $0 > ended }
     }
 
-    /// The writes of the value that was answered, which came too late, or were refused.
+    /// The writes of the returned value, all of which began too late or were refused.
     func latecomers(_ operation: KeyValueOperation) -> [KeyValueOperation] {
         guard operation.kind == .get || operation.kind == .compareAndSet else { return [] }
         return (0..<group.count).lazy.map { group[$0] }
@@ -119,7 +119,7 @@ private struct BegunWrites {
 }
 
 extension Int64 {
-    /// The sum, or the bound that it passes.
+    /// Saturating addition.
     fileprivate func addingClamped(_ other: Int64) -> Int64 {
         let (sum, overflow) = addingReportingOverflow(other)
         return overflow ? (other < 0 ? .min : .max) : sum

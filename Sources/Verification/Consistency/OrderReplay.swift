@@ -1,7 +1,8 @@
-/// Replays each key's writes in the recorded order and compares every answer with the state of its place.
+/// Replays each key's writes in the recorded order and compares every result with the state at its position.
 ///
-/// A write of unknown outcome is taken in where an answer can't be explained without it, once, behind what its client had
-/// seen, and where there is room between two places. Where several would do, all are tried within a bound.
+/// A write of unknown outcome is applied only if a result can't be explained without it. It is applied at most once,
+/// after everything its client had seen, and only in a gap between two positions. If several writes fit, all are tried,
+/// up to a limit.
 struct OrderReplay {
     /// How a replay ended.
     enum Outcome {
@@ -50,7 +51,7 @@ struct OrderReplay {
 
 /// The replay of one key.
 private struct KeyReplay {
-    /// A way to go on: writes of unknown outcome that take place, and the state after them.
+    /// A possible continuation: writes of unknown outcome to apply, and the resulting state.
     private struct Candidate {
         var chain: [Int]
         var state: UInt64
@@ -70,9 +71,9 @@ private struct KeyReplay {
     private var used: Set<Int> = []
     private var choices: [Choice] = []
     private var state = ValueIdentity.absent
-    /// The last place at which the state was known: unknown writes since then lie behind it.
+    /// The last position at which the state was known. Further writes of unknown outcome must come after it.
     private var anchor = UInt64(0)
-    /// Comparisons since then that found something else than they expected: all that they tell.
+    /// The values ruled out by compare-and-set mismatches since `anchor`.
     private var rejected: [UInt64] = []
     private var budget = 200_000
 
@@ -116,7 +117,7 @@ private struct KeyReplay {
         return .explained
     }
 
-    /// The state after an event whose requirement holds.
+    /// Applies an event whose requirement holds.
     private mutating func take(_ event: Int) {
         let operation = places.history[event]
         if operation.outcome == .mismatch {
@@ -128,13 +129,13 @@ private struct KeyReplay {
         rejected = []
     }
 
-    /// The last place that a write before an event can have.
+    /// The last position that a write before an event can have.
     private func limit(_ event: Int) -> UInt64 {
         let position = places.positions[event]
         return places.history[event].kind == .get ? position : position - 1
     }
 
-    /// The ways to make the requirement of the event at an offset hold by writes of unknown outcome.
+    /// The sequences of writes of unknown outcome that satisfy the requirement of the event at `offset`.
     private mutating func candidates(_ offset: Int) -> [Candidate] {
         let limit = limit(events[offset])
         guard limit > anchor else { return [] }
@@ -142,13 +143,14 @@ private struct KeyReplay {
         let available = requirement.relevant(
             unknown.filter { !used.contains($0) && bounds[$0] ?? 0 < limit }, places.history)
         let found = search(requirement, available, depth: limit - anchor)
-        // What comparisons since then would have found has to come after the last of them.
+        // A value that a mismatch ruled out can only have been written after the last mismatch.
         let fitting = found.filter { !rejected.contains($0.state) }
         let previous = offset > 0 ? places.positions[events[offset - 1]] : 0
         return fitting.isEmpty && limit > previous ? found : fitting
     }
 
-    /// Chains of available writes after which the requirement holds: the shortest, for they leave most to later answers.
+    /// The shortest chains of available writes that satisfy the requirement. Short chains leave the most writes for
+    /// explaining later results.
     private mutating func search(_ requirement: Requirement, _ available: [Int], depth: UInt64) -> [Candidate] {
         var layer = [Candidate(chain: [], state: state)]
         var found: [Candidate] = []
@@ -162,7 +164,7 @@ private struct KeyReplay {
                     let operation = places.history[write]
                     guard KeyEffect.canChange(operation, candidate.state) else { continue }
                     let state = KeyEffect.apply(operation, to: candidate.state)
-                    // Writes of the same effect are as good as each other.
+                    // Writes with the same effect are interchangeable.
                     guard state != candidate.state, tried.insert(state).inserted else { continue }
                     let next = Candidate(chain: candidate.chain + [write], state: state)
                     if requirement.holds(state) { found.append(next) } else { following.append(next) }
@@ -186,7 +188,7 @@ private struct KeyReplay {
     }
 }
 
-/// What an answer says of the state before it.
+/// The condition that a result imposes on the preceding state.
 private enum Requirement {
     case anything
     case equals(UInt64)
@@ -227,13 +229,13 @@ private enum Requirement {
         }
     }
 
-    /// Those of the writes that can have helped to bring the state about.
+    /// The writes that could have contributed to the required state.
     func relevant(_ writes: [Int], _ history: [KeyValueOperation]) -> [Int] {
         guard case .equals(let value) = self, value == ValueIdentity.absent || ValueIdentity.isWritten(value) else {
             if case .nothing = self { return [] }
             return writes
         }
-        // Backwards: what writes the value, and, where that compares first, what writes what it compares with.
+        // Work backwards: the writes of the value and, for each compare-and-set, the writes of its expected value.
         var wanted: Set<UInt64> = [value]
         var relevant: Set<Int> = []
         var isGrowing = true
@@ -252,7 +254,7 @@ private enum Requirement {
     }
 }
 
-/// What writes do to a key.
+/// The effect of writes on a key.
 private enum KeyEffect {
     static func apply(_ operation: KeyValueOperation, to state: UInt64) -> UInt64 {
         switch operation.kind {

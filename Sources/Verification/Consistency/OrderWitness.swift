@@ -1,30 +1,32 @@
 /// Proves a key-value history sequentially consistent (Lamport 1979) by an order that the run itself recorded.
 ///
-/// Whether *some* order explains a history is NP-complete to decide (Gibbons & Korach 1997). A system with a total order
-/// of writes can tell its clients the order that it claims: the place of each write in it, and of each read the place of
-/// the last write that it saw. Then there is only this one order to verify:
+/// Whether *some* order explains a history is NP-complete to decide (Gibbons & Korach 1997). A system with a total
+/// order of writes can report that order to its clients: each write gets its position, and each read gets the position
+/// of the last write that it saw. Only this one order then needs to be verified:
 ///
-/// - no two writes have the same place;
-/// - what a client did later has no earlier place, a write a later one;
-/// - writes take their places in real time: one that began after another had ended has a later place. Sequential
-///   consistency doesn't ask for that; a total order broadcast promises it, and without it acknowledged writes could
-///   quietly go;
-/// - every answer is what the writes up to its place make of its key (``OrderReplay``). A write without an answer may
-///   have any place after what its client had seen, or none.
+/// - no two writes have the same position;
+/// - a client's positions never decrease, and increase with each of its writes;
+/// - writes respect real time: a write that began after another ended has a later position. Sequential consistency
+///   doesn't require this, but total order broadcast guarantees it, and without it acknowledged writes could be lost
+///   unnoticed;
+/// - every result matches the key's state after the writes up to its position (``OrderReplay``). An unanswered write
+///   may have any position after the last one its client had seen, or none.
 ///
-/// Writes here are all operations but gets, those that changed nothing included: each has a place of its own.
+/// Every operation other than a get counts as a write and has its own position, even if it changed nothing.
 ///
-/// - Complexity: O(n log n), but for keys on which writes of unknown outcome can explain answers in several ways.
+/// - Complexity: O(n log n), except for keys on which writes of unknown outcome can explain answers in several ways.
 public enum OrderWitness {
-    /// Judges `history`, of which `positions` has the places: positive for writes that returned, 0 where a read saw no
-    /// write, and whatever for operations that didn't return.
+    /// Checks `history` against the order given by `positions`.
     ///
-    /// Clients are processes: operations of one that don't overlap are in program order.
+    /// A position is positive for a write that returned, 0 for a read that saw no write, and ignored for an operation
+    /// that didn't return.
+    ///
+    /// Each client is a process: its non-overlapping operations are in program order.
     ///
     /// - Parameters:
     ///   - history: the operations in any order.
-    ///   - positions: the place of each.
-    ///   - text: how a counter-example writes a place.
+    ///   - positions: the position of each operation.
+    ///   - text: formats a position for a counter-example.
     public static func check(
         history: [KeyValueOperation], positions: [UInt64], text: (UInt64) -> String = { "\($0)" }
     ) -> Verdict {
@@ -61,7 +63,7 @@ struct Finding {
     var notes: [String] = []
 }
 
-/// A history with its places, and the rules that don't depend on values.
+/// A history with its positions, and the rules that don't depend on values.
 struct Places {
     let history: [KeyValueOperation]
     let positions: [UInt64]
@@ -96,7 +98,7 @@ struct Places {
         return nil
     }
 
-    /// Two writes at one place.
+    /// Finds two writes with the same position.
     func sharedPlace() -> Finding? {
         let writes = answered.filter { history[$0].kind != .get }.sorted { positions[$0] < positions[$1] }
         for (first, second) in zip(writes, writes.dropFirst()) where positions[first] == positions[second] {
@@ -105,7 +107,7 @@ struct Places {
         return nil
     }
 
-    /// An operation that a client began after it had seen a later place.
+    /// Finds an operation that a client began after it had seen a later position.
     func brokenProgramOrder() -> Finding? {
         for (earlier, later) in programOrder(answered) where !isInOrder(earlier, later) {
             return Finding(
@@ -114,7 +116,7 @@ struct Places {
         return nil
     }
 
-    /// A write that began after another had ended, and has an earlier place.
+    /// Finds a write that began after another ended but has an earlier position.
     func brokenRealTime() -> Finding? {
         let writes = answered.filter { history[$0].kind != .get }
         for (earlier, later) in latestBefore(writes, among: writes) where positions[earlier] > positions[later] {
@@ -123,7 +125,7 @@ struct Places {
         return nil
     }
 
-    /// The latest place that each unknown write's client had seen when it sent it.
+    /// For each write of unknown outcome, the latest position that its client had seen before sending it.
     func lowerBounds() -> [Int: UInt64] {
         var bounds: [Int: UInt64] = [:]
         for (earlier, later) in programOrder(unknown) { bounds[later] = positions[earlier] }
@@ -135,7 +137,7 @@ struct Places {
             ? positions[earlier] <= positions[later] : positions[earlier] < positions[later]
     }
 
-    /// Each of `operations` with the one of the same client that has the latest place of those that had ended before.
+    /// Pairs each operation with the highest-positioned operation that its client had completed before it began.
     private func programOrder(_ operations: [Int]) -> [(earlier: Int, later: Int)] {
         let ended = Dictionary(grouping: answered) { history[$0].client }
         return Dictionary(grouping: operations) { history[$0].client }.sorted { $0.key < $1.key }.flatMap {
@@ -143,7 +145,7 @@ struct Places {
         }
     }
 
-    /// Each of `operations` with the one among others that has the latest place of those that had ended before.
+    /// Pairs each operation with the highest-positioned operation in `others` that had ended before it began.
     private func latestBefore(_ operations: [Int], among others: [Int]) -> [(earlier: Int, later: Int)] {
         let begun = operations.sorted { history[$0].invokedNanoseconds < history[$1].invokedNanoseconds }
         let ended = others.sorted { history[$0].returnedNanoseconds < history[$1].returnedNanoseconds }

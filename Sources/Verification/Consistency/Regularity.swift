@@ -5,22 +5,24 @@
 /// & Lee (SIAM J. Comput. 2011, "Multiwriter consistency conditions for shared memory registers") give several
 /// definitions, of which two are judged here:
 ///
-/// - *Weak*: for each read alone there is an order of all writes and that read which keeps real time and in which the
-///   read returns the latest value. That is so exactly when the read returns a write that did not begin after it ended,
-///   and that no other write both followed and ended before the read began. Exact whatever values were written, since a
-///   read may return any of the writes of its value.
-/// - *Write order*: besides, the orders of any two reads agree on the writes that began before both had ended. As these
-///   sets of writes grow with time, that is one order of all writes, in which each write lies behind those that ended
-///   before it or one of its reads began. With f the end of a value's *write* and s the last invocation on the value,
-///   value A must lie before B exactly when f(A) < s(B): the relation on zones of ``ZoneCheck`` with another f, and
-///   decided by the same ``ZoneOrder``. Judged where it is known which write a read returned: distinct values, nothing
-///   deleted. Quorum reads and writes with unique tags keep it: tags are the order.
+/// - *Weak*: for each read there is an order of all writes and that read which respects real time and in which the read
+///   returns the latest value. Equivalently, the read returns a write W that didn't begin after the read ended, and no
+///   other write lies entirely between W and the read. The check is exact even with repeated values, since a read may
+///   return any write of its value.
+/// - *Write order*: in addition, the orders of any two reads agree on the writes that began before both had ended. As
+///   these sets of writes grow with time, that is one order of all writes, in which each write comes after those that
+///   ended before it or one of its reads began. With f the end of a value's *write* and s the last invocation on the
+///   value, value A must lie before B exactly when f(A) < s(B): the relation on zones of ``ZoneCheck`` with another f,
+///   and decided by the same ``ZoneOrder``. This is checked only if it is known which write each read returned: values
+///   are distinct and nothing is deleted. Quorum reads and writes with unique tags satisfy it, because the tags give
+///   the order.
 ///
-/// What a regular register may show and a linearizable one may not: of two reads during one write the earlier returns
-/// the new value, the later the old one.
+/// Unlike a linearizable register, a regular one allows new-old inversion: of two reads during one write, the earlier
+/// returns the new value and the later returns the old one.
 ///
-/// A compare-and-set that succeeded counts as a read of what it expected and as a write; a delete writes absence, and one
-/// that answered that nothing was there reads it. Increments and appends are no register's operations: not judged.
+/// A successful compare-and-set counts as a read of its expected value and as a write. A delete writes "absent", and
+/// also reads "absent" if it reports that nothing was there. Increments and appends aren't register operations and
+/// aren't checked.
 enum Regularity {
     static func judge(_ group: KeyGroup) -> KeyJudgement {
         let kinds = OperationKinds(group)
@@ -42,7 +44,7 @@ enum Regularity {
 }
 
 extension KeyValueOperation {
-    /// The value that the answer proves to have been there, if it does.
+    /// The value that the result proves the key held, if any.
     var valueSeen: UInt64? {
         guard isTold else { return nil }
         return switch kind {
@@ -57,12 +59,12 @@ extension KeyValueOperation {
     var valueLeft: UInt64 { kind == .delete ? ValueIdentity.absent : argument }
 }
 
-/// The writes of a register: by value for candidates, and by end for what a read must not miss.
+/// A register's writes, sorted by value to find a read's source and by return time to find writes it must not miss.
 private struct RegisterWrites {
     private struct Write {
         var value: UInt64
         var invoked: UInt64
-        /// Which write of the value, up to this one in order of invocation, ends last, and which before that; −1: none.
+        /// Among the writes of this value invoked up to this one, the last and second-last to end; −1 for none.
         var latest: Int32
         var second: Int32 = -1
     }
@@ -111,7 +113,8 @@ private struct RegisterWrites {
         return operation.hasReturned ? operation.returnedNanoseconds : .max
     }
 
-    /// Nothing when the read may return `value`; else the write that it returned, the one that it missed, and itself.
+    /// Returns `nil` if the read may return `value`; otherwise the write it returned, the write it missed, and the
+    /// read.
     func window(againstReadAt position: Int, of value: UInt64) -> [KeyValueOperation]? {
         let read = group[position]
         let ended = byEnd.partitioningIndex { $0.returned >= read.invokedNanoseconds }
@@ -136,7 +139,7 @@ private enum WriteOrder {
         var lastInvoked: UInt64
     }
 
-    /// ``KeyJudgement/holds`` also where it can't be judged because a value was written twice.
+    /// Also returns ``KeyJudgement/holds`` if the check doesn't apply because a value was written twice.
     static func judge(_ group: KeyGroup) -> KeyJudgement {
         var numbers = ValueTable(capacity: group.count + 1)
         _ = numbers.insert(ValueIdentity.absent)

@@ -1,12 +1,13 @@
 /// Judges whether a key-value history is sequentially consistent (Lamport 1979): one order of all operations on all keys
 /// explains every answer and keeps every session's own order; real time plays no part.
 ///
-/// It is not local (keys may each be in order and all together not), so the history is never split by key. Deciding it is
-/// NP-complete; so what is cheap comes first:
+/// The property isn't local: each key may be consistent while the whole is not. So the history is never split by key.
+/// The problem is NP-complete, so cheap tests come first:
 ///
-/// 1. What breaks a single key's session guarantees breaks this as well: a violation, near-linear (``SessionGuarantees``).
-/// 2. What is linearizable keeps this as well: correct, near-linear for distinct values.
-/// 3. Then the search, within its budget (``SequentialSearch``).
+/// 1. A violation of one key's session guarantees also violates this model. The test is near-linear
+///    (``SessionGuarantees``).
+/// 2. A linearizable history is also sequentially consistent. The test is near-linear for distinct values.
+/// 3. Otherwise a search decides, within its budget (``SequentialSearch``).
 enum SequentialConsistency {
     static func check(_ groups: [KeyGroup], _ budget: ConsistencyChecker.Budget) -> ConsistencyFinding {
         let deadline = ContinuousClock.now + budget.time
@@ -28,7 +29,7 @@ enum SequentialConsistency {
         }
     }
 
-    /// What one key alone shows.
+    /// Finds a violation that involves only one key.
     private static func violation(_ groups: [KeyGroup]) -> ConsistencyViolation? {
         for group in groups {
             guard case .violated(let reason, let window) = contradiction(group) else { continue }

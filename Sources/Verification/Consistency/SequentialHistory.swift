@@ -6,7 +6,7 @@ struct SequentialHistory {
         var byReturn: ContiguousArray<Int32>
     }
 
-    /// What is known of one key.
+    /// Precomputed facts about one key.
     struct Key {
         let recurring: RecurringStates
         /// The nodes of the key's versions, the initial one first; empty where they are not known.
@@ -16,12 +16,12 @@ struct SequentialHistory {
     private(set) var operations: ContiguousArray<KeyValueOperation> = []
     private(set) var sessions: ContiguousArray<Session> = []
     private(set) var sessionOf: ContiguousArray<Int32> = []
-    /// For each operation how many of its session ended before it was sent: these must come first.
+    /// For each operation, the number of operations in its session that ended before it was sent and so precede it.
     private(set) var predecessors: ContiguousArray<Int32> = []
     private(set) var keys: ContiguousArray<Key> = []
     private(set) var keyOf: ContiguousArray<Int32> = []
-    /// For each operation the number of the state of its key that it needs, or −1, and of the one that it leaves, if some
-    /// operation needs that, or −1.
+    /// For each operation, the number of the state it requires (`needed`) and of the state it leaves (`produced`). The
+    /// number is −1 if there is no such state or no operation requires it.
     private(set) var needed: ContiguousArray<Int32> = []
     private(set) var produced: ContiguousArray<Int32> = []
     private(set) var stateCount = 0
@@ -38,7 +38,7 @@ struct SequentialHistory {
         var value: UInt64
     }
 
-    /// - Parameter groups: the operations of each key; nothing that failed, no read that never returned.
+    /// - Parameter groups: the operations of each key, without failed operations and reads that never returned.
     init(_ groups: [KeyGroup]) {
         order = VersionGraph(nodeCount: 0, edges: [])
         var all: [(operation: KeyValueOperation, key: Int32)] = []
@@ -133,7 +133,7 @@ struct SequentialHistory {
 
     // MARK: Versions
 
-    /// Where the values of a key tell its versions, and all of them must come to be, the sessions' edges bind the search.
+    /// Constrains the search by session edges for keys whose versions are all identifiable and certain to have existed.
     private mutating func orderVersions() {
         node = ContiguousArray(repeating: -1, count: operations.count)
         var edges: ContiguousArray<VersionGraph.Edge> = []
@@ -161,7 +161,7 @@ struct SequentialHistory {
     }
 }
 
-/// The versions of a key whose sessions don't contradict each other, as a graph without circles.
+/// The versions of a key whose sessions don't contradict each other, as an acyclic graph.
 private struct OrderedVersions {
     let nodeCount: Int
     /// For each version its node.
@@ -170,7 +170,7 @@ private struct OrderedVersions {
 
     init(_ group: KeyGroup, _ versions: KeyVersions) {
         let own = SessionEdges(group, versions, order: SessionEdges.order(group), guarantees: .all)
-        // What stands for several versions may be no later than one of them: then the two are one node.
+        // A join node may form a cycle with one of its versions. The two are then merged into one node.
         let components = VersionGraph(nodeCount: own.nodeCount, edges: own.edges).components()
         nodeCount = components.reduce(0) { max($0, Int($1) + 1) }
         nodes = ContiguousArray(components.prefix(versions.writer.count))

@@ -1,17 +1,17 @@
 /// Searches for one order of all operations that keeps every session's order and explains every answer, depth first.
 ///
-/// Deciding that is NP-complete (Gibbons & Korach, SIAM J. Comput. 1997), so time and memory are bounded. What keeps the
-/// search short where values are mostly distinct:
+/// Deciding that is NP-complete (Gibbons & Korach, SIAM J. Comput. 1997), so time and memory are bounded. These rules
+/// keep the search short if values are mostly distinct:
 ///
 /// - An operation that changes nothing and fits the state is taken at once: if it can be taken later, it can be taken now.
-/// - A state of a key is not left for good while an operation still needs it.
-/// - Where values tell the versions of a key, the sessions' own edges say which must come first (``SessionEdges``), and
-///   the one write that can come next on its key is taken at once when no operation needs the state before it any more.
-/// - Else the write whose effect was first noticed is tried first: real stores delay writes more often than they
+/// - A state that can't recur isn't overwritten while an operation still needs it.
+/// - If values identify the versions of a key, session edges constrain their order (``SessionEdges``). If only one
+///   write can come next on a key, it is taken as soon as no operation needs the current state.
+/// - Otherwise the write whose effect was first noticed is tried first: real stores delay writes more often than they
 ///   reorder them.
 ///
-/// A configuration (which operations were taken, and every key's value) is remembered as a 128-bit Zobrist hash, so that
-/// two meet with a chance of about n² 2⁻¹²⁹ over n configurations.
+/// A configuration (which operations were taken, and every key's value) is remembered as a 128-bit Zobrist hash, with a
+/// collision probability of about n² 2⁻¹²⁹ over n configurations.
 struct SequentialSearch {
     private struct Frame {
         var trailCount: Int
@@ -34,14 +34,14 @@ struct SequentialSearch {
     private var values: ContiguousArray<UInt64>
     private var states: ContiguousArray<Int32>
     private var isTaken: ContiguousArray<Bool>
-    /// The operations of each session that are yet to be taken, linked in order of invocation; heads behind all operations.
+    /// Each session's remaining operations, linked in invocation order. The list heads are stored after the operations.
     private var following: ContiguousArray<Int32>
     private var preceding: ContiguousArray<Int32>
-    /// For each session how many of those that returned, in that order, have been taken without a gap.
+    /// For each session, the length of the prefix of `byReturn` that has been taken.
     private var prefix: ContiguousArray<Int32>
     private var needs: ContiguousArray<Int32>
     private var makers: ContiguousArray<Int32>
-    /// For each node how many must come before it yet, and for each key how many of its versions could come next.
+    /// For each node, the number of outstanding predecessors; for each key, the number of versions that can come next.
     private var waitsFor: ContiguousArray<Int32>
     private var ready: ContiguousArray<Int32>
     private var left: Int
@@ -98,7 +98,7 @@ struct SequentialSearch {
         for edge in history.order.edges { waitsFor[Int(edge.to)] += 1 }
         for (number, key) in history.keys.enumerated() {
             guard let initial = key.versions.first else { continue }
-            // The initial version has been in place all the time.
+            // The initial version exists from the start.
             for node in key.versions where node != initial && waitsFor[Int(node)] == 0 { ready[number] += 1 }
             release(Int(initial), key: number)
         }
@@ -153,16 +153,16 @@ struct SequentialSearch {
         return false
     }
 
-    /// What each session has at its front, with the writes that these wait for unknown: where the search went furthest.
+    /// The operations that could come next in each session, to report where the search got stuck.
     private func heads() -> ContiguousArray<Int32> {
         var heads: ContiguousArray<Int32> = []
         for session in history.sessions.indices { forEachNext(session) { heads.append(Int32(truncatingIfNeeded: $0)) } }
         return heads
     }
 
-    // MARK: What can be taken
+    // MARK: Candidates
 
-    /// Goes through the operations of a session that nothing in their session precedes any more.
+    /// Visits the operations of a session whose predecessors have all been taken.
     @inline(__always)
     private func forEachNext(_ session: Int, _ body: (Int) -> Void) {
         let head = Int32(truncatingIfNeeded: isTaken.count + session)
@@ -199,7 +199,7 @@ struct SequentialSearch {
         return othersInNeed(ofKey: key, than: operation) == 0
     }
 
-    /// How many operations other than `taker` need a key's present state yet.
+    /// How many operations other than `taker` still need a key's current state.
     @inline(__always)
     private func othersInNeed(ofKey key: Int, than taker: Int) -> Int32 {
         let number = states[key]
@@ -324,7 +324,7 @@ struct SequentialSearch {
         }
     }
 
-    /// A node has come to be: what waited for it waits for one less. Nodes that stand for several come to be by themselves.
+    /// Marks a node as reached and decrements its successors' counts. Join nodes are released recursively.
     private mutating func release(_ node: Int, key: Int) {
         for number in history.order.leaving(node) {
             let target = Int(history.order.edges[number].to)

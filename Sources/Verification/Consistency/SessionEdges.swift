@@ -1,5 +1,5 @@
-/// What a session may rely on (Terry, Demers, Petersen, Spreitzer, Theimer & Welch, PDIS 1994, "Session guarantees for
-/// weakly consistent replicated data").
+/// The guarantees that a session may rely on (Terry, Demers, Petersen, Spreitzer, Theimer & Welch, PDIS 1994, "Session
+/// guarantees for weakly consistent replicated data").
 public struct SessionGuarantee: OptionSet, Sendable, Hashable {
     /// The bits.
     public let rawValue: UInt8
@@ -18,13 +18,13 @@ public struct SessionGuarantee: OptionSet, Sendable, Hashable {
     public static let all: SessionGuarantee = [.readYourWrites, .monotonicReads, .monotonicWrites, .writesFollowReads]
 }
 
-/// Derives from the sessions of one key which version must not lie behind which.
+/// Derives ordering constraints between the versions of one key from its sessions.
 ///
-/// Within a session, what an operation wrote or saw must not be older than what was written or seen by the operations
-/// that had ended before it was sent. Only the nearest of these get edges; where several had been under way at once, a
-/// node of its own stands for "not older than any of these".
+/// The version that an operation wrote or saw must not be older than any version that its session wrote or saw before
+/// the operation was sent. Only immediate predecessors get edges. If several of them were concurrent, a join node
+/// represents "not older than any of these".
 struct SessionEdges {
-    /// Versions first, then the nodes that stand for several.
+    /// The number of nodes: versions first, then join nodes.
     private(set) var nodeCount: Int
     private(set) var edges: ContiguousArray<VersionGraph.Edge> = []
 
@@ -45,7 +45,7 @@ struct SessionEdges {
         var saw: Int32
     }
 
-    /// - Parameter order: the group's positions, session by session and there in order of invocation.
+    /// - Parameter order: the group's positions, sorted by session, then by invocation.
     init(_ group: KeyGroup, _ versions: KeyVersions, order: [Int32], guarantees: SessionGuarantee) {
         self.group = group
         self.versions = versions
@@ -67,7 +67,7 @@ struct SessionEdges {
         }
     }
 
-    /// The positions of a group, session by session and there in order of invocation.
+    /// The positions of a group, sorted by session, then by invocation.
     static func order(_ group: KeyGroup) -> [Int32] {
         (0..<Int32(truncatingIfNeeded: group.count)).sorted {
             let (first, second) = (group[Int($0)], group[Int($1)])
@@ -79,7 +79,7 @@ struct SessionEdges {
     private mutating func follow(_ session: ArraySlice<Int32>) {
         var wrote = Mark()
         var saw = Mark()
-        /// What is under way, in order of return.
+        /// Operations in flight, in order of return.
         var open: [Open] = []
         for number in session {
             let position = Int(number)
@@ -126,7 +126,7 @@ struct SessionEdges {
         }
     }
 
-    /// Moves a mark to a version, or to a new node behind both; `isKnown` says that an edge leads from the one to the other.
+    /// Moves a mark to `version`, or to a new join node after both. `isKnown` means that an edge already orders them.
     private mutating func advance(_ mark: inout Mark, to version: Int32, _ position: Int, _ isKnown: Bool) {
         let operation = Int32(truncatingIfNeeded: position)
         if mark.node < 0 || mark.node == version || isKnown {

@@ -1,14 +1,14 @@
 /// Judges the four session guarantees of Terry et al. (PDIS 1994), key by key.
 ///
-/// They speak of an order of a key's writes that the store has and the history does not tell. So the history is good when
-/// there is *some* order of the writes in which every session moves only forwards: what it writes or sees is never older
-/// than what it had written or seen. Where the values tell which write was seen, each session gives edges between
-/// versions (``SessionEdges``), and such an order exists exactly when no two versions lie in one strongly connected
-/// component. Elsewhere, and where a compare-and-set succeeded, the history of the key must be sequentially consistent by
-/// itself, which is the same, and which a bounded search decides (``SequentialSearch``).
+/// The guarantees refer to the store's order of a key's writes, which the history doesn't record. So a history passes
+/// if there is *some* order of the writes in which every session moves only forwards: what it writes or sees is never
+/// older than what it had written or seen. If the values identify which write was seen, each session gives edges
+/// between versions (``SessionEdges``), and such an order exists exactly when no two versions lie in one strongly
+/// connected component. Otherwise, or if a compare-and-set succeeded, a bounded search (``SequentialSearch``) decides
+/// the equivalent question of whether the key's history is sequentially consistent.
 ///
-/// Key by key means that nothing is asked about writes of *different* keys. Real time plays no part: a session may see
-/// another's write before that one began, but not its own.
+/// Writes to *different* keys are unconstrained. Real time plays no part: a session may see another's write before that
+/// one began, but not its own.
 enum SessionGuarantees {
     static func judge(
         _ group: KeyGroup, deadline: ContinuousClock.Instant, memoBytes: Int
@@ -30,7 +30,7 @@ enum SessionGuarantees {
         }
         let order = SessionEdges.order(group)
         guard cycle(group, versions, order, .all) != nil else { return nil }
-        // The fewest guarantees that are enough for a contradiction name it; writes are ordered by the last two.
+        // Name the violation after the smallest set of guarantees that yields a cycle. These two order the writes.
         let writes: SessionGuarantee = [.monotonicWrites, .writesFollowReads]
         let suspects: [(SessionGuarantee, String)] = [
             (.monotonicWrites, "monotonic writes"), (writes, "writes follow reads"),
@@ -46,8 +46,8 @@ enum SessionGuarantees {
         return nil
     }
 
-    /// An operation that saw a version, and the later one of the same session that wrote it. No circle of versions shows
-    /// it, since there is only one.
+    /// Finds an operation that saw a version which its own session wrote only later. Cycle detection misses this case
+    /// because it involves a single version.
     private static func ownWriteSeenTooEarly(_ group: KeyGroup, _ versions: KeyVersions) -> [KeyValueOperation]? {
         for position in 0..<group.count where versions.seen[position] > 0 {
             let writer = Int(versions.writer[Int(versions.seen[position])])
@@ -59,7 +59,7 @@ enum SessionGuarantees {
         return nil
     }
 
-    /// The positions of the operations on a circle of versions, or `nil` when there is none.
+    /// The positions of the operations on a cycle of versions, or `nil` when there is none.
     private static func cycle(
         _ group: KeyGroup, _ versions: KeyVersions, _ order: [Int32], _ guarantees: SessionGuarantee
     ) -> [Int]? {

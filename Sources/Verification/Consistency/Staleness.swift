@@ -1,26 +1,26 @@
-/// How old what reads returned was: in versions, and in time.
+/// The staleness of reads, in versions and in time.
 ///
-/// After "Probabilistically bounded staleness" (Bailis, Venkataraman, Franklin, Hellerstein & Stoica, VLDB 2012): of a
-/// read, how many versions newer than the returned one had been acknowledged before it began (k), and for how long the
-/// first of these had been acknowledged by then (t). Both are told from the history alone, so they are *bounds from below*:
+/// This follows "Probabilistically bounded staleness" (Bailis, Venkataraman, Franklin, Hellerstein & Stoica, VLDB
+/// 2012). For each read, k is the number of newer versions acknowledged before it began, and t is the time since the
+/// first of them was acknowledged. Both are derived from the history alone, so they are *lower bounds*:
 ///
 /// - a version counts as newer than the returned one only when its write began after the returned version's write had
 ///   been acknowledged (for the initial value: always), so of two concurrent writes neither is newer;
 /// - a version counts only once its write had been acknowledged before the read began.
 ///
-/// A fresh read has 0 versions and 0 nanoseconds. A linearizable history has none but fresh reads; a stale one proves a
+/// A fresh read has 0 versions and 0 nanoseconds. A linearizable history has only fresh reads; a stale one proves a
 /// history neither linearizable nor regular.
 public struct StalenessReport: Sendable, Hashable, Codable {
     /// A distribution over reads.
     public struct Distribution: Sendable, Hashable, Codable {
-        /// The middle one.
+        /// The median.
         public var p50: UInt64
-        /// Of a hundred reads ninety-nine are no staler.
+        /// The 99th percentile.
         public var p99: UInt64
-        /// The stalest.
+        /// The maximum.
         public var max: UInt64
 
-        /// A distribution of its parts.
+        /// Creates a distribution.
         public init(p50: UInt64, p99: UInt64, max: UInt64) {
             self.p50 = p50
             self.p99 = p99
@@ -30,19 +30,19 @@ public struct StalenessReport: Sendable, Hashable, Codable {
 
     /// Reads whose version is known: their value was written once on their key, or nothing was ever deleted there.
     public var reads = 0
-    /// Those of them that missed a newer version.
+    /// Checked reads that missed a newer version.
     public var staleReads = 0
-    /// Reads that can't be judged: more than one write may have made what they saw.
+    /// Reads that can't be checked because several writes could have produced their value.
     public var ambiguousReads = 0
     /// Newer versions missed, over all judged reads.
     public var versions = Distribution(p50: 0, p99: 0, max: 0)
     /// Nanoseconds since the first newer version was acknowledged, over all judged reads.
     public var nanoseconds = Distribution(p50: 0, p99: 0, max: 0)
 
-    /// A report on no reads.
+    /// Creates an empty report.
     public init() {}
 
-    /// The share of stale reads among the judged, from 0 to 1; 0 without reads.
+    /// The share of stale reads among the checked reads, from 0 to 1; 0 without reads.
     public var staleShare: Double { reads == 0 ? 0 : Double(staleReads) / Double(reads) }
 }
 
@@ -100,7 +100,7 @@ private struct KeyStaleness {
 
     mutating func measure() {
         let seen = KeyVersions(group)
-        // Asked: of the writes that began after `after`, how many had ended by `by`, and when did the first end?
+        // Each question asks how many writes from `first` on had ended by `by`, and when the earliest of them ended.
         var questions: [Question] = []
         for position in 0..<group.count {
             let operation = group[position]
@@ -126,11 +126,11 @@ private struct KeyStaleness {
     private struct Question {
         /// The first write, in order of beginning, that is newer.
         var first: Int
-        /// When the read began: what had ended before counts.
+        /// The read's invocation time. Only writes that ended before it count.
         var by: UInt64
     }
 
-    /// Answers in order of time: a write counts from its end on.
+    /// Answers the questions in time order, adding each write when it ends.
     private mutating func answer(_ questions: inout [Question]) {
         questions.sort { $0.by < $1.by }
         let ends = begun.indices.sorted { begun[$0].returned < begun[$1].returned }
@@ -148,7 +148,7 @@ private struct KeyStaleness {
     }
 }
 
-/// Counts the writes from a place on that have ended, and tells when the first of them did: a Fenwick tree from the end.
+/// A Fenwick tree over suffixes: counts the completed writes from an index on and finds their earliest end.
 private struct EndedWrites {
     private var counts: ContiguousArray<Int32>
     private var earliest: ContiguousArray<UInt64>

@@ -1,10 +1,10 @@
-/// A directed graph in compressed rows, and its strongly connected components.
+/// A directed graph in compressed sparse row form, and its strongly connected components.
 struct VersionGraph {
-    /// An edge: `from` must not lie behind `to`.
+    /// An edge: `from` must not come after `to`.
     struct Edge {
         var from: Int32
         var to: Int32
-        /// What the edge rests on, in whatever numbers its maker chose.
+        /// The operations that justify the edge, as numbered by the caller.
         var earlier: Int32 = -1
         var later: Int32 = -1
     }
@@ -75,7 +75,8 @@ struct VersionGraph {
         return component
     }
 
-    /// The edges of a shortest way from `start` to `goal` through nodes that `isAllowed`; `nil` when there is none.
+    /// The edges of a shortest path from `start` to `goal` through nodes that satisfy `isAllowed`; `nil` when there is
+    /// none.
     func shortestPath(from start: Int, to goal: Int, through isAllowed: (Int) -> Bool) -> [Edge]? {
         var arrival: [Int: Int] = [:]
         var queue = [start]

@@ -1,12 +1,11 @@
-/// The operations that show a violation of a model in which real time and order of answers play no part: what is left of
-/// those given when whatever can go has gone.
+/// A minimised set of operations that violates a model which ignores real time and the order of responses.
 struct ViolationWindow {
     private let operations: [KeyValueOperation]
     private let offender: KeyValueOperation?
 
     private static let patience = Duration.seconds(1)
 
-    /// - Parameter judge: judges the operations of some keys, in little time.
+    /// - Parameter judge: a fast check of the operations of some keys.
     init(_ window: [KeyValueOperation], judge: ([KeyGroup]) -> KeyJudgement) {
         var seen: Set<KeyValueOperation> = []
         let distinct = window.filter { seen.insert($0).inserted }

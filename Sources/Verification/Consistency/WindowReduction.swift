@@ -1,15 +1,15 @@
-/// Leaves out of a wrong history what is not needed to show that it is wrong.
+/// Minimises a violating history by removing operations that the violation doesn't need.
 ///
-/// Only operations are left out without which a good history stays good, so that the wrongness of what is left proves the
-/// wrongness of the whole: operations that change nothing; and, on a key where every answer fits one exact state only,
-/// writes of a value that no remaining operation needs.
+/// Only removals that keep a valid history valid are tried, so a violation in the remainder proves a violation in the
+/// whole. Two kinds of operation qualify: read-only operations, and writes of a value that no remaining operation
+/// needs, provided every result on that key requires one exact state.
 struct WindowReduction {
-    /// What is left: positions in the operations given.
+    /// The indices of the remaining operations.
     private(set) var kept: [Int]
     private let operations: [KeyValueOperation]
     private let isExact: [UInt32: Bool]
 
-    /// Reduces `operations`, which are wrong by `isViolated`, until nothing more can go or `deadline` has passed.
+    /// Reduces `operations`, for which `isViolated` holds, until no more can be removed or `deadline` passes.
     init(
         _ operations: [KeyValueOperation], deadline: ContinuousClock.Instant,
         isViolated: ([KeyValueOperation]) -> Bool
@@ -26,7 +26,7 @@ struct WindowReduction {
         }
     }
 
-    /// Whether the operation depends on the state in no other way than by needing one exact value.
+    /// Whether the operation either ignores the state or requires one exact value.
     private static func isExact(_ operation: KeyValueOperation) -> Bool {
         switch operation.kind {
         case .get, .put: true
@@ -39,7 +39,7 @@ struct WindowReduction {
     private mutating func drop(
         chunksOf size: Int, _ deadline: ContinuousClock.Instant, _ isViolated: ([KeyValueOperation]) -> Bool
     ) {
-        // From the back: what came last hangs on most of what came before, and seldom the other way round.
+        // Go backwards, because later operations usually depend on earlier ones and seldom the reverse.
         var end = kept.count
         while end > 0, ContinuousClock.now < deadline {
             let chunk = max(0, end - size)..<end
@@ -75,6 +75,6 @@ struct WindowReduction {
 }
 
 extension KeyValueOperation {
-    /// The value that it needs to find, be it only to have an effect.
+    /// The value that the operation requires, either to explain its result or to take effect.
     fileprivate var valueNeeded: UInt64? { kind == .compareAndSet && outcome != .mismatch ? result : valueSeen }
 }

@@ -1,20 +1,21 @@
 /// Reads values of EDN (github.com/edn-format/edn) and JSON (RFC 8259) one after the other.
 ///
-/// Lenient where histories need no more: commas are space, tags are dropped (`#jepsen.history.Op{...}` is the map), lists
-/// and vectors are the same. Numbers are those of the format:
+/// The parser is lenient: commas are whitespace, tags are dropped (`#jepsen.history.Op{...}` is the map), lists and
+/// vectors are the same. Numbers follow the rules of each format:
 ///
 /// - JSON has one kind, so `1`, `1.0` and `10e-1` are equal. They are compared in full precision, however long they are.
-/// - EDN's integers are equal when their values are, with the suffix N or without. A floating-point number is another
-///   value than an integer, and is rounded to 64 bits as EDN has it; with the suffix M it is exact, and of a third kind.
+/// - EDN's integers are equal when their values are, with the suffix N or without. A floating-point number never equals
+///   an integer and is rounded to 64 bits, as EDN specifies. With the suffix M it is an exact decimal, which is a third
+///   kind.
 struct DataReader {
-    /// What stands for a value that is to be ignored.
+    /// The placeholder for a discarded value.
     static let discarded = DataValue.symbol(Array("#_".utf8))
     private static let deepest = 64
     private static let longestText = 1 << 20
     private static let mostElements = 1 << 20
 
     let bytes: HistoryBytes
-    /// Whether a key and its value are parted by a colon.
+    /// Whether a key and its value are separated by a colon.
     let isJSON: Bool
     private var elementsLeft = 0
 
@@ -32,7 +33,7 @@ struct DataReader {
 
     // MARK: Space
 
-    /// Goes past space, commas, comments and values that are to be ignored.
+    /// Skips whitespace, commas and comments.
     mutating func skipSpace() throws(HistoryError) {
         while let byte = try bytes.peek() {
             switch byte {
@@ -123,7 +124,7 @@ struct DataReader {
         }
     }
 
-    /// The elements of a set or map in an order that depends on nothing but them.
+    /// Sorts the elements of a set or map into canonical order.
     private func inOrder<Element>(
         _ elements: [Element], _ line: Int, named name: String, by encoding: (Element) -> [UInt8]
     ) throws(HistoryError) -> [Element] {
@@ -136,7 +137,7 @@ struct DataReader {
         return sorted.map(\.element)
     }
 
-    /// What follows a number sign: a set, a value to be ignored, or a value whose tag is dropped.
+    /// Parses the form after `#`: a set, a discarded value, or a tagged value, whose tag is dropped.
     private mutating func tagged(_ depth: Int) throws(HistoryError) -> DataValue {
         let line = bytes.line
         bytes.advance()
@@ -193,7 +194,7 @@ struct DataReader {
         return .number("\(float == 0 ? 0 : float)")
     }
 
-    /// An integer of few digits, as nearly all numbers of a history are.
+    /// A fast path for short integers, which make up nearly all numbers in a history.
     private static func shortInteger(_ token: [UInt8]) -> Int64? {
         let isNegative = token.first == UInt8(ascii: "-")
         let digits = isNegative ? token.dropFirst() : token[...]
@@ -202,12 +203,12 @@ struct DataReader {
         return isNegative ? -value : value
     }
 
-    /// The bytes up to the next one that parts values.
+    /// Reads up to the next delimiter.
     private mutating func token() throws(HistoryError) -> [UInt8] {
         let line = bytes.line
         var token: [UInt8] = []
         while let byte = try bytes.peek(), !Self.isDelimiter(byte) || (isEscape(token) && byte > 32) {
-            // A second colon would begin the next keyword in JSON only.
+            // A colon ends a token only in JSON.
             if isJSON, byte == UInt8(ascii: ":") { break }
             token.append(byte)
             bytes.advance()
@@ -216,7 +217,7 @@ struct DataReader {
         return token
     }
 
-    /// A backslash before a character takes the next byte whatever it is.
+    /// Whether the token starts an EDN character literal, whose next byte may be a delimiter.
     private func isEscape(_ token: [UInt8]) -> Bool { !isJSON && token == [UInt8(ascii: "\\")] }
 
     private static func isDelimiter(_ byte: UInt8) -> Bool {
@@ -228,7 +229,7 @@ struct DataReader {
         }
     }
 
-    /// The bytes of a text, whatever they are.
+    /// Reads a string as raw bytes, without validating them as UTF-8.
     private mutating func text() throws(HistoryError) -> [UInt8] {
         let line = bytes.line
         bytes.advance()
@@ -264,7 +265,7 @@ struct DataReader {
         }
     }
 
-    /// The character of an escape \u, or of two that are the halves of a surrogate pair.
+    /// Decodes one \u escape, or two that form a surrogate pair.
     private mutating func scalar(_ line: Int) throws(HistoryError) -> Character {
         let first = try hexadecimal(line)
         if let scalar = UnicodeScalar(first) { return Character(scalar) }

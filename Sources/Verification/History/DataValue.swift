@@ -1,13 +1,13 @@
 /// A value of EDN or JSON, as far as histories need it.
 ///
-/// Two are equal when their format says so. Texts and symbols are compared by their bytes: a letter with an accent is not
-/// the same as a letter and an accent, and bytes that aren't UTF-8 stay what they are. ``DataReader`` puts the elements of
-/// sets and maps in one order, so that the order in the file doesn't count.
+/// Equality follows the format's rules. Strings and symbols are compared bytewise, without Unicode normalisation, and
+/// invalid UTF-8 is preserved. ``DataReader`` sorts the elements of sets and maps, so their order in the file doesn't
+/// matter.
 enum DataValue: Hashable, Sendable {
     case null
     case boolean(Bool)
     case integer(Int64)
-    /// A number that is no 64-bit integer, in the only form that ``DecimalNumber`` writes for it.
+    /// A number that isn't a 64-bit integer, in the canonical form of ``DecimalNumber``.
     case number(String)
     case text([UInt8])
     /// A keyword with its colon, a symbol, a character, or a number that the format doesn't know.
@@ -16,7 +16,7 @@ enum DataValue: Hashable, Sendable {
     case set([DataValue])
     case map([Field])
 
-    /// A key of a map and what it stands for.
+    /// A key-value pair of a map.
     struct Field: Hashable, Sendable {
         var key: DataValue
         var value: DataValue
@@ -39,7 +39,7 @@ enum DataValue: Hashable, Sendable {
 }
 
 extension DataValue {
-    /// Bytes that two values share exactly when they are equal. None are the beginning of another value's.
+    /// A canonical, prefix-free encoding: two values have the same bytes exactly if they are equal.
     var encoding: [UInt8] {
         var bytes: [UInt8] = []
         encode(into: &bytes)
@@ -98,7 +98,7 @@ extension DataValue: CustomStringConvertible {
         }
     }
 
-    /// A text for people: accents of their own and bytes that aren't UTF-8 as escapes, all else as it is.
+    /// Formats a string for display, escaping combining accents and invalid UTF-8.
     static func shown(_ text: [UInt8]) -> String {
         guard let valid = String(validating: text, as: UTF8.self) else {
             return text.map { byte in

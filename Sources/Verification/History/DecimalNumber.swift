@@ -1,10 +1,10 @@
 /// A number as it was written, in full precision: `digits` · 10^`exponent`.
 struct DecimalNumber {
-    /// Exponents beyond it are refused. No store holds such numbers, and sums of them could overflow.
+    /// Larger exponents are refused. No store holds such numbers, and sums of them could overflow.
     static let largestExponent = 1_000_000_000
 
     private var isNegative = false
-    /// Without zeros at either end; none for 0.
+    /// The digits without leading or trailing zeros; empty for 0.
     private var digits: ArraySlice<UInt8> = []
     private var exponent = 0
     /// Whether it was written with a point or an exponent.
@@ -67,7 +67,7 @@ struct DecimalNumber {
         return Int64(text)
     }
 
-    /// The only text for this value: `1200`, `-0.5`, `12e40`.
+    /// The canonical form of this value: `1200`, `-0.5`, `12e40`.
     var text: String {
         let sign = isNegative ? "-" : ""
         let digits = String(decoding: digits, as: UTF8.self)

@@ -1,6 +1,6 @@
-/// Makes operations of events: each process has at most one under way, and an end belongs to it.
+/// Pairs invocation and completion events into operations. Each process has at most one operation in flight.
 struct HistoryBuilder {
-    /// What a process has under way.
+    /// An operation in flight.
     private struct Open {
         var verb: HistoryModel.Verb
         var key: UInt32
@@ -22,7 +22,7 @@ struct HistoryBuilder {
     private var isKeyed = false
     private var events = 0
     private var hasTimes = false
-    /// The time of the latest event, and what it was as written.
+    /// The time assigned to the latest event; `latest` has its time as written in the file.
     private var clock: UInt64 = 0
     private var latest: (time: Int64?, index: Int64?, line: Int) = (nil, nil, 0)
 
@@ -35,7 +35,7 @@ struct HistoryBuilder {
         ignoresTimes = reader.ignoresTimes
     }
 
-    /// Whether no more operations are taken.
+    /// Whether the limit on operations is exceeded.
     var isFull: Bool { operations.count + open.count + tuples.waiting.count / 2 > limit }
 
     // MARK: Adding
@@ -98,7 +98,7 @@ struct HistoryBuilder {
         if let operation = try ended(begun, by: event, process) { operations.append(operation) }
     }
 
-    /// Time goes on with every event: by the events' own times, which may be equal, or by one.
+    /// Advances the clock to the event's time, and by at least one, since times may be equal or missing.
     private mutating func advanceClock(_ event: HistoryEvent) throws(HistoryError) {
         if ignoresTimes {
             clock += 1
@@ -131,7 +131,7 @@ struct HistoryBuilder {
             line: event.line)
     }
 
-    /// The operation that an end completes; nil for what neither had an effect nor tells anything.
+    /// The operation that `event` completes; `nil` for an indeterminate read.
     private mutating func ended(
         _ begun: Open, by event: HistoryEvent, _ process: Int64
     ) throws(HistoryError) -> KeyValueOperation? {
@@ -161,7 +161,7 @@ struct HistoryBuilder {
 
     // MARK: Ending
 
-    /// The history, with whatever is still under way as operations of unknown effect.
+    /// Returns the history. Operations still in flight become indeterminate.
     mutating func finished(_ format: HistoryFormat) throws(HistoryError) -> ReadHistory {
         let isFull = isFull
         try addWaiting()
@@ -179,7 +179,7 @@ struct HistoryBuilder {
         vocabulary.word(as: model.wording(isKeyed: isKeyed))
         history.operations = operations
         history.names = vocabulary.names
-        // Without times of their own, events are told apart by their place.
+        // Without timestamps, an event's position in the file serves as its time.
         if !hasTimes { history.names.unit = "events" }
         history.areSessionsTold = !vocabulary.isOutOfSessions
         return history

@@ -1,7 +1,6 @@
-/// The bytes of a history as they come, with one byte of foresight and a count of lines: however long it is, no more
-/// than a chunk of it is held.
+/// A byte stream with one byte of lookahead and a line count. It holds only one chunk in memory.
 final class HistoryBytes {
-    /// Gives the next bytes, none at the end.
+    /// Returns the next chunk, or an empty array at the end.
     typealias Source = () throws(HistoryError) -> [UInt8]
 
     private let source: Source
@@ -15,14 +14,14 @@ final class HistoryBytes {
         self.source = source
     }
 
-    /// The next byte, which stays; `nil` at the end.
+    /// Returns the next byte without consuming it; `nil` at the end.
     @inline(__always)
     func peek() throws(HistoryError) -> UInt8? {
         if place < chunk.count { return chunk[place] }
         return try refill()
     }
 
-    /// Goes past the byte that ``peek()`` gave.
+    /// Consumes the byte that ``peek()`` returned.
     @inline(__always)
     func advance() {
         if chunk[place] == UInt8(ascii: "\n") { line += 1 }
@@ -37,7 +36,7 @@ final class HistoryBytes {
         return chunk.first
     }
 
-    /// The rest of the line without its end; `nil` at the end of the bytes.
+    /// The rest of the line without its terminator; `nil` at the end of the bytes.
     func restOfLine(atMost limit: Int) throws(HistoryError) -> [UInt8]? {
         guard try peek() != nil else { return nil }
         let start = line

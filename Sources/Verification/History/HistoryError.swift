@@ -7,7 +7,7 @@ public struct HistoryError: Error, Hashable, CustomStringConvertible {
     /// How to put it right.
     public var remedy: String
 
-    /// An error of its parts.
+    /// Creates an error.
     public init(line: Int, _ what: String, remedy: String) {
         self.line = line
         self.what = what

@@ -1,13 +1,11 @@
-/// The beginning or end of an operation, as a history tells it.
+/// The invocation or completion of an operation, as recorded in a history.
 struct HistoryEvent {
-    /// The process that did it.
     enum Process: Equatable {
         case number(Int64)
-        /// No client, for example the nemesis.
+        /// A process that isn't a client, for example the nemesis.
         case other
     }
 
-    /// What happened.
     enum EventType: String, CaseIterable {
         case invoke, ok, fail, info
 
@@ -28,13 +26,13 @@ struct HistoryEvent {
     var key: DataValue?
     /// Nanoseconds, if the event has a time.
     var time: Int64?
-    /// The event's place among all, if it tells.
+    /// The event's index in the history, if given.
     var index: Int64?
     var line: Int
 }
 
 extension HistoryEvent {
-    /// An event from a map with the keys `process`, `type`, `f`, `value` and, if need be, `key`, `time`, `index`.
+    /// An event from a map with the keys `process`, `type`, `f`, `value` and, optionally, `key`, `time`, `index`.
     init(_ fields: [DataValue.Field], line: Int) throws(HistoryError) {
         var found: [String: DataValue] = [:]
         for field in fields { if let word = field.key.word { found[word] = field.value } }

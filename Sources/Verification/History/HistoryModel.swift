@@ -1,22 +1,22 @@
-/// What a history's operations are done to, by the names that Jepsen and its kin use.
+/// The data type that a history's operations act on, named as in Jepsen and related tools.
 public enum HistoryModel: String, Sendable, Hashable, CaseIterable {
     /// One value that is read and written.
     case register
     /// A register with compare-and-set: `:cas [old new]`.
     case casRegister = "cas-register"
-    /// A map from keys to values: `:get`, `:put`, `:delete`, `:cas`, and `:append`, which joins a text to a text and any
-    /// other value as a piece to a list.
+    /// A map from keys to values: `:get`, `:put`, `:delete`, `:cas`, and `:append`, which concatenates a string to a
+    /// string or adds any other value to a list.
     case kv
     /// Lists that only grow: `:append` adds a value, `:read` returns them all.
     case append
-    /// A lock that one at a time may hold: `:acquire` and `:release`, by whomever.
+    /// A mutual exclusion lock: `:acquire` and `:release`. Any process may release it.
     case mutex
 
-    /// What can be done, by the word in the history.
+    /// An operation, as named in a history.
     enum Verb: String, CaseIterable {
         case read, get, write, put, cas, delete, append, acquire, release
 
-        /// The kind that stands for it; reads and writes have two words.
+        /// The corresponding kind of operation. Reads and writes each have two names.
         var kind: KeyValueOperation.Kind {
             switch self {
             case .read, .get: .get
@@ -39,7 +39,7 @@ public enum HistoryModel: String, Sendable, Hashable, CaseIterable {
         }
     }
 
-    /// The verb of a word, or what is wrong with it.
+    /// Parses an operation name, and throws if the model doesn't support it.
     func verb(_ word: String, line: Int) throws(HistoryError) -> Verb {
         if let verb = Verb(rawValue: word), verbs.contains(verb) { return verb }
         let known = verbs.map(\.rawValue).joined(separator: ", ")

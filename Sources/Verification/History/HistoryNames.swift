@@ -1,17 +1,17 @@
-/// What keys, values and actors are called where a person reads about them.
+/// The display names of keys, values and actors.
 public struct HistoryNames: Sendable, Hashable {
     /// Names of keys, by number; a key without one is `k` and its number.
     public var keys: [String]
-    /// Names of values, by identity; a value without one is told by ``ValueIdentity/text(_:)``.
+    /// Names of values, by identity; a value without one is formatted by ``ValueIdentity/text(_:)``.
     public var values: [UInt64: String]
     /// Names of actors, by the number of their session; an actor without one is `client` and the number.
     public var actors: [String]
-    /// What an operation is called in a history of this kind.
+    /// The naming style of operations.
     public var wording: Wording
 
     /// Whether the identities below 2⁶⁰ are the integers that were written, and 2⁶⁰ is 0.
     public var areValuesIntegers = false
-    /// What the times of the history count, where it is not nanoseconds.
+    /// The unit of the history's times, if not nanoseconds.
     public var unit: String?
 
     /// How operations are worded.
@@ -34,7 +34,7 @@ public struct HistoryNames: Sendable, Hashable {
         self.wording = wording
     }
 
-    /// Everything is called by its number.
+    /// Names that show everything by its number.
     public static let numbers = HistoryNames()
 
     /// The name of a key.

@@ -1,21 +1,21 @@
-/// A history as a checker takes it, with the names that its file had for everything.
+/// A parsed history, with the names that its file used.
 public struct ReadHistory: Sendable {
-    /// What was done, one record for each operation.
+    /// One record for each operation.
     public var operations: [KeyValueOperation] = []
-    /// What keys, values and processes are called.
+    /// The names of keys, values and processes.
     public var names = HistoryNames()
-    /// In which form the file was.
+    /// The format of the file.
     public var format = HistoryFormat.json
-    /// Why no verdict but unknown can be given, whatever the operations say; `nil` where one can.
+    /// The reason why the verdict must be unknown regardless of the operations, or `nil`.
     public var obstacle: String?
-    /// Whether every process has a session of its own; with more than 65,535 processes it has not.
+    /// Whether every process has its own session. False with more than 65,535 processes.
     public var areSessionsTold = true
 
     /// A history without operations.
     public init() {}
 }
 
-/// The forms in which histories are read.
+/// The supported history formats.
 public enum HistoryFormat: String, Sendable, Hashable, CaseIterable {
     /// JSON: one object for each operation, or for each event.
     case json = "JSON"
@@ -25,27 +25,28 @@ public enum HistoryFormat: String, Sendable, Hashable, CaseIterable {
     case log = "log lines"
 }
 
-/// Reads histories of whatever length in one pass.
+/// Reads histories of any length in one pass.
 ///
-/// The form is told by the first bytes. An *event* says that a process began an operation (`invoke`) or ended it: `ok`,
-/// it happened; `fail`, it certainly did not; `info`, nobody knows. Events are taken in the order of the file; their
-/// times, if they have any, must be in the same order. An *operation* says all at once (``OperationRecordReader``).
+/// The format is detected from the first bytes. An *event* records that a process began an operation (`invoke`) or
+/// completed it: `ok` (it happened), `fail` (it certainly didn't) or `info` (unknown). Events are processed in file
+/// order, and their times, if any, must be in the same order. An *operation* record combines invocation and completion
+/// (``OperationRecordReader``).
 public struct HistoryReader {
-    /// What the end `fail` of a compare-and-set says.
+    /// The meaning of `fail` for a compare-and-set.
     public enum FailedCompareAndSet: String, Sendable, CaseIterable {
-        /// It had no effect, for whatever reason: what Jepsen means by it.
+        /// The operation had no effect, for any reason. This is Jepsen's convention.
         case nothing
-        /// The value was another than the expected one: what Jepsen's tests of etcd in 2014 meant.
+        /// The value differed from the expected one, as in Jepsen's 2014 tests of etcd.
         case mismatch
     }
 
-    /// What the operations are done to.
+    /// The data type that the operations act on.
     public var model: HistoryModel
-    /// What the end `fail` of a compare-and-set says.
+    /// The meaning of `fail` for a compare-and-set.
     public var failedCompareAndSet: FailedCompareAndSet
-    /// The most operations that are read: past it the history can't be judged.
+    /// The maximum number of operations to read. A longer history can't be checked.
     public var limit: Int
-    /// Whether events are taken in the order of the file whatever times and places they name.
+    /// Whether to use file order and ignore the events' times and indices.
     public var ignoresTimes: Bool
 
     /// A reader of histories of `model`.
@@ -61,7 +62,7 @@ public struct HistoryReader {
 
     /// Reads a history.
     ///
-    /// - Parameter source: gives the next bytes, none at the end.
+    /// - Parameter source: returns the next chunk, or an empty array at the end.
     public func read(_ source: @escaping () throws(HistoryError) -> [UInt8]) throws(HistoryError) -> ReadHistory {
         let bytes = HistoryBytes(source)
         // A byte order mark.
@@ -91,7 +92,7 @@ public struct HistoryReader {
         }
         var lookahead = DataReader(bytes, isJSON: false)
         try lookahead.skipSpace()
-        // The first map's first key tells EDN, where it is a keyword, from JSON, where it is a text.
+        // The first key of the first map identifies the format: a keyword means EDN, a string means JSON.
         var isFirst = true
         var reader = lookahead
         while true {
@@ -122,7 +123,7 @@ public struct HistoryReader {
         return reader.isJSON ? .json : .edn
     }
 
-    /// Goes into a map; whether a text is its first key.
+    /// Consumes a map's opening brace and returns whether its first key is a string.
     private static func isJSON(_ bytes: HistoryBytes) throws(HistoryError) -> Bool {
         bytes.advance()
         var reader = DataReader(bytes, isJSON: false)

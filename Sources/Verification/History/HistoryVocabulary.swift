@@ -1,8 +1,8 @@
-/// Gives the values, keys and processes of a history their numbers, and remembers names to show, up to a bound.
+/// Numbers the values, keys and processes of a history, and keeps a limited number of display names.
 ///
-/// Integers from 1 below 2⁶⁰ are their own identities (0 has 2⁶⁰), and those of texts follow from the texts
+/// Positive integers below 2⁶⁰ are their own identities (0 has 2⁶⁰), and those of texts follow from the texts
 /// (``TextIdentity``). Any other value has one between 2⁶⁰ and 2⁶¹ that follows from its ``DataValue/encoding``; n such
-/// values meet with a chance of about n² 2⁻⁶¹. So no table grows with the number of values.
+/// values collide with a probability of about n² 2⁻⁶¹. So no table grows with the number of values.
 struct HistoryVocabulary {
     private static let mostNames = 100_000
     private static let longestName = 40
@@ -10,11 +10,11 @@ struct HistoryVocabulary {
     private(set) var names = HistoryNames()
     private var keys: [DataValue?: UInt32] = [:]
     private var sessions: [DataValue: UInt16] = [:]
-    /// Whether a key that holds the empty text is the same as one that is absent, as where texts are appended.
+    /// Whether the empty string equals an absent key, as in models that concatenate strings.
     private let isEmptyTextAbsent: Bool
     /// Whether an object such as `{"identity":"c0…"}` stands for an identity (``OperationRecordReader``).
     var readsIdentities = false
-    /// Whether there were more processes than sessions have numbers.
+    /// Whether there were more processes than session numbers.
     private(set) var isOutOfSessions = false
 
     init(_ model: HistoryModel) {
@@ -24,7 +24,7 @@ struct HistoryVocabulary {
 
     // MARK: Values
 
-    /// The identity of a value; what is absent is ``ValueIdentity/absent``.
+    /// The identity of a value; null maps to ``ValueIdentity/absent``.
     mutating func identity(of value: DataValue) -> UInt64 {
         switch value {
         case .null: return ValueIdentity.absent
@@ -75,7 +75,7 @@ struct HistoryVocabulary {
         return number
     }
 
-    /// The number of a process's session; all beyond the last number share it.
+    /// The session number of a process. Once the numbers run out, further processes share the last one.
     mutating func session(of process: DataValue) -> UInt16 {
         if let number = sessions[process] { return number }
         guard let number = UInt16(exactly: sessions.count), number < .max else {

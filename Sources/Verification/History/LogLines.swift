@@ -3,8 +3,8 @@
 ///     INFO  jepsen.util - 4	:invoke	:write	0
 ///     2024-05-01 10:00:00,123 INFO jepsen.util: 2 :ok :cas [1 0]
 ///
-/// A line with a process (a number or a keyword), directly followed by a type, is an event: function and value follow. All
-/// other lines are passed over, but an event of an unknown type is an error.
+/// A line with a process (a number or a keyword), directly followed by a type, is an event: function and value follow.
+/// All other lines are skipped, but an event of an unknown type is an error.
 struct LogLines {
     private static let longestLine = 1 << 20
     private let bytes: HistoryBytes

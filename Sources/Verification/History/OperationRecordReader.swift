@@ -1,20 +1,20 @@
-/// Reads one operation that is told all at once, a JSON object on a line of its own:
+/// Reads a complete operation from a JSON object on a single line:
 ///
 ///     {"client":3,"op":"put","key":"k7","value":12,"outcome":"ok","invoked":1000,"returned":2400}
 ///
-/// | name | what it says |
+/// | name | meaning |
 /// |---|---|
 /// | op | `get`, `put`, `delete`, `cas`, `increment`, `append`, `acquire` or `release` |
-/// | client | who did it, a number or a text; one client may do several things at once |
-/// | key | a number or a text; left out where there is one only |
+/// | client | a number or a string; one client may have several operations in flight |
+/// | key | a number or a string; omitted if there is only one key |
 /// | value | what was read, written or appended, or what an increment answered; null: nothing |
 /// | expected | what a `cas` expected |
 /// | delta | what an `increment` added, 1 unless given |
 /// | count | how many pieces there were after an `append`, if it was answered |
 /// | removed | whether a `delete` removed something, if it was answered |
-/// | outcome | `ok`; `mismatch`, a `cas` found another value; `failed`, it had no effect; `indeterminate`, nobody knows |
+/// | outcome | `ok`, `mismatch` (a `cas` found another value), `failed` (no effect) or `indeterminate` (unknown) |
 /// | invoked | when it was sent, in nanoseconds |
-/// | returned | when it was answered, in nanoseconds; left out where it never was |
+/// | returned | when it was answered, in nanoseconds; omitted if it never was |
 ///
 /// A value is a number, a text, a list, or an object: `{"integer":5}` is what a counter holds and
 /// `{"identity":"c0…"}` the hexadecimal identity of a value of which no more is known (``ValueIdentity``).

@@ -1,8 +1,8 @@
-/// What an operation sent and what was answered, as the identities that a ``KeyValueOperation`` holds.
+/// Converts an operation's argument and result to the identities that a ``KeyValueOperation`` holds.
 struct OperationValues {
     let model: HistoryModel
     let verb: HistoryModel.Verb
-    /// Whether the operation was answered, so that its answer tells.
+    /// Whether the operation was answered, so that its result is meaningful.
     let isAnswered: Bool
 
     typealias Identities = (kind: KeyValueOperation.Kind, argument: UInt64, result: UInt64)
@@ -43,13 +43,13 @@ struct OperationValues {
         return stored(value, &vocabulary)
     }
 
-    /// The identity of a value that is written or read whole: a list's follows from its pieces where these can be appended.
+    /// The identity of a whole value. In models with append, a list's identity is derived from its pieces.
     private func stored(_ value: DataValue, _ vocabulary: inout HistoryVocabulary) -> UInt64 {
         if let pieces = value.elements, model == .append || model == .kv { return vocabulary.identity(ofList: pieces) }
         return vocabulary.identity(of: value)
     }
 
-    /// 1, 0 or nothing told.
+    /// The result of a delete: 1, 0 or unreported.
     private func removed(_ answer: DataValue) -> UInt64 {
         switch answer {
         case .boolean(let removed) where isAnswered: removed ? 1 : 0

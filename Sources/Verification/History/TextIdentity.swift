@@ -1,8 +1,8 @@
-/// Identities of texts that can be joined without knowing the texts.
+/// String identities that support concatenation without access to the strings.
 ///
-/// The identity of a text is a polynomial over its bytes modulo the prime 2⁶¹ − 1 (Rabin & Karp 1987), so that of two
-/// texts joined follows from theirs and from a factor that the second's length gives. Two texts of one history have the
-/// same identity with a chance of about length · 2⁻⁶¹. The empty text is the absent value; all others are identities of
+/// The identity of a text is a polynomial over its bytes modulo the prime 2⁶¹ − 1 (Rabin & Karp 1987). The identity of
+/// a concatenation follows from the two identities and a factor that depends on the second text's length. Two texts
+/// collide with a probability of about length · 2⁻⁶¹. The empty text is the absent value; all others are identities of
 /// written values from 2⁶¹ up.
 public enum TextIdentity {
     private static let modulus: UInt64 = 1 << 61 - 1
@@ -14,12 +14,12 @@ public enum TextIdentity {
         marked(text.reduce(0) { reduced(product($0, base) + UInt64($1) + 1) })
     }
 
-    /// What tells a text from other values; the polynomial leaves the bit free.
+    /// The bit that distinguishes strings from other values. The polynomial never sets it.
     private static let mark: UInt64 = 1 << 61
 
     private static func marked(_ value: UInt64) -> UInt64 { value == 0 ? ValueIdentity.absent : value | mark }
 
-    /// What an identity is multiplied by when a text of `length` bytes is joined to it.
+    /// The multiplier for an identity when a string of `length` bytes is appended.
     public static func factor(ofLength length: Int) -> UInt64 {
         var (factor, power, rest): (UInt64, UInt64, Int) = (1, base, length)
         while rest > 0 {
@@ -33,7 +33,7 @@ public enum TextIdentity {
     /// The identity of `first` with a text joined to it, given that text's identity and factor.
     @inline(__always)
     static func joined(_ first: UInt64, _ second: UInt64, factor: UInt64) -> UInt64 {
-        // What is no text can't be joined; any result does that no text has.
+        // Only strings can be concatenated. For other values, return an identity that no string has.
         guard first == ValueIdentity.absent || first >> 61 == 1, factor <= modulus else {
             return ValueIdentity.foreign(digest: first)
         }

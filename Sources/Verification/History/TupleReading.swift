@@ -1,14 +1,15 @@
 /// Finds out whether the values of a history's events are `[key value]`, as Jepsen's independent keys write them, or
 /// whether a value such as `[1 2]` is a list that a register holds.
 ///
-/// An event with another value, or with a key of its own, tells that they are plain; a read that is sent with `[key nil]`
-/// tells that they are not. Events wait until one tells. Where none does, or only after very many, values are keyed.
+/// An event with a value of another shape, or with an explicit key, proves that values are plain. A read invoked with
+/// `[key nil]` proves that they are keyed. Events are buffered until one decides the question. If none does before the
+/// buffer is full, values are assumed to be keyed.
 struct TupleReading {
     private static let mostWaiting = 100_000
 
     /// Whether a list of two is a key and its value; `nil` while that isn't known.
     private(set) var isKeyed: Bool?
-    /// The events up to now, as long as it isn't known.
+    /// The events buffered while `isKeyed` is undecided.
     private(set) var waiting: [HistoryEvent] = []
 
     init(_ model: HistoryModel) {
@@ -16,7 +17,7 @@ struct TupleReading {
         isKeyed = model == .kv || model == .mutex ? true : nil
     }
 
-    /// Takes in an event, which may tell.
+    /// Buffers an event and decides `isKeyed` if the event allows it.
     mutating func wait(_ event: HistoryEvent) {
         waiting.append(event)
         if waiting.count == Self.mostWaiting { isKeyed = true }
@@ -29,17 +30,17 @@ struct TupleReading {
         if isRead, tuple[1] == .null { isKeyed = true }
     }
 
-    /// Gives the events that have waited, in their order; what nothing has told by now is keyed.
+    /// Removes and returns the buffered events in order. If still undecided, values are assumed to be keyed.
     mutating func removeWaiting() -> [HistoryEvent] {
         isKeyed = isKeyed ?? true
         defer { waiting = [] }
         return waiting
     }
 
-    /// Key and value, if a value that was sent may be both.
+    /// Splits an argument into key and value, if it has that shape.
     static func tuple(_ value: DataValue, _ function: String) -> [DataValue]? {
         guard let elements = value.elements, elements.count == 2 else { return nil }
-        // A plain `[old new]` is no key with a value.
+        // A plain `[old new]` isn't a key-value pair.
         if function == HistoryModel.Verb.cas.rawValue, elements[1].elements == nil { return nil }
         return elements
     }

@@ -8,7 +8,7 @@ enum ClusterChains {
     case replacedTwice(Int, by: Int, and: Int)
     /// Part of a chain whose last cluster ended before its first began.
     case outOfOrder([Int])
-    /// Clusters that replace each other in a circle, with no first one.
+    /// Clusters that replace each other in a cycle, with no first one.
     case circular([Int])
 
     init(
@@ -38,7 +38,7 @@ enum ClusterChains {
     private static let none: Int32 = -1
     private static let missing: Int32 = -2
 
-    /// A cluster is effective if something definite shows that its write happened, be it only a later link.
+    /// A cluster is effective if a completed operation proves that its write happened, directly or through the chain.
     private static func effective(
         _ clusters: ContiguousArray<ZoneCheck.Cluster>, _ predecessor: ContiguousArray<Int32>
     ) -> [Bool] {

@@ -1,7 +1,7 @@
-/// The set of configurations that a search has been in, in open addressing, with a bound on its memory.
+/// The configurations that a search has visited, in an open-addressing hash set of bounded size.
 struct ConfigurationMemo {
-    /// Where a search stands: how many events it has passed, which of the pending operations it has already taken, and
-    /// the state. What returned before has been taken and what comes after has not, so this is all there is to know.
+    /// A point in the search: the number of events passed, the pending operations already taken, and the state. This is
+    /// sufficient, because all earlier operations have been taken and no later ones have.
     struct Configuration: Equatable {
         var takenHigh: UInt64
         var takenLow: UInt64

@@ -1,8 +1,8 @@
-/// What one method says about the operations of one key.
+/// The result of one checking method for the operations of one key.
 enum KeyJudgement {
-    /// They keep what was asked of them.
+    /// The operations satisfy the model.
     case holds
-    /// They don't; `window` shows why.
+    /// The operations violate the model; `window` shows why.
     case violated(reason: String, window: [KeyValueOperation])
     /// The method could not decide within its budget.
     case unknown(reason: String)

@@ -36,7 +36,7 @@ enum KeyValueModel {
         return overflow || after < -(1 << 61) || after >= 1 << 61 ? nil : ValueIdentity.integer(after)
     }
 
-    /// Whether `operation` leaves every state that it fits as it was.
+    /// Whether `operation` never changes the state.
     @inline(__always)
     static func isReadOnly(_ operation: KeyValueOperation) -> Bool {
         switch operation.kind {
@@ -47,7 +47,7 @@ enum KeyValueModel {
         }
     }
 
-    /// The one state that `operation` fits, if its answer tells.
+    /// The exact state that `operation` requires, if its result determines one.
     static func neededState(_ operation: KeyValueOperation) -> UInt64? {
         guard operation.hasReturned else { return nil }
         switch operation.kind {
@@ -64,8 +64,8 @@ enum KeyValueModel {
         }
     }
 
-    /// The state that `operation` leaves, if that does not depend on the state before; for what is appended, the one
-    /// that it leaves of an absent key.
+    /// The state that `operation` leaves, if that does not depend on the state before. For an append or concatenation,
+    /// the state that it leaves if the key was absent.
     static func producedState(_ operation: KeyValueOperation) -> UInt64? {
         switch operation.kind {
         case .get: nil

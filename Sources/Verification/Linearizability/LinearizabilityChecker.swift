@@ -4,11 +4,11 @@
 /// of operations whatever the concurrency (``ZoneCheck``); any other by a search within a budget
 /// (``LinearizationSearch``). Keys start absent.
 public enum LinearizabilityChecker {
-    /// What the search may use; the zones need no budget.
+    /// The time and memory limits of the search. The zone check needs no budget.
     public struct Budget: Sendable, Hashable {
         /// Wall time for all keys together.
         public var time: Duration
-        /// Bytes for the memory of states that were tried, for one key at a time.
+        /// The maximum size in bytes of the cache of visited states, for one key at a time.
         public var memoBytes: Int
 
         /// A budget of `time` and `memoBytes`.
@@ -20,15 +20,15 @@ public enum LinearizabilityChecker {
 
     /// Judges `history`, which may be in any order.
     ///
-    /// Unknown when nothing was observed (no reads or other telling results), nothing was written, an operation returns
-    /// before it was invoked, or a search went past `budget`; a violation on any key outranks that.
+    /// The verdict is unknown if nothing was observed (no reads or other informative results), nothing was written, an
+    /// operation returns before it was invoked, or a search exceeded `budget`; a violation on any key takes precedence.
     ///
     /// - Complexity: O(n log n) for distinct written values; exponential in the concurrency otherwise, up to `budget`.
     public static func check(history: [KeyValueOperation], budget: Budget = Budget()) -> Verdict {
         ConsistencyChecker.check(history: history, model: .linearizable, budget: budget)
     }
 
-    /// Judges keys, each by itself.
+    /// Checks each key independently.
     static func check(_ groups: [KeyGroup], _ budget: Budget) -> ConsistencyFinding {
         var hard: [(group: KeyGroup, kinds: OperationKinds)] = []
         for group in groups {
@@ -41,7 +41,7 @@ public enum LinearizabilityChecker {
             case .unknown, .notApplicable: hard.append((group, kinds))
             }
         }
-        // The smallest first, so that one hopeless key leaves the others judged.
+        // Smallest first, so that one intractable key doesn't prevent checking the others.
         hard.sort { $0.group.count < $1.group.count }
         let deadline = ContinuousClock.now + budget.time
         var finding = ConsistencyFinding.correct

@@ -1,19 +1,19 @@
-/// Judges a linearizable history piece by piece, so that a long run needs no more memory than a short one.
+/// Checks linearizability piece by piece, so that a long run needs no more memory than a short one.
 ///
-/// A piece ends where nothing is under way and every key has been read. Linearizability is local (Herlihy & Wing 1990,
-/// theorem 1), so each key is cut by itself. The last read tells the value that the piece left, and no later answer
-/// depends on anything else. So a key's whole history is linearizable exactly when the piece is, and what follows is,
-/// beginning with that value. One write of the value stands for the piece from then on.
+/// A piece ends when no operation is in flight and every key has been read. Linearizability is local (Herlihy & Wing
+/// 1990, theorem 1), so each key is cut independently. The last read gives the piece's final value, and later results
+/// depend on nothing else. So a key's history is linearizable exactly if the piece is linearizable and the rest,
+/// starting from that value, is too. A single write of the value then replaces the piece.
 ///
 /// Only operations without an answer cross a cut, since they may take effect at any later time, once:
 ///
-/// - One without which the piece's answers can't be explained has taken effect. It is dropped.
-/// - The others are carried on, if the piece can be explained without all of them. Were one of them to have taken effect
-///   in the piece, the later answers would be explained without it as well.
-/// - Where different sets of them explain the piece, the cut isn't exact. The key's operations are kept as they are, and
-///   so are those of a key that wasn't read, or that couldn't be judged within the budget.
+/// - An operation that is needed to explain the piece's results has taken effect, and is dropped.
+/// - The others are carried over, if the piece can be explained without any of them. If one of them did take effect
+///   within the piece, later results can be explained without it too.
+/// - If different subsets explain the piece, the cut isn't exact and all the key's operations are kept. The same
+///   applies to a key that wasn't read or couldn't be checked within the budget.
 public struct LinearizabilityPieces: Sendable {
-    /// The client of the writes that stand for former pieces.
+    /// The client number of the synthetic writes that replace earlier pieces.
     static let keeper = UInt16.max
 
     /// How many pieces have been judged.
@@ -21,14 +21,14 @@ public struct LinearizabilityPieces: Sendable {
     private var violation: Verdict?
     private var evidence = HistoryEvidence()
 
-    /// No piece yet.
+    /// Creates a checker with no pieces.
     public init() {}
 
-    /// Judges a piece, together with what was kept of those before.
+    /// Checks a piece together with the operations carried over from earlier pieces.
     ///
-    /// - Parameter history: all operations sent since the last cut, and what that one returned. None that was sent before
-    ///   the last read of its key began may return later.
-    /// - Returns: what must be kept for the next piece: a write for each key that holds something, as a rule.
+    /// - Parameter history: the result of the previous call, plus all operations sent since. An operation sent before
+    ///   the last read of its key began must not return later.
+    /// - Returns: the operations to carry over, usually one write for each key that has a value.
     public mutating func settle(
         _ history: [KeyValueOperation], budget: LinearizabilityChecker.Budget = .init()
     ) -> [KeyValueOperation] {
@@ -59,7 +59,7 @@ public struct LinearizabilityPieces: Sendable {
 
     /// The verdict on the whole history.
     ///
-    /// - Parameter rest: what was sent since the last cut, and what that one returned.
+    /// - Parameter rest: the operations carried over from the last cut, plus all operations sent since.
     public func verdict(on rest: [KeyValueOperation], budget: LinearizabilityChecker.Budget = .init()) -> Verdict {
         if let violation { return violation }
         return rest.withUnsafeBufferPointer { operations in
@@ -77,7 +77,7 @@ public struct LinearizabilityPieces: Sendable {
         if violation.operations.contains(where: { $0.client == keeper }) {
             counterexample.notes.append("  client \(keeper) stands for what the key held when the load last rested")
         } else if violation.operations.count == 1 {
-            // A stale read shows like this: the write that it saw was let go with its piece.
+            // A stale read looks like this, because the write that it saw was discarded with its piece.
             counterexample.notes.append("  or the value was written, and replaced, before the load last rested")
         }
         return .violated(counterexample)
@@ -95,11 +95,11 @@ private struct KeyCut {
     }
 
     let group: KeyGroup
-    /// When the key has to be judged, however often that takes judging its operations.
+    /// The deadline for all checks of this key together.
     let deadline: ContinuousClock.Instant
     let memoBytes: Int
 
-    /// Most operations that are left out one by one, each at the price of judging all others.
+    /// The maximum number of operations to try omitting one by one. Each try checks all the others again.
     private static let mostTried = 16
 
     private var operations: UnsafeBufferPointer<KeyValueOperation> { group.operations }
@@ -134,7 +134,7 @@ private struct KeyCut {
         }
     }
 
-    /// The read that began when every other operation had returned that ever did; `nil` where there is none.
+    /// The read that began after all other completed operations had returned, if any.
     private var lastRead: KeyValueOperation? {
         var last: UInt32?
         for index in indices where operations[Int(index)].kind == .get {
@@ -149,8 +149,8 @@ private struct KeyCut {
         return isLast ? read : nil
     }
 
-    /// Those writes whose value was seen, or expected by another of them, although nothing else wrote it: they have taken
-    /// effect whatever explains the piece.
+    /// The unanswered writes that must have taken effect: each is the only write of a value that was observed, or that
+    /// another such write expected.
     private func effective(among unanswered: [UInt32]) -> Set<UInt32> {
         if unanswered.isEmpty { return [] }
         let kinds = OperationKinds(group)
@@ -173,12 +173,12 @@ private struct KeyCut {
         return effective
     }
 
-    /// One operation that leaves the value that was read, before whatever comes later; none for an absent key.
+    /// A synthetic write of the value that was read, ordered before all later operations; none for an absent key.
     private func standIn(for read: KeyValueOperation) -> [KeyValueOperation] {
         if read.result == ValueIdentity.absent { return [] }
         let span: KeyValueOperation.Span = (read.invokedNanoseconds, read.invokedNanoseconds)
         let kinds = OperationKinds(group)
-        // A counter stays one, which is judged faster than a mixture.
+        // Use an increment for a counter, because a history of only increments is faster to check.
         if kinds.increments == kinds.writes, let sum = ValueIdentity.integerValue(read.result), sum > 0 {
             return [.increment(read.key, adding: sum, returning: sum, by: LinearizabilityPieces.keeper, span)]
         }

@@ -1,19 +1,19 @@
 /// Searches for a linearization of one key's operations, depth first.
 ///
 /// Sources: Wing & Gong, "Testing and verifying concurrent objects", JPDC 1993 (the search); Lowe, "Testing for
-/// linearizability", CCPE 2017 (memory of configurations, and *just-in-time* linearization: an operation is taken only
-/// when one must be, that is when an operation returns that has not been taken). Added here:
+/// linearizability", CCPE 2017 (memoisation of configurations, and *just-in-time* linearization: an operation is taken
+/// only when one must be, that is when an operation returns that has not been taken). Added here:
 ///
 /// - A pending operation that changes nothing and fits the state is taken at once: if it can be taken later, it can be
 ///   taken now.
-/// - A state is not left for good while an operation still needs it; and if a return waits for a state that nothing
-///   under way can bring about, the branch is dead. With mostly distinct values that makes the search nearly linear.
-/// - A list that only grows is not let past a length that an append still has to answer.
+/// - A state that can't recur isn't overwritten while an operation still needs it. A branch is pruned if a return needs
+///   a state that no pending operation can produce. With mostly distinct values this makes the search nearly linear.
+/// - An append-only list may not grow past a length that a remaining append returned.
 /// - Candidates are tried in the order in which they must have happened.
-/// - Of operations without an answer that are equal, the earlier goes first.
+/// - Identical unanswered operations are taken in invocation order.
 ///
 /// A configuration is remembered exactly while at most 128 operations are pending at once; past that the set of those
-/// taken is a 128-bit Zobrist hash, so that two sets meet with a chance of about n² 2⁻¹²⁹ over n configurations.
+/// taken is a 128-bit Zobrist hash, with a collision probability of about n² 2⁻¹²⁹ over n configurations.
 struct LinearizationSearch {
     private struct Frame {
         var trailCount: Int
@@ -21,8 +21,8 @@ struct LinearizationSearch {
         var candidate = -1
     }
 
-    /// Which operation to try next at a return that waits: the operation itself, then those that produce the state that
-    /// it needs, then the others. Those without an answer come last.
+    /// Which operation to try next at a blocked return: the operation itself, then those that produce the state that it
+    /// needs, then the others. Those without an answer come last.
     private enum Phase: UInt8 {
         case waiting, bringing, bringingUnanswered, others, othersUnanswered, done
     }
@@ -39,12 +39,12 @@ struct LinearizationSearch {
     private var pending: PendingOperations
     private var isTaken: ContiguousArray<Bool>
     private var tokens: ContiguousArray<(UInt64, UInt64)>
-    /// For each needed state how many operations yet to be taken need it, and how many leave it.
+    /// For each needed state, the number of remaining operations that need it and that produce it.
     private var needs: ContiguousArray<Int32>
     private var makers: ContiguousArray<Int32>
-    /// For each needed state how many operations that leave it have been called and are yet to be taken.
+    /// For each needed state, the number of pending operations that produce it.
     private var calledMakers: ContiguousArray<Int32>
-    /// Where a list only grows, for each length how many appends yet to be taken answered it; else empty.
+    /// For an append-only list, the number of remaining appends that returned each length; otherwise empty.
     private var answers: ContiguousArray<Int32>
 
     private var state: UInt64
@@ -54,7 +54,7 @@ struct LinearizationSearch {
     private var frames: ContiguousArray<Frame> = []
     private var furthest = 0
 
-    /// - Parameter state: what the key holds in the beginning.
+    /// - Parameter state: the key's initial value.
     init(
         _ history: SearchHistory, from state: UInt64 = ValueIdentity.absent, deadline: ContinuousClock.Instant,
         memoBytes: Int
@@ -75,7 +75,7 @@ struct LinearizationSearch {
         for operation in history.operations.indices { countAnswer(operation, 1) }
     }
 
-    /// Counts the length that an append answered, where that matters.
+    /// Updates `answers` for the length that an append returned.
     @inline(__always)
     private mutating func countAnswer(_ operation: Int, _ change: Int32) {
         guard !answers.isEmpty else { return }
@@ -119,7 +119,7 @@ struct LinearizationSearch {
         }
     }
 
-    /// The event before which the run of ``run()`` that went furthest was stuck.
+    /// The furthest event at which any branch of ``run()`` got stuck.
     var furthestEvent: Int { furthest }
 
     /// Takes the next untried candidate of the deepest frame that has one; false when none is left.
@@ -158,7 +158,7 @@ struct LinearizationSearch {
 
     private var waiting: Int { Int(history.events[position].operation) }
 
-    /// Whether the return that waits needs a state that nothing under way can bring about.
+    /// Whether the blocked return needs a state that no pending operation can produce.
     private var isDeadEnd: Bool {
         let number = history.needed[waiting]
         guard number >= 0, calledMakers[Int(number)] == 0,
@@ -200,8 +200,8 @@ struct LinearizationSearch {
         return twin < 0 || isTaken[Int(twin)]
     }
 
-    /// Takes `operation` and then whatever fits the new state for nothing; false if it can't be taken or
-    /// the state may not be left; the caller then undoes what was done.
+    /// Takes `operation`, then all pending read-only operations that match the new state. Returns false if it can't be
+    /// taken or the current state is still needed; the caller then undoes the changes.
     private mutating func take(_ operation: Int) -> Bool {
         let old = state
         guard let new = KeyValueModel.step(old, history.operations[operation]) else { return false }
@@ -210,7 +210,7 @@ struct LinearizationSearch {
         if new != old, isNeededForGood(old, by: operation) { return false }
         mark(operation, new)
         if !answers.isEmpty, answers[Int(ValueIdentity.pieceCount(new))] > 0 {
-            // Undone with the frame. No other operation can give that answer any more.
+            // Another append returned this length and now can't. The caller undoes this step with the frame.
             return false
         }
         if new != old {

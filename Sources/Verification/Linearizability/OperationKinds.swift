@@ -1,4 +1,4 @@
-/// What a key's operations are made of, counted in one pass: it decides which method applies.
+/// Counts of a key's operations by kind, which determine the checking method.
 struct OperationKinds {
     var writes = 0
     var deletes = 0
@@ -36,7 +36,7 @@ struct OperationKinds {
     }
 }
 
-/// Which states of a key may come back after they were left, although no operation is known to make them.
+/// The states of a key that may recur even though no operation is known to produce them.
 struct RecurringStates {
     private let hasIntegers: Bool
     private let hasLists: Bool

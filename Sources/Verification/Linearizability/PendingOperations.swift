@@ -1,6 +1,7 @@
-/// Which operations are called and not yet taken, in two lists with constant-time removal and exact undo ("dancing
-/// links", Knuth 2000): those that will return, the one that must first
-/// at the front, and those that never do.
+/// The operations that were called but not yet taken.
+///
+/// There are two lists: completed operations, earliest deadline first, and operations that never completed. Both
+/// support constant-time removal and exact undo ("dancing links", Knuth 2000).
 struct PendingOperations {
     private var next: ContiguousArray<Int32>
     private var previous: ContiguousArray<Int32>

@@ -8,28 +8,28 @@ struct SearchHistory {
 
     /// The operations in order of invocation, as they were recorded.
     let recorded: ContiguousArray<KeyValueOperation>
-    /// The same, with one value in place of all values that no answer tells apart.
+    /// The recorded operations, with all unobserved values merged into one.
     private(set) var operations: ContiguousArray<KeyValueOperation>
-    /// Calls and returns in order of time, calls first at equal times; what never returned has a call only.
+    /// Calls and returns in order of time, calls first at equal times; unanswered operations have no return.
     private(set) var events: ContiguousArray<Event> = []
     /// For each operation the position of its bit among the operations that are pending at the same time.
     private(set) var slot: ContiguousArray<Int32> = []
     private(set) var slotCount = 0
-    /// For each operation that never returned, the one before it that is its exact equal, or −1: taking the later of two
-    /// equals before the earlier leads nowhere new.
+    /// For each operation that never returned, the previous identical operation, or −1. Taking identical operations out
+    /// of order reaches no new state.
     private(set) var earlierTwin: ContiguousArray<Int32> = []
     /// The states that some operation needs, numbered, and for each operation its number, or −1.
     private(set) var states: ValueTable
     private(set) var needed: ContiguousArray<Int32> = []
     /// For each operation the number of the state that it leaves, if some operation needs it, or −1.
     private(set) var produced: ContiguousArray<Int32> = []
-    /// Whether an integer may come about without an operation that is known to make it.
+    /// Whether an integer can arise although no operation is known to produce it.
     let integersComeAbout: Bool
     let hasAppends: Bool
-    /// Whether a text may come about by joining others.
+    /// Whether a string can arise by concatenation.
     let textsComeAbout: Bool
     let recurring: RecurringStates
-    /// Whether nothing but appends changes the value, and there are few enough that lengths are told exactly.
+    /// Whether appends are the only writes, and few enough for identities to encode lengths exactly.
     private(set) var isGrowingList: Bool
     /// When each operation returns.
     private(set) var deadlines: ContiguousArray<UInt64>
@@ -70,8 +70,8 @@ struct SearchHistory {
         return all.filter { $0.hasReturned || KeyValueModel.producedState($0).map(needed.contains) ?? true }
     }
 
-    /// Values that no operation reads or expects make no difference to anything but whether there is one: as one value
-    /// they make equal states equal, which saves the search from going through them one by one.
+    /// Merges all values that no operation reads or expects into one. Only their presence matters, so the search
+    /// needn't explore them separately.
     private static func merged(_ operations: ContiguousArray<KeyValueOperation>) -> ContiguousArray<KeyValueOperation> {
         let told = Set(
             operations.lazy.filter { $0.kind == .get || $0.kind == .compareAndSet }.map(\.result))

@@ -1,15 +1,15 @@
-/// Cuts a key's history that has no linearization down to what a person can look at, by three steps, each of which keeps
-/// the proof:
+/// Reduces a key's non-linearizable history to a readable size, in three steps that each preserve the violation:
 ///
-/// 1. The end is cut off behind the event where the search was stuck furthest, or, since the search looks ahead, as soon
-///    behind it as what comes before has no linearization. What had not been answered by then counts as without an answer.
-/// 2. The beginning is cut off as long as the rest is wrong *whatever* the key held before: tried are all values that
-///    some operation needs, and one that none does. What was under way at the cut may have taken effect before it.
-/// 3. Of the rest, whatever can go (``WindowReduction``).
+/// 1. Cut off the end after the furthest event that the search reached. Because the search looks ahead, the cut may
+///    have to move later until the prefix is non-linearizable. Operations in flight there count as unanswered.
+/// 2. Cut off the beginning as long as the rest is non-linearizable for *every* initial value. The values tried are
+///    those that some operation needs, plus one that none needs. Operations in flight at the cut may have taken effect
+///    before it.
+/// 3. Remove unnecessary operations from the rest (``WindowReduction``).
 struct SearchWindow {
     /// The operations to show, as they were recorded, in order of invocation.
     private(set) var operations: [KeyValueOperation] = []
-    /// The first whose answer no order allows any more.
+    /// The first operation whose result no order can explain.
     private(set) var offender: KeyValueOperation?
     /// Whether the beginning was cut off.
     private(set) var isCut = false
@@ -18,7 +18,7 @@ struct SearchWindow {
     private static let shown = 24
     private static let longestCut = 256
 
-    /// An operation as it was recorded, and what of it the window rests on.
+    /// An operation as recorded, and the possibly weaker form that the proof relies on.
     private struct Part {
         var recorded: KeyValueOperation
         var relied: KeyValueOperation
@@ -40,7 +40,7 @@ struct SearchWindow {
             self = SearchWindow(prefix, isCut: false)
             return
         }
-        // Not proved small in time: the last operations before the search was stuck are still the ones to look at.
+        // Minimisation ran out of time. Show the last operations before the search got stuck.
         operations = prefixes[0].suffix(Self.shown).map(\.recorded)
     }
 
@@ -65,13 +65,13 @@ struct SearchWindow {
         offender = Self.offender(parts, isCut: isCut)
     }
 
-    /// What was known of the operations at a time.
+    /// The operations as they were known at time `end`.
     private static func parts(_ all: [Part], until end: UInt64) -> [Part] {
         all.compactMap { part in
             let operation = part.relied
             guard operation.invokedNanoseconds <= end else { return nil }
             guard operation.hasReturned, operation.returnedNanoseconds > end else { return part }
-            // A read that was not yet answered tells nothing, a write may have happened.
+            // An unanswered read carries no information, but an unanswered write may have happened.
             return KeyValueModel.isReadOnly(operation)
                 ? nil : Part(recorded: part.recorded, relied: operation.withoutAnswer)
         }
@@ -79,9 +79,9 @@ struct SearchWindow {
 
     // MARK: Cutting
 
-    /// The shortest end of the history that is wrong whatever came before: found by doubling its length, then halving.
+    /// The shortest suffix that is non-linearizable for every initial value, found by doubling and then bisecting.
     private static func cut(_ parts: [Part], _ deadline: ContinuousClock.Instant) -> [Part]? {
-        // What these leave depends on what was there in too many ways to try.
+        // These operations depend on the previous value, so there are too many initial values to try.
         guard !parts.contains(where: { [.increment, .append, .concatenate].contains($0.relied.kind) }) else {
             return nil
         }
@@ -109,7 +109,7 @@ struct SearchWindow {
         return found
     }
 
-    /// The states to begin with: nothing, or else every one that some operation needs and one that none does.
+    /// The initial states to try: absent or, after a cut, every needed state plus one that no operation needs.
     private static func beginnings(_ operations: [KeyValueOperation], isCut: Bool) -> [UInt64] {
         guard isCut else { return [ValueIdentity.absent] }
         let needed = Set(
@@ -139,7 +139,7 @@ struct SearchWindow {
         beginnings(operations, isCut: isCut).allSatisfy { isViolated(operations, from: $0, within: limit) }
     }
 
-    /// The operation with whose answer the window becomes wrong.
+    /// The first operation whose response makes the window non-linearizable.
     private static func offender(_ parts: [Part], isCut: Bool) -> KeyValueOperation? {
         let answered = parts.filter(\.relied.hasReturned)
             .sorted {
@@ -153,7 +153,7 @@ struct SearchWindow {
 }
 
 extension KeyValueOperation {
-    /// The same as if its answer had never come.
+    /// The operation as if it had never been answered.
     fileprivate var withoutAnswer: KeyValueOperation {
         var open = self
         open.outcome = .indeterminate
@@ -161,7 +161,7 @@ extension KeyValueOperation {
         return open
     }
 
-    /// What is left of it when nothing before `time` is looked at; `nil` when nothing is.
+    /// The operation in a history that starts at `time`; `nil` if it is irrelevant there.
     fileprivate func rest(from time: UInt64) -> KeyValueOperation? {
         if invokedNanoseconds >= time { return self }
         if hasReturned, returnedNanoseconds < time { return nil }

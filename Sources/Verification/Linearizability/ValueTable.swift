@@ -2,7 +2,6 @@
 struct ValueTable {
     private var slots: ContiguousArray<Slot>
     private let mask: Int
-    /// How many values the table holds.
     private(set) var count = 0
 
     private struct Slot {

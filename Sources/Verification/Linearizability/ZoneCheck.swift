@@ -8,14 +8,14 @@
 /// one of two. With *forward zones* (f < s) and *backward zones* (s ≤ f) that reads: no two forward zones overlap, and
 /// no backward zone lies inside a forward one.
 ///
-/// A compare-and-set that succeeded from e to n ties cluster n directly behind cluster e. Such a *chain* is contiguous
+/// A compare-and-set that succeeded from e to n ties cluster n directly after cluster e. Such a *chain* is contiguous
 /// and its inner order is fixed, so it is one large cluster with one zone, and the same theorem holds. Increments and
 /// appends whose results are all known are chains as well.
 ///
 /// - An indeterminate write that was read (or on which an effective compare-and-set rests) happened, with an open end;
 ///   one that was not is dropped: a linearization stays valid without it.
-/// - A mismatched compare-and-set is left out. So "violated" is final, but if there was one, a pass proves nothing and
-///   the answer is ``KeyJudgement/notApplicable``.
+/// - A mismatched compare-and-set is left out. A violation is still conclusive, but a pass then proves nothing and the
+///   result is ``KeyJudgement/notApplicable``.
 struct ZoneCheck {
     /// The write of a value and what is known of its readers. Cluster 0 is the initial, absent value.
     struct Cluster {
@@ -59,7 +59,7 @@ struct ZoneCheck {
         case .put: return (nil, operation.argument)
         case .compareAndSet: return operation.outcome == .mismatch ? nil : (operation.result, operation.argument)
         case .increment:
-            // Only upwards: else an absent key and a written zero, from which the same increments lead on, may both occur.
+            // Positive deltas only. Otherwise both an absent key and a stored zero could precede the same increment.
             guard Int64(bitPattern: operation.argument) > 0, let after = ValueIdentity.integerValue(operation.result)
             else { return nil }
             let (before, overflow) = after.subtractingReportingOverflow(Int64(bitPattern: operation.argument))
@@ -70,8 +70,8 @@ struct ZoneCheck {
         }
     }
 
-    /// Whether increments and appends, if there are any, are all of known result and alone with reads; for appends, lays
-    /// out the list's identity by its length, since the counts alone give the order.
+    /// Whether any increments or appends all have known results and are the only kind of write. For appends, also
+    /// computes the list's identity at each length, since the returned counts determine the order.
     private mutating func prepareLists() -> Bool {
         if kinds.increments + kinds.appends == 0 { return true }
         guard kinds.unreported == 0, kinds.increments + kinds.appends == kinds.writes else { return false }
@@ -212,7 +212,7 @@ struct ZoneCheck {
         let ends = chain.indices.filter {
             clusters[chain[$0]].firstReturn == firstReturn || clusters[chain[$0]].lastInvoked == lastInvoked
         }
-        // A chain rests on its beginning: what its first value came from is shown as well.
+        // Also show the value that the first of these clusters replaced.
         let shown = Set(chain[max(0, (ends.min() ?? 0) - 1)...(ends.max() ?? 0)].map { clusters[$0].value })
         var isFirstFound = false
         var isLastFound = false

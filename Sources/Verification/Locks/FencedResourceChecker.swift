@@ -1,4 +1,4 @@
-/// A write that reached a resource which is guarded by fencing tokens, as the resource decided it.
+/// A write to a resource guarded by fencing tokens, with the resource's decision.
 public struct FencedWrite: Sendable, Hashable {
     /// The lock that guards the resource.
     public var lock: UInt16
@@ -6,10 +6,10 @@ public struct FencedWrite: Sendable, Hashable {
     public var client: UInt16
     /// The token that came with the write.
     public var token: UInt64
-    /// Whether the resource took it.
+    /// Whether the resource accepted the write.
     public var wasAccepted: Bool
 
-    /// A write by `client` with `token`, taken or refused.
+    /// A write by `client` with `token`, accepted or refused.
     public init(lock: UInt16, client: UInt16, token: UInt64, wasAccepted: Bool) {
         self.lock = lock
         self.client = client
@@ -22,13 +22,13 @@ public struct FencedWrite: Sendable, Hashable {
 public enum FencedResourceChecker {
     /// The verdict and the counts.
     public struct Findings: Sendable, Hashable {
-        /// Violated when a stale write was taken, unknown when none was ever tried.
+        /// Violated when a stale write was accepted, unknown when none was ever tried.
         public var verdict: Verdict
-        /// Writes that came with a token below the highest taken before.
+        /// Writes that came with a token below the highest accepted before.
         public var staleTried = 0
         /// Stale writes that were refused.
         public var staleRefused = 0
-        /// Stale writes that were taken: data lost.
+        /// Stale writes that were accepted, which means lost data.
         public var staleAccepted = 0
         /// Writes refused although their token was not stale.
         public var freshRefused = 0

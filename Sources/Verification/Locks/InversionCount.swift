@@ -1,4 +1,4 @@
-/// Counts pairs that stand in the wrong order.
+/// Counts out-of-order pairs.
 enum InversionCount {
     /// The number of pairs i < j with `values[i]` > `values[j]`, by merging, in O(n log n).
     static func inversions(_ values: [UInt64]) -> Int {

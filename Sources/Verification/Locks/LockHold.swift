@@ -1,7 +1,7 @@
 /// One acquisition of a lock, as the client saw it, in 40 bytes.
 ///
-/// The hold lasts from the grant as it arrived at the client to the moment the client gave it up, that is *sent* the
-/// release; requests that were never granted are not holds and are not recorded.
+/// The hold lasts from the arrival of the grant at the client until the client *sends* the release. Requests that were
+/// never granted aren't recorded.
 public struct LockHold: Sendable, Hashable {
     /// How a hold ended.
     public enum Ending: UInt8, Sendable, Hashable, CaseIterable, Codable {
@@ -13,7 +13,7 @@ public struct LockHold: Sendable, Hashable {
         case open
     }
 
-    /// The time of what did not happen.
+    /// The timestamp of an event that never happened.
     public static let never: UInt64 = .max
     /// The largest arrival number.
     public static let largestArrival: UInt32 = 1 << 29 - 1
@@ -38,7 +38,7 @@ public struct LockHold: Sendable, Hashable {
     ///   - fencingToken: the token granted with it, 0 for none.
     ///   - arrival: the position at which the request reached the lock's queue, counted from 1 per lock; 0: not known.
     ///     At most ``largestArrival``.
-    ///   - isShared: whether others that share the lock may hold it at the same time.
+    ///   - isShared: whether this is a shared hold, which may overlap with other shared holds.
     public init(
         lock: UInt16, client: UInt16, requestedNanoseconds: UInt64, grantedNanoseconds: UInt64,
         releasedNanoseconds: UInt64, ending: Ending, fencingToken: UInt64 = 0, arrival: UInt32 = 0,
@@ -57,7 +57,7 @@ public struct LockHold: Sendable, Hashable {
     /// The position at which the request reached the lock's queue, from 1; 0 when it is not known.
     public var arrival: UInt32 { arrivalAndFlags >> 3 }
 
-    /// Whether others that share the lock may hold it at the same time.
+    /// Whether this is a shared hold, which may overlap with other shared holds.
     public var isShared: Bool { arrivalAndFlags & 4 != 0 }
 
     /// How the hold ended.

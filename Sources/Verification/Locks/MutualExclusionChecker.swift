@@ -1,6 +1,6 @@
-/// Judges a lock's history: one holder at a time, fencing tokens that grow, first come first served where claimed.
+/// Checks a lock history for mutual exclusion, increasing fencing tokens and, if claimed, FIFO order.
 public enum MutualExclusionChecker {
-    /// What the lock promises beyond mutual exclusion.
+    /// The lock's guarantees beyond mutual exclusion.
     public struct Claims: OptionSet, Sendable, Hashable {
         /// The bits.
         public let rawValue: UInt8
@@ -13,11 +13,11 @@ public enum MutualExclusionChecker {
         /// Requests are granted in the order in which they reached the queue: overtakes = 0. Needs arrival numbers.
         public static let fifo = Claims(rawValue: 2)
         /// A hold whose holder lost it (lease expired while it was paused) may overlap with the next: such overlaps are
-        /// counted in ``Findings/overlapsAfterLoss`` and are the fencing token's business.
+        /// counted in ``Findings/overlapsAfterLoss`` and left to fencing tokens to make safe.
         public static let losableHolds = Claims(rawValue: 4)
     }
 
-    /// The verdict and what was counted on the way.
+    /// The verdict and related counts.
     public struct Findings: Sendable, Hashable {
         /// The verdict on all claims together.
         public var verdict: Verdict
@@ -27,9 +27,9 @@ public enum MutualExclusionChecker {
         public var holds = 0
         /// Acquisitions that were requested while another client held the lock.
         public var contended = 0
-        /// Holds that began while an earlier one, not lost, lasted.
+        /// Holds that overlapped an earlier hold that wasn't lost.
         public var overlaps = 0
-        /// Holds that began while an earlier one lasted whose holder was yet to learn that it had lost it.
+        /// Holds that overlapped an earlier hold whose holder didn't yet know that it had lost the lock.
         public var overlapsAfterLoss = 0
         /// Grants whose token was not above all tokens granted before on the same lock.
         public var tokenRegressions = 0
@@ -42,8 +42,8 @@ public enum MutualExclusionChecker {
 
     /// Judges `holds`, which may be in any order and of many locks.
     ///
-    /// Unknown when there are no holds or no client ever waited for a holder, for `fifo` without arrival numbers, and
-    /// past `deadline`, which is looked at between locks; a violation found by then outranks that.
+    /// The verdict is unknown if there are no holds, no client ever waited for a holder, `fifo` is claimed without
+    /// arrival numbers, or `deadline` passes (checked between locks). A violation takes precedence.
     ///
     /// - Complexity: O(n log n).
     public static func check(
@@ -92,7 +92,7 @@ public enum MutualExclusionChecker {
         _ holds: ArraySlice<LockHold>, _ claims: Claims, _ findings: inout Findings
     ) -> Verdict {
         var verdict = Verdict.correct
-        /// Of each sort the one that has lasted longest: not lost, lost, and the same among those that share the lock.
+        /// The latest-ending hold of each kind: exclusive, exclusive and lost, shared, shared and lost.
         var longest: [LockHold?] = [nil, nil, nil, nil]
         for hold in holds {
             let holder = longest.lazy.compactMap(\.self).first {
@@ -120,9 +120,9 @@ public enum MutualExclusionChecker {
 
     /// Tokens strictly increase in the order of grants.
     ///
-    /// Where holds exclude each other, the order in which grants arrived is the order in which they were made. Where
-    /// they may be lost, a grant may arrive long after it was made, and only one that was received before the other was
-    /// requested is known to have been made first. Equal tokens are wrong in any order.
+    /// If holds are exclusive, grants arrive in the order in which they were issued. If holds can be lost, a grant may
+    /// arrive long after it was issued, so it is known to precede another only if it was received before the other was
+    /// requested. Equal tokens are a violation in any order.
     private static func fencing(
         _ holds: ArraySlice<LockHold>, _ claims: Claims, _ findings: inout Findings
     ) -> Verdict {
@@ -167,7 +167,7 @@ public enum MutualExclusionChecker {
                 )
                 : .correct
         }
-        // Those that share the lock get it together, and their grants may arrive in any order.
+        // Shared holds are granted together, so their grants may arrive in any order.
         let sharing = holds.filter(\.isShared)
         let overtakes =
             InversionCount.inversions(holds.map { UInt64($0.arrival) })
