@@ -3,10 +3,10 @@ import KeyValue
 import ProtocolKit
 
 extension FuzzTarget {
-    /// Every reader of bytes from outside. A system that is added to its family's catalogue is found by itself.
+    /// The targets for all parsers of external input. Systems in a family's catalogue are included automatically.
     public static let all: [FuzzTarget] = wire + ProtocolTargets.all + states + disks + files + histories + texts
 
-    /// Replicated states, which peers and disks give in chunks.
+    /// State machine snapshots, which arrive in chunks from peers and disks.
     private static let states = [
         FuzzTarget("state/key-value") { region throws(FuzzFailure) in
             var store = KeyValueStore()

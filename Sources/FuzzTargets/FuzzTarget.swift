@@ -1,17 +1,17 @@
 import Measurement
 import ProtocolKit
 
-/// A reader of bytes from outside, with the rules that hold for any input.
+/// A parser of external input, with the properties that must hold for any input.
 ///
-/// The reader never traps, never reads beyond its input, and takes time and memory in proportion to the input. A value
-/// that it has read can be written and read again, and is then the same.
+/// The parser never traps, never reads beyond its input, and uses time and memory proportional to the input. Every
+/// parsed value survives a round trip through encoding and parsing.
 public struct FuzzTarget: Sendable {
     /// The name, which is also the path of the target's folder in the corpus: `message/raft`.
     public let name: String
-    /// Reads the bytes. Returns whether they were a value; throws where the value is another after writing and reading.
+    /// Parses the bytes and returns whether they were valid. Throws if the value changes in a round trip.
     public let check: @Sendable (UnsafeRawBufferPointer) throws(FuzzFailure) -> Bool
 
-    /// A target of its parts.
+    /// Creates a target.
     public init(
         _ name: String, check: @escaping @Sendable (UnsafeRawBufferPointer) throws(FuzzFailure) -> Bool
     ) {
@@ -23,9 +23,9 @@ public struct FuzzTarget: Sendable {
     ///
     /// - Parameters:
     ///   - memory: where the input is put while it is read.
-    ///   - limit: the most processor time for any input, in nanoseconds, beside 100 µs for each byte. Both are enough for a
-    ///     debug build.
-    /// - Returns: whether the input was a value.
+    ///   - limit: the maximum processor time for any input, in nanoseconds, plus 100 µs for each byte. Both are enough
+    ///     for a debug build.
+    /// - Returns: whether the input was valid.
     public func run(
         _ input: UnsafeRawBufferPointer, in memory: GuardedMemory, limit: UInt64 = .seconds(1)
     ) throws(FuzzFailure) -> Bool {
@@ -49,7 +49,7 @@ public struct FuzzFailure: Error, Sendable, CustomStringConvertible {
     public init(_ description: String) { self.description = description }
 }
 
-/// The result of `read`, or nil where it refuses the input: a refusal is a right answer.
+/// The result of `read`, or nil if it rejects the input, which is correct behaviour.
 func unlessRefused<Value: ~Copyable>(_ read: () throws -> Value) -> Value? {
     do { return try read() } catch { return nil }
 }

@@ -1,14 +1,13 @@
 import Glibc
 import Records
 
-/// Room for an input directly before a page that can't be read: a reader that goes beyond its input is stopped by the
-/// system.
+/// An input buffer followed by a guard page, so that reading past the end of the input crashes.
 public final class GuardedMemory {
     private let start: UnsafeMutableRawPointer
     private let room: Int
     private let pageBytes: Int
 
-    /// Room for inputs of so many bytes.
+    /// Allocates a buffer for inputs of up to `room` bytes.
     public init(room: Int) {
         pageBytes = sysconf(Int32(_SC_PAGESIZE))
         self.room = (room + pageBytes - 1) / pageBytes * pageBytes
@@ -22,7 +21,7 @@ public final class GuardedMemory {
 
     deinit { munmap(start, room + pageBytes) }
 
-    /// Copies an input to the end of the room; the copy is valid until the next one.
+    /// Copies an input to the end of the buffer; the copy is valid until the next one.
     public func place(_ input: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer {
         precondition(input.count <= room, "an input of \(input.count) bytes is larger than the room for it")
         let place = start + (room - input.count)
@@ -30,8 +29,8 @@ public final class GuardedMemory {
         return UnsafeRawBufferPointer(start: place, count: input.count)
     }
 
-    /// Limits this process to so many bytes more than it has now. An allocation beyond them ends the process, so that a
-    /// reader that believes an absurd length is found out.
+    /// Limits this process to its current memory plus `bytes`. Exceeding the limit ends the process, which exposes a
+    /// parser that trusts a huge length field.
     public static func limitAllocation(toFurtherBytes bytes: Int) {
         // Size, resident, shared, text, library, data and stack, in pages.
         let text = (try? AtomicFile.read("/proc/self/statm")).map { String(decoding: $0, as: UTF8.self) } ?? ""

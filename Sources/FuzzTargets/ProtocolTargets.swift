@@ -45,7 +45,7 @@ struct ProtocolTargets: SystemRegistry {
 }
 
 extension FuzzTarget {
-    /// A command that is to be a request of a service.
+    /// A target that parses a RESP command as a service's request.
     static func request<Request: ClientRequest>(_ name: String, _ type: Request.Type) -> FuzzTarget {
         @Sendable func read(_ region: UnsafeRawBufferPointer) -> Request? {
             guard case .command(let command, _)? = unlessRefused({ try RESPCommandParser().parse(region) }) else {
@@ -64,7 +64,7 @@ extension FuzzTarget {
         }
     }
 
-    /// A value that is to be an answer of a service, or a refusal.
+    /// A target that parses a RESP value as a service's response or a refusal.
     static func answer<Response: ClientResponse>(_ name: String, _ type: Response.Type) -> FuzzTarget {
         @Sendable func read(_ region: UnsafeRawBufferPointer) -> Response? {
             guard case (let value, _)?? = unlessRefused({ try RESPValue.parse(region) }) else { return nil }

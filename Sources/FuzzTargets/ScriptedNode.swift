@@ -2,10 +2,10 @@ import ByteCoding
 import ProtocolKit
 import RESP
 
-/// One node of a system with a scripted runtime: links, clients, timers and a disk. Bytes spell out the events.
+/// One node of a system with a scripted runtime: links, clients, timers and a disk. The fuzz input encodes the events.
 ///
 /// As in a runtime, a peer's messages come only over a link that is up, a timer comes due only after it was set, and
-/// the node's writes are durable when the turn ends. Peers and clients may send anything that can be decoded.
+/// the node's writes are durable when the pass ends. Peers and clients may send anything that can be decoded.
 package struct ScriptedNode<System: ClusterSystem> {
     package typealias Node = System.Node
 
@@ -67,7 +67,7 @@ package struct ScriptedNode<System: ClusterSystem> {
         return reader.remaining == 0
     }
 
-    /// The next input; nil where the node is killed and started again.
+    /// The next input; nil if the node is killed and started again.
     private mutating func next(_ reader: inout ByteReader) throws(WireError) -> Input<Node>? {
         let number = try reader.read(UInt8.self)
         guard let tag = Tag(rawValue: number) else { throw .unknownTag(what: "item", value: UInt64(number)) }
@@ -114,7 +114,7 @@ package struct ScriptedNode<System: ClusterSystem> {
         try step(.start(disk.recovery(incarnation: incarnation)))
     }
 
-    /// Hands one input to the node and goes on until nothing follows from it.
+    /// Delivers one input and steps the node until it is idle.
     private mutating func step(_ input: Input<Node>) throws(FuzzFailure) {
         node.step(input, at: Now(monotonic: now, wall: 1_700_000_000_000_000_000 + now), effects: &effects)
         for _ in 0..<10_000 {
@@ -160,7 +160,7 @@ package struct ScriptedNode<System: ClusterSystem> {
         effects.removeAll()
     }
 
-    /// Appends an input to a script. Events that follow from the node's own actions aren't spelled out.
+    /// Appends an input to a script. Events that follow from the node's own actions aren't encoded.
     package static func spell(_ input: Input<Node>, into script: inout ByteWriter) {
         func item(_ tag: Tag, _ from: UInt64) {
             script.write(tag.rawValue)

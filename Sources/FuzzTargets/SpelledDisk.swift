@@ -1,16 +1,14 @@
 import ByteCoding
 import ProtocolKit
 
-/// The contents of a disk that keeps whatever it was given: the checksums are right and the contents are anything, as
-/// in another protocol's folder.
+/// A disk built from fuzz input, with valid checksums but arbitrary contents, like another protocol's data folder.
 ///
 /// The bytes begin with 1, position, tag, length and data of a snapshot, or with 0. Records follow, each a kind, a
 /// length in 32 bits and a body.
 package enum SpelledDisk {
     package static let identity = LogFormat.Identity(cluster: 7, node: 0)
 
-    /// The recovered state that a node starts with; nil where the bytes spell out no disk that the log's reader
-    /// accepts.
+    /// The recovered state that a node starts with; nil if the bytes don't encode a disk that the log's reader accepts.
     static func recovery(_ region: UnsafeRawBufferPointer) -> Recovery? {
         unlessRefused {
             var reader = ByteReader(region)
@@ -29,7 +27,7 @@ package enum SpelledDisk {
         }
     }
 
-    /// The bytes that spell out a node's inputs.
+    /// Encodes a node's recovered state as fuzz input.
     package static func spell(_ recovery: Recovery) -> Bytes {
         var writer = ByteWriter()
         writer.write(UInt8(recovery.snapshot == nil ? 0 : 1))
@@ -56,7 +54,7 @@ package enum SpelledDisk {
         for entry in log { record(.entry) { LogFormat.encode(entry, into: &$0) } }
     }
 
-    /// A segment of the records that bytes spell out.
+    /// Builds a log segment from the records encoded in the input.
     package static func segment(_ region: UnsafeRawBufferPointer) throws(WireError) -> Bytes {
         var reader = ByteReader(region)
         let header = LogFormat.header(epoch: 1, identity: identity)

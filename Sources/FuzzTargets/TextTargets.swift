@@ -5,7 +5,7 @@ import Simulation
 import Workload
 
 extension FuzzTarget {
-    /// Texts that people write on the command line and in files, each with a form in which the program writes it.
+    /// Text formats used on the command line and in files.
     static let texts: [FuzzTarget] = [
         text("text/fault") { try Fault(parsing: $0) },
         text("text/variant") { try Variant(parsing: $0) },
@@ -30,10 +30,10 @@ extension FuzzTarget {
         },
     ]
 
-    /// The text that a program makes of the bytes of an argument.
+    /// Decodes bytes in the same way as a command-line argument.
     static func string(_ region: UnsafeRawBufferPointer) -> String { String(decoding: region, as: UTF8.self) }
 
-    /// A text whose value describes itself in a form that gives the same value.
+    /// A target for a text format whose values must round-trip through `description`.
     private static func text<Value: Hashable & CustomStringConvertible & Sendable>(
         _ name: String, _ read: @escaping @Sendable (String) throws -> Value
     ) -> FuzzTarget {

@@ -21,7 +21,7 @@ extension FuzzTarget {
         FuzzTarget("wire/values", check: checkValues),
     ]
 
-    /// Bytes that are to be one value of a binary form.
+    /// A target that decodes exactly one binary value.
     static func value<Value: WireCodable & Sendable>(_ name: String, _ type: Value.Type) -> FuzzTarget {
         FuzzTarget(name) { region throws(FuzzFailure) in
             let read = unlessRefused {
@@ -39,7 +39,7 @@ extension FuzzTarget {
         }
     }
 
-    /// Reads commands one behind the other, as a connection does.
+    /// Reads consecutive commands, as a connection does.
     private static func checkCommands(_ region: UnsafeRawBufferPointer) throws(FuzzFailure) -> Bool {
         let parser = RESPCommandParser()
         var rest = region

@@ -1,8 +1,8 @@
 /// How much has been allocated since some moment.
 public struct AllocationCounts: Sendable, Codable, Equatable {
-    /// Calls that gave memory out.
+    /// The number of allocations.
     public let allocations: UInt64
-    /// Bytes given out.
+    /// The bytes allocated.
     public let bytes: UInt64
 
     /// A reading.
@@ -11,7 +11,7 @@ public struct AllocationCounts: Sendable, Codable, Equatable {
         self.bytes = bytes
     }
 
-    /// What came since an earlier reading; a counter that fell counts as zero.
+    /// The increase since an earlier reading, clamped at zero.
     public func since(_ earlier: AllocationCounts) -> AllocationCounts {
         AllocationCounts(
             allocations: allocations >= earlier.allocations ? allocations - earlier.allocations : 0,
@@ -19,15 +19,15 @@ public struct AllocationCounts: Sendable, Codable, Equatable {
     }
 }
 
-/// Reads how many bytes the allocator has given the calling thread since it began.
+/// Returns the total bytes allocated by the calling thread.
 public typealias AllocatedBytes = @Sendable () -> UInt64
 
-/// Reads the process's allocator, if it counts. The executable links the allocator and hands this down, so that
-/// libraries need to know none.
+/// Reads the allocator's counters, if it has any. The executable links the allocator and passes this in, so that
+/// libraries don't depend on it.
 public struct AllocationCounter: Sendable {
     private let reading: @Sendable () -> AllocationCounts?
 
-    /// A counter that reads through `reading`, which returns nil where there is nothing to read.
+    /// A counter that reads through `reading`, which returns nil if no counts are available.
     public init(_ reading: @escaping @Sendable () -> AllocationCounts?) {
         self.reading = reading
     }

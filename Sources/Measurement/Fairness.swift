@@ -10,7 +10,7 @@ public struct Fairness: Sendable, Codable, Equatable {
     /// Standard deviation over mean.
     public let relativeStandardDeviation: Double
 
-    /// The indices of these non-negative amounts, one for each competitor; nil without any or if all are zero.
+    /// The indices of these non-negative amounts, one for each competitor; nil if there are none or if all are zero.
     public init?(_ amounts: [Double]) {
         precondition(amounts.allSatisfy { $0 >= 0 && $0.isFinite }, "amounts are not negative")
         let n = Double(amounts.count)
@@ -34,8 +34,8 @@ public struct WaiterFairness: Sendable, Codable, Equatable {
     public let overtakes: UInt64
     /// The longest time from request to grant, nanoseconds.
     public let longestWaitNanoseconds: UInt64
-    /// Median number of grants from one of a client's to its next (Dice, EuroSys 2015: "time to reacquire"); the number
-    /// of clients when they take turns, 1 when one keeps the lock. Nil if no client had it twice.
+    /// Median number of grants between a client's consecutive acquisitions (Dice, EuroSys 2015: "time to reacquire");
+    /// the number of clients when they take turns, 1 when one keeps the lock. Nil if no client had it twice.
     public let medianAcquisitionsToReacquire: Double?
 
     /// The figures of a run.

@@ -11,7 +11,7 @@ public enum MeasurementError: Error, Equatable, Sendable, CustomStringConvertibl
         .system(call: call, code: errno, path: path)
     }
 
-    /// A sentence for a person.
+    /// The error message.
     public var description: String {
         switch self {
         case .system(let call, let code, let path):

@@ -4,7 +4,7 @@ import Glibc
 /// The clocks that every figure is taken from, as nanoseconds in a `UInt64`: `clock_gettime` costs about 20 ns,
 /// `ContinuousClock.now` about 31, and arithmetic on a `UInt64` nothing.
 public enum MonotonicClock {
-    /// Nanoseconds since some moment before this process began; never falls. For every duration.
+    /// Nanoseconds since some moment before this process began; never decreases. Use it for all durations.
     @inlinable public static func now() -> UInt64 {
         read(CLOCK_MONOTONIC)
     }

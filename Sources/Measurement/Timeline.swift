@@ -1,6 +1,6 @@
-/// What happened when: completions, errors and a two-digit latency histogram for every interval of a run.
+/// Completions, errors and a two-digit latency histogram for every interval of a run.
 ///
-/// The interval being written has a full set of counters; the ones behind it keep only those that aren't zero, some
+/// The interval being written has a full set of counters; earlier intervals keep only those that aren't zero, some
 /// kilobytes each, so that minutes of 100 ms intervals cost a megabyte or two.
 public struct Timeline: Sendable {
     /// One interval.
@@ -35,10 +35,10 @@ public struct Timeline: Sendable {
         self.intervalNanoseconds = intervalNanoseconds
     }
 
-    /// How many intervals there are, the last one that something happened in included.
+    /// The number of intervals, up to and including the last one with an event.
     public var count: Int { closed.count }
 
-    /// Notes a success at an offset from the start of the run, with its latency.
+    /// Records a success at an offset from the start of the run, with its latency.
     public mutating func recordCompletion(atNanoseconds offset: UInt64, latencyNanoseconds: UInt64) {
         guard let index = interval(at: offset) else { return }
         closed[index].completed += 1
@@ -58,7 +58,7 @@ public struct Timeline: Sendable {
         }
     }
 
-    /// Notes a failure at an offset from the start of the run.
+    /// Records a failure at an offset from the start of the run.
     public mutating func recordError(atNanoseconds offset: UInt64) {
         guard let index = interval(at: offset) else { return }
         closed[index].errors += 1
@@ -135,7 +135,7 @@ public struct Timeline: Sendable {
     /// Successes per interval, for a steadiness test.
     public var completedPerInterval: [UInt64] { closed.map(\.completed) }
 
-    /// Adds the latencies of the intervals from `first` on to a histogram of two digits, for a look at a run under way.
+    /// Adds the latencies of the intervals from `first` on to a two-digit histogram, for live progress.
     ///
     /// - Returns: how many operations succeeded in them.
     public func add(since first: Int, to histogram: inout LatencyHistogram) -> UInt64 {

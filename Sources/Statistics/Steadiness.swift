@@ -1,4 +1,4 @@
-/// Whether a window's throughput stayed where it was, judged from its intervals.
+/// Whether a window's throughput was stable, judged from its intervals.
 package struct Steadiness: Sendable, Codable, Equatable {
     package enum Verdict: String, Sendable, Codable {
         case steady
@@ -20,10 +20,10 @@ package struct Steadiness: Sendable, Codable, Equatable {
 
     /// Judges the throughputs of a window's intervals, in order.
     ///
-    /// Drifting is a trend that Mann and Kendall's test sees at 1 % *and* that carries further than `tolerance` over the
-    /// window, or halves that differ by more than `tolerance` and by more than their scatter explains (Welch's t above
-    /// 3). Either alone is not enough: with many intervals the smallest trend is significant, with few any noise makes
-    /// a difference. Long windows are first joined to at most 200 intervals.
+    /// Throughput is drifting if the Mann–Kendall test finds a trend at the 1 % level *and* the trend exceeds
+    /// `tolerance` over the window, or if the two halves differ by more than `tolerance` and Welch's t exceeds 3. Both
+    /// significance and size are required: with many intervals the smallest trend is significant, and with few any
+    /// noise looks large. Long windows are first merged into at most 200 intervals.
     package static func judge(_ throughputs: [Double], tolerance: Double = 0.05) -> Steadiness {
         precondition(throughputs.allSatisfy { $0 >= 0 && $0.isFinite }, "throughputs are not negative")
         let series = joined(throughputs)
@@ -62,7 +62,7 @@ package struct Steadiness: Sendable, Codable, Equatable {
         return stride(from: 0, to: series.count - size + 1, by: size).map { mean(Array(series[$0..<$0 + size]))! }
     }
 
-    /// The difference of two means in its standard errors; large without end if neither side scatters at all.
+    /// Welch's t statistic; the largest finite value if the means differ and both variances are zero.
     private static func welch(_ a: [Double], _ b: [Double]) -> Double {
         func squaredError(_ x: [Double]) -> Double {
             let m = mean(x)!

@@ -6,14 +6,14 @@
 ///     for start in schedule { ... }   // nanoseconds from the start of the window, never falling
 ///
 /// Poisson arrivals are *conditioned* on their number: N = rate × window arrivals are N independent uniforms over the
-/// window, sorted, which is the law of a Poisson process given its count (Ross, "Stochastic processes", theorem 2.3.1).
-/// So the offered load is the same for every seed, and only the spacing is random.
+/// window, sorted, which is the distribution of a Poisson process given its count (Ross, "Stochastic processes",
+/// theorem 2.3.1). So the offered load is the same for every seed, and only the spacing is random.
 ///
 /// They are never held in memory together. The window is halved until a block holds some 256 arrivals. A half's
 /// count is Binomial(n, ½), drawn exactly as the number of ones in n random bits, so a hundred million arrivals cost
 /// some 30 million draws at the start; each block has a stream of its own and is filled and sorted when reached.
 public struct ArrivalSchedule: Sendable, Sequence {
-    /// The law of the arrivals.
+    /// The arrival process.
     public enum Process: String, Sendable, Codable, CaseIterable {
         /// Evenly spaced.
         case constant
@@ -25,13 +25,13 @@ public struct ArrivalSchedule: Sendable, Sequence {
     public static let largestCount = 1_000_000_000
     static let arrivalsPerBlock = 256
 
-    /// The law of the arrivals.
+    /// The arrival process.
     public let process: Process
-    /// Arrivals a second, where the shape's factor is 1.
+    /// Arrivals per second at a shape factor of 1.
     public let ratePerSecond: Double
-    /// How the rate moves over the window.
+    /// How the rate varies over the window.
     public let shape: RateShape
-    /// The length of the window; every arrival lies before it.
+    /// The length of the window; every arrival lies before its end.
     public let windowNanoseconds: UInt64
     /// How many arrivals there are: rate × mean factor × window, rounded.
     public let count: Int
@@ -112,8 +112,8 @@ public struct ArrivalSchedule: Sendable, Sequence {
         return bent(Double(index) / Double(count) * Double(windowNanoseconds))
     }
 
-    /// A moment of the steady law moved to where the shape has it: a Poisson process whose rate moves is one of rate 1
-    /// whose time is stretched by the inverse of the integrated rate (Çinlar 1975, chapter 4).
+    /// Maps a steady-rate arrival time to the rate shape. A non-homogeneous Poisson process is a unit-rate process
+    /// whose time is transformed by the inverse of the integrated rate (Çinlar 1975, chapter 4).
     private func bent(_ nanoseconds: Double) -> UInt64 {
         guard shape != .steady else { return Swift.min(UInt64(nanoseconds), windowNanoseconds - 1) }
         let window = Double(windowNanoseconds)

@@ -1,8 +1,8 @@
-/// The moments at which operations arrived elsewhere, recorded to be offered again.
+/// Recorded arrival times, for replay as load.
 ///
-/// One time a line, in seconds with up to nine decimals (`12.5`, `1700000000.250`) or in whole nanoseconds (`250ns`), in
-/// rising order; equal times are operations at once. `#` begins a comment, and empty lines don't count. Times count from
-/// the first one, so that stamps of a wall clock do as well as times since a start.
+/// The text has one time per line, in seconds with up to nine decimals (`12.5`, `1700000000.250`) or in whole
+/// nanoseconds (`250ns`), in ascending order. Equal times are simultaneous arrivals. `#` begins a comment, and empty
+/// lines are ignored. Times are relative to the first, so both wall-clock timestamps and offsets work.
 public struct ArrivalTrace: Sendable, Hashable {
     /// The most arrivals that a trace may have.
     public static let largestCount = 10_000_000
@@ -11,12 +11,12 @@ public struct ArrivalTrace: Sendable, Hashable {
     /// The longest that a trace may last, in nanoseconds: a day.
     public static let longestNanoseconds: UInt64 = 86_400_000_000_000
 
-    /// When each operation arrived, in nanoseconds from the first, never falling.
+    /// When each operation arrived, in nanoseconds from the first, in ascending order.
     public let starts: [UInt64]
 
-    /// A trace of these times, taken from the first of them.
+    /// Creates a trace with times relative to the first.
     ///
-    /// - Throws: `WorkloadError.impossible` where there are none, or too many, or they fall.
+    /// - Throws: `WorkloadError.impossible` if the times are empty, too many or out of order.
     public init(_ times: [UInt64]) throws(WorkloadError) {
         guard let first = times.first else {
             throw .impossible(subject: "trace", reason: "it has no arrivals; write one time a line, in seconds")
@@ -100,15 +100,14 @@ public struct ArrivalTrace: Sendable, Hashable {
     /// From the first arrival to the last, in nanoseconds.
     public var spanNanoseconds: UInt64 { starts[starts.count - 1] }
 
-    /// The mean rate: the gaps between arrivals over the time that they take; nil for a trace whose arrivals all come at
-    /// once.
+    /// The mean arrival rate; nil if all arrivals are simultaneous.
     public var ratePerSecond: Double? {
         spanNanoseconds == 0 ? nil : Double(starts.count - 1) / (Double(spanNanoseconds) / 1e9)
     }
 
     /// The trace at another mean rate: all gaps are stretched alike.
     ///
-    /// - Throws: `WorkloadError.impossible` where it has no rate to change, or would last too long.
+    /// - Throws: `WorkloadError.impossible` if it has no rate to change, or would last too long.
     public func scaled(toRatePerSecond rate: Double) throws(WorkloadError) -> ArrivalTrace {
         precondition(rate > 0 && rate.isFinite, "a rate is positive")
         guard let own = ratePerSecond else {
@@ -121,7 +120,7 @@ public struct ArrivalTrace: Sendable, Hashable {
         return try ArrivalTrace(starts.map { UInt64(Double($0) * factor) })
     }
 
-    /// A number that two traces share only if they are equal, as good as surely (FNV-1a, 64 bits).
+    /// A 64-bit FNV-1a hash of the arrival times.
     public var fingerprint: UInt64 {
         var hash: UInt64 = 0xcbf2_9ce4_8422_2325
         for start in starts {

@@ -11,12 +11,12 @@ public enum KeyDistribution: Hashable, Sendable {
     case hotspot(fraction: Double, share: Double)
     /// `latest:0.99`: zipfian counted backwards from the newest key (YCSB's `SkewedLatestGenerator`).
     case latest(theta: Double)
-    /// `sequential`: key after key, round and round; with several clients they share the keys out between them.
+    /// `sequential`: cycles through the keys in order. Multiple clients divide the keys among themselves.
     case sequential
-    /// `single`: one key takes everything.
+    /// `single`: every operation uses the same key.
     case single
-    /// `conflict:10`: with 10 % the one shared key, else a key private to the client (Ailijiang, Charapko, Demirbas,
-    /// "Dissecting the performance of strongly-consistent replication protocols", SIGMOD 2019, section 3.2).
+    /// `conflict:10`: 10 % of operations use one shared key, the rest a key private to the client (Ailijiang, Charapko,
+    /// Demirbas, "Dissecting the performance of strongly-consistent replication protocols", SIGMOD 2019, section 3.2).
     case conflict(percent: Double)
 
     /// YCSB's exponent.

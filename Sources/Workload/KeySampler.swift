@@ -25,7 +25,8 @@ public struct KeySampler: Sendable {
     public let keyCount: Int
     @usableFromInline var method: Method
 
-    /// Makes the sampler of client `clientIndex` out of `clientCount`; only `sequential` and `conflict` ask which.
+    /// Makes the sampler of client `clientIndex` out of `clientCount`; only `sequential` and `conflict` depend on the
+    /// client.
     ///
     /// With `conflict` all clients share key 0 and divide the others, so it needs more keys than clients. Throws
     /// `WorkloadError.impossible` for that, and for a key or client count that isn't positive.

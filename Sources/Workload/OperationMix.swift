@@ -17,7 +17,7 @@ public struct OperationMix: Hashable, Sendable {
 
     /// Reads `kind=weight,kind=weight` or a single kind alone.
     ///
-    /// `allowedKinds`, where given, are the operations of the system under test. Throws `WorkloadError.unreadable`.
+    /// `allowedKinds`, if given, are the operations of the system under test. Throws `WorkloadError.unreadable`.
     public init(parsing text: String, allowedKinds: [String]?) throws(WorkloadError) {
         func unreadable(_ reason: String) -> WorkloadError {
             .unreadable(subject: "operation mix", text: text, reason: reason, validForms: Self.validForms)

@@ -1,27 +1,27 @@
-/// How the rate of arrivals moves over a window, as a factor of the rate that was asked for.
+/// How the arrival rate varies over a window, as a multiple of the requested rate.
 ///
 /// | text | what it is |
 /// |---|---|
 /// | `steady` | the rate throughout |
-/// | `ramp:0.1..1` | from a tenth of the rate to all of it, evenly |
-/// | `steps:0.25,0.5,1` | stairs of equal length |
+/// | `ramp:0.1..1` | from a tenth of the rate to all of it, linearly |
+/// | `steps:0.25,0.5,1` | steps of equal length |
 /// | `spike:5@0.5+0.1` | five times the rate for a tenth of the window from its middle on |
-/// | `sine:0.5x3` | half as much up and down, three times |
+/// | `sine:0.5x3` | three periods with an amplitude of half the rate |
 ///
-/// Times are shares of the window, so that a shape means the same for a glance and for an hour.
+/// Times are fractions of the window, so a shape applies to runs of any length.
 public enum RateShape: Sendable, Hashable {
-    /// The rate throughout.
+    /// A constant rate.
     case steady
-    /// Evenly from one factor to another.
+    /// A linear change from one factor to another.
     case ramp(from: Double, to: Double)
-    /// Stairs of equal length.
+    /// Steps of equal length.
     case steps([Double])
     /// A factor for a share of the window, the plain rate before and after.
     case spike(factor: Double, at: Double, length: Double)
-    /// 1 + amplitude · sin, so many whole waves.
+    /// 1 + amplitude · sin, for `waves` full periods.
     case sine(amplitude: Double, waves: Int)
 
-    /// The most stairs or waves.
+    /// The maximum number of steps or waves.
     public static let mostParts = 1_000
     /// The largest factor.
     public static let largestFactor = 1_000.0
@@ -61,7 +61,7 @@ public enum RateShape: Sendable, Hashable {
     /// The mean factor over the window.
     public var mean: Double { cumulative(to: 1) }
 
-    /// The share of the window by which a share of all arrivals has come: the inverse of ``cumulative(to:)``.
+    /// The fraction of the window that holds the first `part` of all arrivals: the inverse of ``cumulative(to:)``.
     public func share(ofArrivals part: Double) -> Double {
         if case .steady = self { return part }
         let target = part * mean
@@ -93,7 +93,7 @@ extension RateShape {
 
     /// Reads a shape.
     ///
-    /// - Throws: `WorkloadError.unreadable` with all the forms that there are.
+    /// - Throws: `WorkloadError.unreadable` with the valid forms.
     public init(parsing text: String) throws(WorkloadError) {
         func refuse(_ reason: String) -> WorkloadError {
             .unreadable(subject: "shape of the rate", text: text, reason: reason, validForms: Self.validForms)

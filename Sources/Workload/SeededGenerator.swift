@@ -15,7 +15,7 @@ public struct SplitMix64: RandomNumberGenerator, Sendable {
         return Self.mix(state)
     }
 
-    /// The output function: a bijection on 64 bits in which every input bit moves about half of the output bits.
+    /// The output function: a bijection on 64 bits in which every input bit flips about half of the output bits.
     @inlinable static func mix(_ value: UInt64) -> UInt64 {
         var z = value
         z = (z ^ (z >> 30)) &* 0xBF58_476D_1CE4_E5B9
@@ -44,7 +44,7 @@ public struct SeededGenerator: RandomNumberGenerator, Sendable, Equatable {
         s3 = expander.next()
     }
 
-    /// Takes the state as it stands, for the published test vectors. Not all four words may be zero.
+    /// Sets the raw state, for the published test vectors. Not all four words may be zero.
     @inlinable public init(state: (UInt64, UInt64, UInt64, UInt64)) {
         precondition(state.0 | state.1 | state.2 | state.3 != 0, "the all-zero state only ever yields zeros")
         (s0, s1, s2, s3) = state
@@ -99,7 +99,7 @@ public struct SeededGenerator: RandomNumberGenerator, Sendable, Equatable {
         unitInterval() < p
     }
 
-    /// Puts `a` in an order drawn uniformly from all (Fisher and Yates, Durstenfeld's form).
+    /// Shuffles `a` uniformly (Durstenfeld's version of Fisher–Yates).
     @inlinable public mutating func shuffle<T>(_ a: inout [T]) {
         guard a.count > 1 else { return }
         for i in stride(from: a.count - 1, to: 0, by: -1) {
@@ -107,13 +107,13 @@ public struct SeededGenerator: RandomNumberGenerator, Sendable, Equatable {
         }
     }
 
-    /// An exponentially distributed number of the given mean, by inversion. At most about 37 means.
+    /// An exponentially distributed number of the given mean, by inversion. At most about 37 times the mean.
     @inlinable public mutating func exponential(mean: Double) -> Double {
         -mean * log1p(-unitInterval())
     }
 
-    /// A stream of its own for `label`: the same state and label give the same stream, another label an unrelated one.
-    /// Does not move this generator.
+    /// Derives an independent stream for `label` without advancing this generator. The same state and label always give
+    /// the same stream.
     @inlinable public func split(_ label: UInt64) -> SeededGenerator {
         // Each word goes through the mixing bijection before the next is added, so no two words can cancel.
         var seed = SplitMix64.mix(label &+ 0x9E37_79B9_7F4A_7C15)

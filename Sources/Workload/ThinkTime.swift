@@ -2,11 +2,11 @@
 ///
 /// | text | what it is |
 /// |---|---|
-/// | `1ms` | always as long |
-/// | `exponential:1ms` | with this mean, without memory: what many independent users come to |
+/// | `1ms` | constant |
+/// | `exponential:1ms` | memoryless with this mean, which models many independent users |
 /// | `uniform:1ms..3ms` | any length between the two |
 public enum ThinkTime: Sendable, Hashable {
-    /// Always as long.
+    /// A constant pause.
     case constant(UInt64)
     /// Exponential with this mean.
     case exponential(UInt64)
@@ -15,7 +15,7 @@ public enum ThinkTime: Sendable, Hashable {
 
     /// The text forms, for messages.
     public static let validForms = ["1ms", "exponential:1ms", "uniform:1ms..3ms"]
-    /// The longest, in nanoseconds: a minute.
+    /// The longest pause allowed: one minute.
     public static let longestNanoseconds: UInt64 = 60_000_000_000
 
     /// The mean in nanoseconds.
@@ -26,7 +26,7 @@ public enum ThinkTime: Sendable, Hashable {
         }
     }
 
-    /// Whether the pause is nothing, always.
+    /// Whether the pause is always zero.
     public var isNone: Bool {
         switch self {
         case .constant(let pause), .exponential(let pause): pause == 0
@@ -34,7 +34,7 @@ public enum ThinkTime: Sendable, Hashable {
         }
     }
 
-    /// The next pause in nanoseconds. An exponential one is cut at a hundred means, which it reaches once in 10⁴³.
+    /// The next pause in nanoseconds. An exponential pause is capped at 100 times its mean (probability 10⁻⁴³).
     @inlinable
     public func next(_ rng: inout SeededGenerator) -> UInt64 {
         switch self {
@@ -47,7 +47,7 @@ public enum ThinkTime: Sendable, Hashable {
 
     /// Reads a pause; `duration` reads a time with its unit as nanoseconds, or nil.
     ///
-    /// - Throws: `WorkloadError.unreadable` with all the forms that there are.
+    /// - Throws: `WorkloadError.unreadable` with the valid forms.
     public init(parsing text: String, duration: (String) -> UInt64?) throws(WorkloadError) {
         func refuse(_ reason: String) -> WorkloadError {
             .unreadable(subject: "think time", text: text, reason: reason, validForms: Self.validForms)

@@ -1,11 +1,11 @@
-/// Why a workload can't be built from what was asked for.
+/// An invalid workload specification.
 public enum WorkloadError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// A text that is not one of the forms, with the reason and all the forms that are.
+    /// Text that can't be parsed, with the reason and the valid forms.
     case unreadable(subject: String, text: String, reason: String, validForms: [String])
-    /// Numbers that are readable and can't be carried out, with what would do.
+    /// Values that parse but can't be used; the reason says what is allowed.
     case impossible(subject: String, reason: String)
 
-    /// A sentence for a person, naming the valid forms.
+    /// The error message, including the valid forms.
     public var description: String {
         switch self {
         case .unreadable(let subject, let text, let reason, let validForms):

@@ -1,23 +1,23 @@
 import Foundation
 
-/// Why bytes are not a histogram.
+/// An error in decoding a histogram.
 public enum HistogramDecodingError: Error, Equatable, Sendable, CustomStringConvertible {
     /// Fewer or more bytes than the headers say.
     case wrongLength(String)
     /// The cookie is not that of a V2 histogram, plain or compressed.
     case unknownCookie(UInt32)
-    /// A header field has a value that no histogram has.
+    /// A header field is invalid.
     case badField(String)
     /// A count is negative, above 2⁶³ − 1, or beyond the last counter.
     case badCounts(String)
     /// Not base64.
     case badBase64
-    /// Compressed by another method than stored blocks, which are all that this reader knows.
+    /// The stream has compressed blocks; this reader supports only stored blocks.
     case compressed
     /// The zlib stream is broken.
     case badZlib(String)
 
-    /// A sentence for a person.
+    /// The error message.
     public var description: String {
         switch self {
         case .wrongLength(let what): "the histogram's length is wrong: \(what)"
@@ -146,7 +146,7 @@ extension LatencyHistogram: Codable {
         case histogram, minNanoseconds, maxNanoseconds, outOfRange, largestOutOfRange, overflow
     }
 
-    /// Reads the record form; throws `DecodingError` if the histogram in it or its extremes don't hold.
+    /// Reads the record form; throws `DecodingError` if the histogram in it or its extremes are invalid.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         func corrupt(_ reason: String) -> DecodingError {

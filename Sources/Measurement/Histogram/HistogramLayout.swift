@@ -1,17 +1,17 @@
 /// Which counter a value falls into: the bucket arithmetic of HdrHistogram (Gil Tene, hdrhistogram.org).
 ///
-/// Three digits mean that a value is told from the next one 0.1 % away. 2 × 10³ = 2,000 values in a row, kept one by
-/// one, do that from 1,000 upwards; rounded up to a power of two that is 2,048 = 2¹¹, the *sub-buckets*. Bucket 0 takes
-/// the values 0...2,047 in steps of 1. Bucket 1 would take 0...4,095 in steps of 2, but its lower half is bucket 0
-/// already, so only the 1,024 sub-buckets of its upper half exist; bucket 2 takes 4,096...8,191 in steps of 4 ...
+/// Three digits mean that values 0.1 % apart are distinguished. 2 × 10³ = 2,000 counters of width 1 achieve that from
+/// 1,000 upwards; rounded up to a power of two that is 2,048 = 2¹¹, the *sub-buckets*. Bucket 0 takes the values
+/// 0...2,047 in steps of 1. Bucket 1 would take 0...4,095 in steps of 2, but its lower half is bucket 0 already, so
+/// only the 1,024 sub-buckets of its upper half exist; bucket 2 takes 4,096...8,191 in steps of 4 ...
 ///
-/// Worked, at three digits: 5,000 has 64 − 13 = 51 leading zeros, so bucket = 53 − 51 = 2 and the sub-bucket is
+/// For example, at three digits: 5,000 has 64 − 13 = 51 leading zeros, so bucket = 53 − 51 = 2 and the sub-bucket is
 /// 5,000 >> 2 = 1,250. The counters before bucket 2's half number (2 + 1) × 1,024, and the half starts at sub-bucket
 /// 1,024: counter 3,072 + 1,250 − 1,024 = 3,298. It stands for 1,250 << 2 = 5,000 up to 5,003.
 public struct HistogramLayout: Hashable, Sendable {
     /// Decimal digits kept, 1...5.
     public let significantDigits: Int
-    /// The smallest value told from zero; values are kept in units of the power of two at or below it.
+    /// The smallest value distinguishable from zero; values are kept in units of the power of two at or below it.
     public let lowestDiscernible: UInt64
     /// The largest value that must be countable.
     public let highestTrackable: UInt64
@@ -53,9 +53,9 @@ public struct HistogramLayout: Hashable, Sendable {
         counterCount = (buckets + 1) << halfMagnitude
     }
 
-    /// Three digits, 1 ns ... 1 hour: what latencies are recorded in.
+    /// Three digits, 1 ns ... 1 hour: the layout for latencies.
     public static let latency = HistogramLayout(significantDigits: 3)!
-    /// Two digits, 1 ns ... 1 hour: what timelines keep per interval.
+    /// Two digits, 1 ns ... 1 hour: the layout for timeline intervals.
     public static let timeline = HistogramLayout(significantDigits: 2)!
 
     /// The counter of `value`; below `counterCount` for values up to `highestTrackable`.
@@ -86,7 +86,7 @@ public struct HistogramLayout: Hashable, Sendable {
         lowestValue(ofCounter: index) + width(ofCounter: index) - 1
     }
 
-    /// The value that stands for all of a counter's in a mean: the middle.
+    /// The midpoint of a counter's range, used to compute means.
     public func middleValue(ofCounter index: Int) -> UInt64 {
         lowestValue(ofCounter: index) + width(ofCounter: index) / 2
     }

@@ -9,7 +9,7 @@ public struct HistogramLog: Sendable {
     /// The lines written so far.
     public private(set) var text: String
 
-    /// Writes the header lines. The start is by the wall clock, nanoseconds since 1970; a comment must be one line each.
+    /// Writes the header lines. The start is by the wall clock, nanoseconds since 1970; each comment must be one line.
     public init(startWallNanoseconds: UInt64, comments: [String] = []) {
         let seconds = Double(startWallNanoseconds) / 1e9
         text = ""

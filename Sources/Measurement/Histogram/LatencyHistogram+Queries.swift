@@ -20,7 +20,7 @@ extension LatencyHistogram {
     /// The largest latency counted, exact, in nanoseconds; nil when empty.
     public var max: UInt64? { isEmpty ? nil : largest }
 
-    /// All that could not be counted: out of range or overflowed.
+    /// The number of values that were out of range or overflowed.
     public var rejectedCount: UInt64 { saturatingSum(outOfRangeCount, overflowCount) }
 
     /// The counters that aren't zero, by rising value.
@@ -35,7 +35,7 @@ extension LatencyHistogram {
     }
 
     /// The smallest latency that at least `percentile` % of the counted ones don't exceed, to the layout's precision
-    /// (the upper end of its counter, and never above `max`); nil when empty. `percentile` is held to 0...100.
+    /// (the upper end of its counter, and never above `max`); nil when empty. `percentile` is clamped to 0...100.
     public func value(atPercentile percentile: Double) -> UInt64? {
         values(atPercentiles: [percentile])?[0]
     }
@@ -57,8 +57,8 @@ extension LatencyHistogram {
         return result
     }
 
-    /// The 1-based rank of a percentile. 99.9 / 100 × 1,000 comes out a hair above 999 in binary; the next smaller
-    /// percentile keeps that hair from rounding up to rank 1,000 (as HdrHistogram does).
+    /// The 1-based rank of a percentile. 99.9 / 100 × 1,000 comes out slightly above 999 in binary; using the next
+    /// smaller double keeps it from rounding up to rank 1,000 (as HdrHistogram does).
     func rank(ofPercentile percentile: Double) -> UInt64 {
         let held = Swift.min(Swift.max(percentile.nextDown, 0), 100)
         return Swift.min(Swift.max(UInt64((held * Double(totalCount) / 100).rounded(.up)), 1), totalCount)

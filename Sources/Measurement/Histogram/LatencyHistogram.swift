@@ -25,7 +25,7 @@ public struct LatencyHistogram: Sendable, Equatable {
     /// Values that a full counter could not take.
     public internal(set) var overflowCount: UInt64 = 0
 
-    /// An empty histogram; three digits, 1 ns ... 1 hour, unless said otherwise. Takes 270 KB as it comes.
+    /// Creates an empty histogram. The default layout (three digits, 1 ns ... 1 hour) takes 270 KB.
     public init(layout: HistogramLayout = .latency) {
         self.layout = layout
         counts = [UInt64](repeating: 0, count: layout.counterCount)
@@ -37,7 +37,7 @@ public struct LatencyHistogram: Sendable, Equatable {
             rejectOutOfRange(nanoseconds, 1)
             return
         }
-        // One by one no counter can fill: at a nanosecond each that takes 584 years.
+        // Single increments can't overflow: at one per nanosecond that would take 584 years.
         counts[layout.counterIndex(of: nanoseconds)] &+= 1
         counted &+= 1
         if nanoseconds < smallest { smallest = nanoseconds }
@@ -74,10 +74,9 @@ public struct LatencyHistogram: Sendable, Equatable {
         largestOutOfRange = Swift.max(largestOutOfRange, value)
     }
 
-    /// Adds the counts of another histogram, and what it had to reject.
+    /// Adds the counts of another histogram, including its rejected counts.
     ///
-    /// With another layout its values are counted anew by the middle of their counters, at the coarser precision of
-    /// the two.
+    /// If the layouts differ, values are re-recorded at their counters' midpoints, so the coarser precision applies.
     public mutating func add(_ other: LatencyHistogram) {
         outOfRangeCount = saturatingSum(outOfRangeCount, other.outOfRangeCount)
         largestOutOfRange = Swift.max(largestOutOfRange, other.largestOutOfRange)
@@ -96,7 +95,7 @@ public struct LatencyHistogram: Sendable, Equatable {
         largest = Swift.max(largest, other.largest)
     }
 
-    /// Forgets everything and keeps the memory.
+    /// Resets all counts and keeps the storage.
     public mutating func removeAll() {
         if totalCount > 0 {
             for index in recordedRange { counts[index] = 0 }

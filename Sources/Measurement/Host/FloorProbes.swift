@@ -2,7 +2,7 @@ import CLinux
 import Glibc
 
 enum TimeProbe {
-    /// A hundred readings at a time, so that the reading around them doesn't count.
+    /// Times batches of 100 clock reads, to amortise the cost of the timing itself.
     static func clockRead(forNanoseconds budget: UInt64) -> MachineFloor.Cost {
         var samples: [Double] = []
         let end = MonotonicClock.now() + budget
@@ -14,11 +14,11 @@ enum TimeProbe {
         return .init(of: samples)
     }
 
-    /// Sleeps of a millisecond, each until a moment fixed beforehand.
+    /// Measures how late 1 ms sleeps with absolute deadlines wake up.
     static func timerLateness(forNanoseconds budget: UInt64) throws(MeasurementError) -> MachineFloor.Cost {
         let result = Handed<[Double]>([])
         let thread = try OwnThread {
-            // The slack belongs to this thread alone and ends with it. Without it the lateness is merely greater.
+            // Timer slack is per thread. If setting it fails, the measured lateness is merely greater.
             _ = clinux_set_timer_slack(1)
             let end = MonotonicClock.now() + budget
             repeat {
@@ -57,7 +57,7 @@ enum SyncProbe {
         return .init(of: samples)
     }
 
-    /// A file that has no name any more once it is open, so that nothing is left behind however this ends.
+    /// Creates a file and unlinks it at once, so that nothing is left behind even after a crash.
     private static func zeroFilledFile(_ folder: String, _ number: Int) throws(MeasurementError) -> Int32 {
         let path = "\(folder)/floor-\(getpid())-\(MonotonicClock.now())-\(number)"
         let descriptor = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
@@ -114,7 +114,7 @@ enum HandOverProbe {
             mutex.deallocate()
         }
 
-        /// Waits until it is `mine`'s turn or all is over (a negative turn); false when over.
+        /// Waits for turn `mine`. Returns false if the probe has ended, which a negative turn signals.
         func wait(_ mine: Int) -> Bool {
             pthread_mutex_lock(mutex)
             defer { pthread_mutex_unlock(mutex) }

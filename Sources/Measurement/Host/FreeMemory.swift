@@ -1,14 +1,13 @@
-/// Memory that a process can still have.
+/// The memory available to this process.
 public enum FreeMemory {
-    /// Bytes that the kernel can give without swapping, within the limit of this process's group where there is one; nil
-    /// where that can't be told.
+    /// The bytes available without swapping, within the process's cgroup limit if it has one; nil if unknown.
     public static func bytes() -> UInt64? {
         guard let memory = try? ProcFile.text("/proc/meminfo"), let free = ProcFile.number("MemAvailable", in: memory)
         else { return nil }
         return min(free * 1024, groupBytes() ?? .max)
     }
 
-    /// What is left of the limit of the control group, as containers set it. Cached files count as free.
+    /// The memory left under the cgroup limit, which containers set. The page cache counts as free.
     private static func groupBytes() -> UInt64? {
         func number(_ name: String) -> UInt64? {
             (try? ProcFile.text("/sys/fs/cgroup/memory.\(name)")).flatMap { UInt64(ProcFile.trimmed($0[...])) }

@@ -1,7 +1,7 @@
 import CLinux
 import Glibc
 
-/// The machine and build that figures come from. Figures whose facts differ are not compared without saying so.
+/// The machine and build that figures come from. A comparison across different hosts reports the differences.
 public struct HostFacts: Sendable, Codable, Equatable {
     /// The processor's name.
     public var processorModel: String
@@ -13,16 +13,16 @@ public struct HostFacts: Sendable, Codable, Equatable {
     public var kernel: String
     /// The distribution's name and version.
     public var operatingSystem: String
-    /// The frequency governor of the first processor; nil where there is none to see (most virtual machines).
+    /// The frequency governor of the first processor; nil if none is exposed (most virtual machines).
     public var frequencyGovernor: String?
     /// The type of the file system that logs are written to.
     public var fileSystem: String
-    /// The compiler's version, as far as a program can ask for it.
+    /// The compiler's version, as far as conditional compilation can determine it.
     public var swiftVersion: String
     /// Whether this was built with optimisation; figures of a debug build are refused.
     public var isOptimizedBuild: Bool
 
-    /// Facts of their parts.
+    /// Creates a description of a host.
     public init(
         processorModel: String, processorCount: Int, memoryBytes: UInt64, kernel: String, operatingSystem: String,
         frequencyGovernor: String?, fileSystem: String, toolchain: Toolchain
@@ -38,7 +38,7 @@ public struct HostFacts: Sendable, Codable, Equatable {
         isOptimizedBuild = toolchain.isOptimizedBuild
     }
 
-    /// The facts of this machine, for logs in `folder`. Throws if that can't be asked about or /proc can't be read.
+    /// The facts of this machine, for logs in `folder`. Throws if the folder or /proc can't be read.
     public static func current(folder: String) throws(MeasurementError) -> HostFacts {
         let processors = try ProcFile.text("/proc/cpuinfo")
         let memory = try ProcFile.text("/proc/meminfo")
@@ -90,7 +90,7 @@ public struct HostFacts: Sendable, Codable, Equatable {
         /// Its value here.
         public let now: String
 
-        /// A difference of its parts.
+        /// Creates a difference.
         public init(fact: String, before: String, now: String) {
             self.fact = fact
             self.before = before
@@ -101,7 +101,7 @@ public struct HostFacts: Sendable, Codable, Equatable {
         public var description: String { "\(fact): \(before) before, \(now) now" }
     }
 
-    /// What differs from `other`, in a fixed order; memory only from 1 % on.
+    /// The differences from `other`, in a fixed order. Memory sizes within 1 % count as equal.
     public func difference(from other: HostFacts) -> [Difference] {
         var differences: [Difference] = []
         func compare(_ fact: String, _ before: String, _ now: String) {

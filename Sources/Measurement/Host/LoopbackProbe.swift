@@ -1,6 +1,6 @@
 import Glibc
 
-/// A message of 64 bytes there and back over loopback TCP, both ends blocking on threads.
+/// Measures the round trip of a 64-byte message over loopback TCP, both ends blocking on threads.
 enum LoopbackProbe {
     static let messageBytes = 64
 

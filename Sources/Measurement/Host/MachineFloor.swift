@@ -1,5 +1,6 @@
-/// The least that this machine takes for the steps that every coordination algorithm is made of, so that a latency can be
-/// given as a multiple of what the algorithm's own delays must cost here.
+/// This machine's lower bounds for the basic steps of coordination algorithms.
+///
+/// They allow a latency to be expressed as a multiple of the algorithm's minimum on this machine.
 public struct MachineFloor: Sendable, Codable, Equatable {
     /// One step's cost.
     public struct Cost: Sendable, Codable, Equatable {
@@ -17,7 +18,7 @@ public struct MachineFloor: Sendable, Codable, Equatable {
             self.samples = samples
         }
 
-        /// Of nanoseconds taken one by one; at least one.
+        /// Summarises one or more samples.
         init(of nanoseconds: [Double]) {
             precondition(!nanoseconds.isEmpty, "a cost needs a sample")
             let sorted = nanoseconds.sorted()
@@ -27,7 +28,7 @@ public struct MachineFloor: Sendable, Codable, Equatable {
         }
     }
 
-    /// 64 bytes there and back between two blocking threads over loopback TCP without Nagle's delay.
+    /// A 64-byte round trip between two blocking threads over loopback TCP without Nagle's delay.
     public var loopbackRoundTrip: Cost
     /// 512 bytes appended to a zero-filled file and synced with `fdatasync`.
     public var sync: Cost
@@ -37,7 +38,7 @@ public struct MachineFloor: Sendable, Codable, Equatable {
     public var clockRead: Cost
     /// How late a sleep until a given moment ends, at a timer slack of 1 ns.
     public var timerLateness: Cost
-    /// Waking another thread through a condition variable: half of a hand-over there and back.
+    /// Waking another thread through a condition variable: half of a round trip.
     public var threadHandOver: Cost
 
     /// Costs measured elsewhere.
@@ -53,13 +54,14 @@ public struct MachineFloor: Sendable, Codable, Equatable {
         self.threadHandOver = threadHandOver
     }
 
-    /// Measures all of it in about `budgetNanoseconds` plus the time to make the files, on threads of its own; blocks
-    /// the caller. The files go into `folder`, which must exist, and are removed again. It is done in three rounds, of
-    /// which each step's lowest median counts: a floor is what the machine can do when nothing disturbs it.
+    /// Measures all costs on dedicated threads, blocking for about `budgetNanoseconds` plus the time to create files.
     ///
-    /// Throws what the first failing system call said.
+    /// Temporary files go into `folder`, which must exist. Each cost is the lowest median of three rounds, because a
+    /// lower bound should describe the undisturbed machine.
     ///
-    /// Once `isCancelled` says so, no further round begins.
+    /// Throws the error of the first system call that fails.
+    ///
+    /// Once `isCancelled` returns true, no further round begins.
     public static func measure(
         folder: String, budgetNanoseconds: UInt64 = 1_200_000_000, isCancelled: () -> Bool = { false }
     ) throws(MeasurementError) -> MachineFloor {
@@ -88,9 +90,10 @@ public struct MachineFloor: Sendable, Codable, Equatable {
             threadHandOver: try HandOverProbe.measure(forNanoseconds: part))
     }
 
-    /// What an operation costs at the very least: its message delays at half a round trip each, and its sync delays at
-    /// one sync each with `disksBusy` nodes syncing at the same time. Medians; syncs among another number of files
-    /// than one or three lie on the line through those two.
+    /// The lower bound on an operation's latency, from the median costs.
+    ///
+    /// A message delay costs half a round trip. A sync delay costs one sync while `disksBusy` nodes sync concurrently,
+    /// estimated linearly from the measurements with one and three files.
     public func floorNanoseconds(messageDelays: Double, syncDelays: Double, disksBusy: Int) -> Double {
         precondition(messageDelays >= 0 && syncDelays >= 0, "delays are not negative")
         let perFurtherDisk = max(0, syncAmongThree.medianNanoseconds - sync.medianNanoseconds) / 2

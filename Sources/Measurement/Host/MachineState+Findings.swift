@@ -1,7 +1,7 @@
 extension MachineState {
-    /// One thing that was looked at.
+    /// The result of one check.
     public struct Finding: Sendable, Codable, Equatable {
-        /// How it is.
+        /// The severity of a finding.
         public enum Level: String, Sendable, Codable {
             /// Nothing is wrong with it.
             case fine
@@ -11,17 +11,17 @@ extension MachineState {
             case bad
         }
 
-        /// What was looked at.
+        /// The subject of the check.
         public var subject: String
-        /// How it is.
+        /// The severity.
         public var level: Level
-        /// What was found.
+        /// The observed value.
         public var found: String
-        /// What it spoils and how to mend it; nil where it is fine.
+        /// The effect on measurements and how to fix it; nil if nothing is wrong.
         public var advice: String?
     }
 
-    /// What was found, in the order in which a reader should know it.
+    /// All findings, most important first.
     public var findings: [Finding] {
         [build, others, hypervisor, cores, governor, clock, disk, files, memory, connections, programs]
     }

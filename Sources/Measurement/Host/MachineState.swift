@@ -1,25 +1,25 @@
 import CLinux
 import Glibc
 
-/// What of a machine may spoil a measurement, as it is now.
+/// A snapshot of the machine conditions that can distort a measurement.
 public struct MachineState: Sendable, Codable, Equatable {
     /// How many processors this process may use.
     public var processors: Int
-    /// How many the control group allows, as containers set it; nil without a limit.
+    /// The cgroup's CPU quota in processors, which containers set; nil without a limit.
     public var processorQuota: Double?
     /// The share of all processors' time that was used while this process did nothing, 0...1.
     public var busyShare: Double
     /// The share that the hypervisor took, 0...1.
     public var stealShare: Double
-    /// The frequency governor; nil where there is none to see.
+    /// The frequency governor; nil if none is exposed.
     public var frequencyGovernor: String?
-    /// Where the kernel takes the time from; nil where it doesn't tell.
+    /// The kernel's clock source; nil if unknown.
     public var clockSource: String?
     /// Bytes that can still be written to the disk of the results.
     public var freeDiskBytes: UInt64
     /// The type of the file system there.
     public var fileSystem: String
-    /// Bytes of memory that a process can still have; nil where that can't be told.
+    /// The available memory in bytes; nil if unknown.
     public var freeMemoryBytes: UInt64?
     /// How many files and connections a process may have open.
     public var openFiles: UInt64
@@ -28,7 +28,7 @@ public struct MachineState: Sendable, Codable, Equatable {
     /// Programs that some commands need and that aren't in `PATH`.
     public var missingPrograms: [String]
 
-    /// Looks at the machine for about a second.
+    /// Samples the machine for about a second.
     ///
     /// - Parameter folder: where results and logs go.
     public static func look(at folder: String) throws(MeasurementError) -> MachineState {

@@ -1,6 +1,6 @@
 import Glibc
 
-/// A thread of its own for blocking work: Dispatch's shared pool grows by one thread a second when blocked.
+/// A dedicated thread for blocking work: Dispatch's shared pool grows by one thread a second when blocked.
 package struct OwnThread {
     private let handle: pthread_t
 
@@ -9,7 +9,7 @@ package struct OwnThread {
         init(_ run: @escaping @Sendable () -> Void) { self.run = run }
     }
 
-    /// Starts the thread; one that is detached is never joined.
+    /// Starts the thread. A detached thread must not be joined.
     package init(isDetached: Bool = false, _ run: @escaping @Sendable () -> Void) throws(MeasurementError) {
         var handle = pthread_t()
         let body = Unmanaged.passRetained(Body(run))
@@ -33,7 +33,7 @@ package struct OwnThread {
     }
 }
 
-/// A value that one thread leaves for the one that joins it.
+/// A result that a thread passes to the thread that joins it.
 final class Handed<Value>: @unchecked Sendable {  // written before the thread ends, read after the join
     var value: Value
     init(_ value: Value) { self.value = value }

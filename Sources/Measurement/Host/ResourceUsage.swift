@@ -1,6 +1,6 @@
 import Glibc
 
-/// What this process has used of the machine since it began, or between two readings.
+/// This process's resource usage since it started, or between two readings.
 public struct ResourceUsage: Sendable, Codable, Equatable {
     /// Processor time in user mode, nanoseconds.
     public var userNanoseconds: UInt64
@@ -8,14 +8,14 @@ public struct ResourceUsage: Sendable, Codable, Equatable {
     public var systemNanoseconds: UInt64
     /// Processor time in all, from the scheduler's exact clock.
     public var processorNanoseconds: UInt64
-    /// Times a thread gave the processor up to wait.
+    /// Voluntary context switches.
     public var voluntarySwitches: UInt64
-    /// Times a thread was made to give the processor up.
+    /// Involuntary context switches.
     public var involuntarySwitches: UInt64
-    /// The most memory it ever had resident, bytes; a difference keeps the later reading's.
+    /// The peak resident set size in bytes. A difference of two readings keeps the later value.
     public var peakResidentBytes: UInt64
 
-    /// Of this process, ended threads included.
+    /// The usage of this process, including threads that have exited.
     public static func ofThisProcess() -> ResourceUsage {
         var usage = rusage()
         getrusage(RUSAGE_SELF.rawValue, &usage)
@@ -30,7 +30,7 @@ public struct ResourceUsage: Sendable, Codable, Equatable {
 
     static var nanosecondsPerTick: UInt64 { 1_000_000_000 / UInt64(max(1, sysconf(Int32(_SC_CLK_TCK)))) }
 
-    /// What was used since an earlier reading; a counter that fell counts as zero.
+    /// The usage since an earlier reading, clamped at zero.
     public func since(_ earlier: ResourceUsage) -> ResourceUsage {
         func rise(_ field: KeyPath<ResourceUsage, UInt64>) -> UInt64 {
             self[keyPath: field] >= earlier[keyPath: field] ? self[keyPath: field] - earlier[keyPath: field] : 0
@@ -42,7 +42,7 @@ public struct ResourceUsage: Sendable, Codable, Equatable {
     }
 }
 
-/// What the whole machine was doing, to tell a noisy host.
+/// Machine-wide processor activity, used to detect a noisy host.
 public struct HostActivity: Sendable, Codable, Equatable {
     /// Time of all processors together since boot, nanoseconds, to 10 ms.
     public var totalNanoseconds: UInt64
@@ -50,7 +50,7 @@ public struct HostActivity: Sendable, Codable, Equatable {
     public var idleNanoseconds: UInt64
     /// Of that, time that the hypervisor gave to other machines.
     public var stealNanoseconds: UInt64
-    /// Time in which at least one task waited for a processor (PSI, "some"); nil where the kernel does not tell.
+    /// Time in which at least one task waited for a processor (PSI, "some"); nil if unavailable.
     public var processorPressureNanoseconds: UInt64?
 
     /// The counters now.
@@ -84,7 +84,7 @@ public struct HostActivity: Sendable, Codable, Equatable {
         processorPressureNanoseconds = pressure
     }
 
-    /// What was counted since an earlier reading; a counter that fell counts as zero.
+    /// The activity since an earlier reading, clamped at zero.
     public func since(_ earlier: HostActivity) -> HostActivity {
         func rise(_ now: UInt64, _ before: UInt64) -> UInt64 { now >= before ? now - before : 0 }
         var pressure: UInt64?
@@ -97,7 +97,7 @@ public struct HostActivity: Sendable, Codable, Equatable {
             steal: rise(stealNanoseconds, earlier.stealNanoseconds), pressure: pressure)
     }
 
-    /// Adds what was counted in another stretch of time.
+    /// Adds the activity of another period.
     public mutating func add(_ other: HostActivity) {
         totalNanoseconds &+= other.totalNanoseconds
         idleNanoseconds &+= other.idleNanoseconds

@@ -1,19 +1,18 @@
 import Glibc
 import Synchronization
 
-/// Notices when this process stands still: a signal stopped it, its group was frozen, or the whole machine was.
+/// Detects when this process is suspended: stopped by a signal, or frozen with its cgroup or the whole machine.
 ///
-/// A thread wakes fifty times a second. Where it wakes late, the kernel tells how long it waited for a processor meanwhile
-/// (`schedstat`). The rest of the delay was not the work of a busy machine: in that time the thread wasn't even ready to
-/// run.
+/// A thread wakes fifty times a second. If it wakes late, `schedstat` gives the time that it waited for a processor.
+/// Load doesn't explain the rest of the delay, because the thread wasn't even runnable then.
 public final class StandstillWatch: Sendable {
     private struct State {
-        /// Nil where the kernel doesn't tell how long a thread waited.
+        /// Nil if the kernel doesn't report scheduling delays.
         var stopped: UInt64?
         var isEnded = false
     }
 
-    /// Box for what the thread shares with its owner, so that the thread keeps no owner alive.
+    /// State shared with the thread, boxed so that the thread doesn't retain the watch.
     private final class Shared: Sendable {
         let state = Mutex(State())
     }
@@ -24,14 +23,14 @@ public final class StandstillWatch: Sendable {
 
     private let shared = Shared()
 
-    /// Starts watching, and does `onBeat` at every beat. Throws if no thread can be made.
+    /// Starts watching, and calls `onBeat` at every beat. Throws if no thread can be created.
     public init(onBeat: @escaping @Sendable () -> Void = {}) throws(MeasurementError) {
         _ = try OwnThread(isDetached: true) { [shared] in Self.watch(shared, onBeat) }
     }
 
     deinit { shared.state.withLock { $0.isEnded = true } }
 
-    /// How long the process has stood still since the watch began, in nanoseconds; nil where the kernel doesn't tell.
+    /// The total time suspended since the watch began; nil if the kernel doesn't report scheduling delays.
     public var stoppedNanoseconds: UInt64? { shared.state.withLock { $0.stopped } }
 
     private static func watch(_ shared: Shared, _ onBeat: () -> Void) {
@@ -51,7 +50,7 @@ public final class StandstillWatch: Sendable {
         }
     }
 
-    /// The part of a beat in which the process stood still; 0 where the beat was on time or waited for a processor.
+    /// The time suspended during one beat; 0 if the beat was on time or only waited for a processor.
     static func standstill(elapsed: UInt64, waitedForProcessor waited: UInt64) -> UInt64 {
         let explained = beatNanoseconds.addingReportingOverflow(waited)
         guard !explained.overflow, elapsed > explained.partialValue else { return 0 }

@@ -1,20 +1,20 @@
-/// What a program was built by and how. Some figures, such as what a step allocates, depend on this and on nothing else.
+/// The compiler and build settings of a program. Some figures, such as allocations per step, depend only on these.
 public struct Toolchain: Sendable, Codable, Hashable {
-    /// The compiler's version, as far as a program can ask for it.
+    /// The compiler's version, as far as conditional compilation can determine it.
     public var swiftVersion: String
     /// Whether it was built with optimisation.
     public var isOptimizedBuild: Bool
     /// The processor's instruction set.
     public var architecture: String
 
-    /// A toolchain of its parts.
+    /// Creates a description of a toolchain.
     public init(swiftVersion: String, isOptimizedBuild: Bool, architecture: String) {
         self.swiftVersion = swiftVersion
         self.isOptimizedBuild = isOptimizedBuild
         self.architecture = architecture
     }
 
-    /// What this program was built by.
+    /// The toolchain that built this program.
     public static let current = Toolchain(
         swiftVersion: compilerVersion, isOptimizedBuild: isOptimized, architecture: instructionSet)
 
@@ -23,7 +23,7 @@ public struct Toolchain: Sendable, Codable, Hashable {
         [("swift", swiftVersion), ("build", isOptimizedBuild ? "release" : "debug"), ("architecture", architecture)]
     }
 
-    /// The toolchain that ``facts`` were of; nil where one is missing.
+    /// Reconstructs a toolchain from its ``facts``; nil if one is missing.
     public init?(facts: [String: String]) {
         guard let swift = facts["swift"], let build = facts["build"], let architecture = facts["architecture"] else {
             return nil
@@ -31,7 +31,7 @@ public struct Toolchain: Sendable, Codable, Hashable {
         self.init(swiftVersion: swift, isOptimizedBuild: build == "release", architecture: architecture)
     }
 
-    /// What differs from `other`, in a fixed order.
+    /// The differences from `other`, in a fixed order.
     public func difference(from other: Toolchain) -> [HostFacts.Difference] {
         zip(other.facts, facts).filter { $0.value != $1.value }.map {
             HostFacts.Difference(fact: $0.fact, before: $0.value, now: $1.value)
