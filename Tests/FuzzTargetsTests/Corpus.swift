@@ -10,7 +10,7 @@ enum Corpus {
         let name: String
         let bytes: [UInt8]
 
-        /// Whether it must be read as a value.
+        /// Whether the target must accept the input.
         var isValue: Bool { !name.hasPrefix("found-") }
     }
 

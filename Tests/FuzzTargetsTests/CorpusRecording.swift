@@ -9,7 +9,7 @@ import Testing
 struct CorpusRecording {
     private static var isWanted: Bool { ProcessInfo.processInfo.environment["COORDBENCH_UPDATE_CORPUS"] == "1" }
 
-    @Test("records again what the program itself writes", .enabled(if: isWanted))
+    @Test("the corpus is regenerated from the program's own output", .enabled(if: isWanted))
     func record() throws {
         var protocols = ProtocolSeeds()
         ClusterFamilies.register(in: &protocols)
@@ -22,7 +22,7 @@ struct CorpusRecording {
         let memory = GuardedMemory(room: 1 << 18)
         for target in FuzzTarget.all {
             for (name, bytes) in inputs where name.hasPrefix(target.name + "/") {
-                // A disk of a variant with other options may be none for the plain system.
+                // A disk written with other options may be invalid for the default system.
                 guard try bytes.withUnsafeBytes({ try target.run($0, in: memory) }) else { continue }
                 try write(bytes, to: name)
             }

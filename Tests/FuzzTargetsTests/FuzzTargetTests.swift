@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Fuzz targets")
 struct FuzzTargetTests {
-    /// Changed inputs for each target: the short form, or as many as `COORDBENCH_FUZZ_INPUTS` says.
+    /// The number of mutated inputs per target; `COORDBENCH_FUZZ_INPUTS` overrides it.
     static var changes: Int {
         ProcessInfo.processInfo.environment["COORDBENCH_FUZZ_INPUTS"].flatMap { Int($0) } ?? 200
     }
@@ -35,7 +35,7 @@ struct FuzzTargetTests {
         }
     }
 
-    @Test("a reader that allocates what an absurd length says ends the process")
+    @Test("a reader that trusts a huge length field ends the process")
     func allocatingTooMuch() async {
         await #expect(processExitsWith: .failure) {
             GuardedMemory.limitAllocation(toFurtherBytes: 64 << 20)

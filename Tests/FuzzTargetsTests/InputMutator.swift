@@ -1,9 +1,9 @@
 import Workload
 
-/// Changes inputs at random, the same way for the same seed.
+/// Mutates inputs at random, deterministically for a seed.
 struct InputMutator {
     private var random: SeededGenerator
-    /// Numbers at which readers go wrong.
+    /// Boundary values that often expose parser bugs.
     private static let numbers: [UInt64] = [
         0, 1, 0x7F, 0x80, 0xFF, 0x7FFF, 0xFFFF, 0x7FFF_FFFF, 0x8000_0000, 0xFFFF_FFFF, 1 << 56, .max >> 1, .max - 1,
         .max,
@@ -16,7 +16,7 @@ struct InputMutator {
 
     init(seed: UInt64) { random = SeededGenerator(seed: seed) }
 
-    /// An input made of one, changed in one to four places; `others` are what parts are taken from.
+    /// Mutates `input` in one to four places, possibly splicing in parts of `others`.
     mutating func mutated(_ input: [UInt8], others: [[UInt8]]) -> [UInt8] {
         var bytes = input
         for _ in 0...random.below(4) { change(&bytes, others[random.below(others.count)]) }

@@ -127,7 +127,7 @@ private final class Traffic<Node: ProtocolNode>: @unchecked Sendable {
 
     func take(_ node: Int, _ input: Any) {
         guard node == 0 || !isOfFirstOnly, let input = input as? Input<Node> else { return }
-        // A target recovers the first node: another's disk may be none for it, as a participant's for a coordinator.
+        // Targets recover node 0, for which another node's disk may be invalid (a participant's for a coordinator).
         if case .start = input, node != 0 { return }
         inputs.append(input)
     }

@@ -2,13 +2,13 @@ import Foundation
 import FuzzTargets
 import Testing
 
-/// Every target over its committed inputs and seeded changes of them, on one thread.
+/// Runs every target on its committed inputs and on seeded mutations of them, on one thread.
 ///
 /// It runs in a process of its own. An input that ends this process is left in ``folder(of:)`` of the process that started
 /// it, in a file with its target's name.
 struct ShortFuzz {
     private static let largestInput = 1 << 18
-    /// The most memory that all readers together may allocate beyond the process's at the start.
+    /// The limit on memory that the parsers may allocate on top of the process's initial usage.
     private static let memoryBytes = 256 << 20
 
     /// Where the current input is kept while a test process waits for this one.
@@ -20,7 +20,7 @@ struct ShortFuzz {
     private let memory = GuardedMemory(room: largestInput)
     private let changes: Int
 
-    /// - Parameter changes: how many changed inputs each target gets.
+    /// - Parameter changes: how many mutated inputs each target gets.
     init(changes: Int) throws {
         self.changes = changes
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)

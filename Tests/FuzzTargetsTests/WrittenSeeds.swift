@@ -133,7 +133,7 @@ enum WrittenSeeds {
         return snapshot.nextChunk(bytes: 1_000)
     }
 
-    /// A snapshot written field by field; what the header has beside position and tag is 0.
+    /// A snapshot written field by field; the header's fields after position and tag are 0.
     private static func snapshot() -> Bytes {
         let data: Bytes = "the state"
         var writer = ByteWriter()

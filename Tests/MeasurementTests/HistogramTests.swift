@@ -32,7 +32,7 @@ struct LatencyHistogramTests {
         #expect(HistogramLayout.latency.highestValue(ofCounter: 3_298) == 5_003)
     }
 
-    @Test("layouts that can't be are refused")
+    @Test("invalid layouts are rejected")
     func badLayouts() {
         #expect(HistogramLayout(significantDigits: 0) == nil)
         #expect(HistogramLayout(significantDigits: 6) == nil)
@@ -41,7 +41,7 @@ struct LatencyHistogramTests {
         #expect(HistogramLayout(significantDigits: 3, highestTrackable: .max) == nil)
     }
 
-    @Test("what can't be counted shows in a count of its own, not in the percentiles")
+    @Test("rejected values are counted separately and excluded from percentiles")
     func rejections() {
         var histogram = LatencyHistogram()
         histogram.record(HistogramLayout.hour)
@@ -72,7 +72,7 @@ struct LatencyHistogramTests {
         #expect(histogram.count(above: 100_000) == 0)
     }
 
-    @Test("99.9 % of 1,000 is rank 999, not 1,000 by a rounding hair")
+    @Test("99.9 % of 1,000 is rank 999, not 1,000 through a rounding error")
     func percentileRank() {
         var histogram = LatencyHistogram()
         for value in 1...1000 as ClosedRange<UInt64> { histogram.record(value) }
@@ -89,7 +89,7 @@ struct LatencyHistogramTests {
         #expect(histogram.recordedValues.isEmpty)
     }
 
-    @Test("merged histograms are what one would have counted")
+    @Test("merging histograms equals recording into one")
     func merging() {
         var one = LatencyHistogram()
         var parts = [LatencyHistogram(), LatencyHistogram()]
@@ -174,7 +174,7 @@ struct HistogramEncodingTests {
             ])
     }
 
-    @Test("both forms read back as what was counted")
+    @Test("plain and compressed encodings round-trip")
     func roundTrip() throws {
         var histogram = LatencyHistogram()
         for value in ReferenceValues.scattered { histogram.record(value) }
@@ -193,7 +193,7 @@ struct HistogramEncodingTests {
             try LatencyHistogram(encoded: histogram.encodedCompressedV2()).recordedValues == histogram.recordedValues)
     }
 
-    @Test("a really deflated histogram is refused by name")
+    @Test("deflated data and invalid base64 give specific errors")
     func deflatedRefused() {
         #expect(throws: HistogramDecodingError.compressed) { try LatencyHistogram(base64: deflated) }
         #expect(throws: HistogramDecodingError.badBase64) { try LatencyHistogram(base64: "Zm9%") }
@@ -234,7 +234,7 @@ struct HistogramEncodingTests {
         #expect(refused > 40)
     }
 
-    @Test("a record keeps exact extremes and what was rejected")
+    @Test("a record keeps exact extremes and rejected counts")
     func codable() throws {
         var histogram = small
         histogram.record(HistogramLayout.hour + 7)

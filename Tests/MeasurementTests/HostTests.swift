@@ -42,7 +42,7 @@ struct HostTests {
         #expect(try HostActivity.now().totalNanoseconds > 0)
     }
 
-    @Test("host facts name the machine, read back from JSON, and differ only where they differ")
+    @Test("host facts name the machine, read back from JSON, and report only real differences")
     func facts() throws {
         let facts = try HostFacts.current(folder: "/proc")
         #expect(facts.processorCount >= 1)
@@ -58,7 +58,7 @@ struct HostTests {
         #expect(throws: MeasurementError.self) { try HostFacts.current(folder: "/no/such/folder") }
     }
 
-    @Test("an allocation counter reads what it is given, and nothing where there is none")
+    @Test("an allocation counter returns its source's counts, or nil if unavailable")
     func allocations() {
         #expect(AllocationCounter.unavailable.read() == nil)
         let counts = AllocationCounts(allocations: 5, bytes: 60)
@@ -73,7 +73,7 @@ struct MachineFloorTests {
         .init(medianNanoseconds: median, p99Nanoseconds: median, samples: 1)
     }
 
-    @Test("the floor is half a round trip a message delay and a sync a sync delay, dearer with more disks busy")
+    @Test("the floor is half a round trip per message delay plus one sync per sync delay, more with busy disks")
     func floor() {
         let floor = MachineFloor(
             loopbackRoundTrip: cost(40), sync: cost(100), syncAmongThree: cost(150), clockRead: cost(1),

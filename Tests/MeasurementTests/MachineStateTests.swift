@@ -15,13 +15,13 @@ struct MachineStateTests {
         return state
     }
 
-    @Test("has nothing to complain of on a quiet machine")
+    @Test("a quiet machine has no warnings")
     func quiet() {
         #expect(Self.quiet.findings.allSatisfy { $0.level == .fine && $0.advice == nil })
     }
 
     @Test(
-        "names what would spoil a measurement, and what to do",
+        "each condition that distorts measurements is reported with advice",
         arguments: [
             (Self.but { $0.busyShare = 0.43 }, "other programs", .bad, "compare"),
             (Self.but { $0.busyShare = 0.1 }, "other programs", .doubtful, "compare"),
@@ -41,7 +41,7 @@ struct MachineStateTests {
         #expect(findings.first?.level == level && findings.first?.advice?.contains(advice) == true, "\(findings)")
     }
 
-    @Test("is read from this machine")
+    @Test("this machine's state can be read")
     func here() throws {
         let state = try MachineState.look(at: "/")
         #expect(state.processors > 0 && (0...1).contains(state.busyShare) && state.openFiles > 0)

@@ -2,11 +2,11 @@ import Testing
 
 @testable import Measurement
 
-@Suite("A process that wakes late")
+@Suite("Detecting a suspended process")
 struct StandstillTests {
     private static let second: UInt64 = 1_000_000_000
 
-    @Test("stood still for as long as it neither slept on purpose nor waited for a processor")
+    @Test("time spent neither sleeping nor waiting for a processor counts as suspended")
     func stopped() {
         let beat: UInt64 = 20_000_000
         #expect(StandstillWatch.standstill(elapsed: beat, waitedForProcessor: 0) == 0)
@@ -17,7 +17,7 @@ struct StandstillTests {
         #expect(StandstillWatch.standstill(elapsed: beat, waitedForProcessor: .max) == 0)
     }
 
-    @Test("is watched by a thread that does something at every beat", .timeLimit(.minutes(20)))
+    @Test("the watch calls its handler at every beat", .timeLimit(.minutes(20)))
     func beats() async throws {
         let (beats, continuation) = AsyncStream.makeStream(of: Void.self)
         let watch = try StandstillWatch { continuation.yield() }

@@ -56,7 +56,7 @@ struct TimelineTests {
         #expect(throws: DecodingError.self) { try JSONDecoder().decode(Timeline.self, from: Data(forged.utf8)) }
     }
 
-    @Test("what lies beyond the last possible interval or the histogram's range is counted as rejected")
+    @Test("events beyond the last interval or the histogram's range are counted as rejected")
     func rejected() {
         let timeline = filled([(100 << 20, 1), (0, UInt64.max), (UInt64.max, nil)])
         #expect(timeline.rejectedCount == 3)
@@ -79,7 +79,7 @@ struct FairnessTests {
         #expect(Fairness([0, 0]) == nil)
     }
 
-    @Test("turn-taking reacquires after as many grants as there are clients; a lock kept, after one")
+    @Test("the time to reacquire is the number of clients if they take turns, and 1 if one keeps the lock")
     func waiters() {
         #expect(WaiterFairness.medianToReacquire(clientsInGrantOrder: [0, 1, 2, 0, 1, 2, 0]) == 3)
         #expect(WaiterFairness.medianToReacquire(clientsInGrantOrder: [0, 0, 0, 1, 1]) == 1)

@@ -13,7 +13,7 @@ struct ClientFaultTests {
         return try Simulation(MarkSystem.self, options: options).run()
     }
 
-    @Test("the users of a client that is killed go on with the next one")
+    @Test("the users of a killed client resume after its restart")
     func crash() throws {
         let result = try run("@100ms kill c1; @400ms restart c1")
         #expect(result.outcome == .passed)
@@ -22,7 +22,7 @@ struct ClientFaultTests {
         #expect(result.faults.map { "\($0.fault)" } == ["kill c1", "restart c1"])
     }
 
-    @Test("nothing happens to a client while it is paused, and everything afterwards")
+    @Test("a paused client gets its events only after it resumes")
     func pause() throws {
         let result = try run("@100ms pause c0; @600ms resume c0")
         #expect(result.outcome == .passed)
@@ -47,7 +47,7 @@ struct ClientFaultTests {
 
 @Suite("Named points of an algorithm")
 struct CrashPointTests {
-    @Test("a node dies when it next reaches the point where a fault waits for it")
+    @Test("a node is killed when it next reaches the scripted crash point")
     func kill() throws {
         var options = SimulationOptions(for: MarkSystem.self)
         options.faults = .script(try FaultScript.read("@100ms kill 0 at kept; @500ms restart"))
@@ -59,7 +59,7 @@ struct CrashPointTests {
         #expect(result.trace.contains("n0 dies at kept"))
     }
 
-    @Test("a point that isn't there is refused with those that are")
+    @Test("an unknown crash point is rejected with a list of the valid ones")
     func unknown() throws {
         let fault = try Fault(parsing: "kill 0 at lunch")
         let error = #expect(throws: FaultTextError.self) { try fault.check(against: MarkSystem.crashPoints) }
@@ -68,7 +68,7 @@ struct CrashPointTests {
     }
 }
 
-@Suite("What a system bears")
+@Suite("Tolerated faults")
 struct FaultWorldTests {
     private func omitted(_ model: FaultModel, _ durability: Durability = .synced) -> [FaultRates.Kind] {
         let world = FaultWorld(model, nodes: 3, durability: durability)
@@ -88,7 +88,7 @@ struct FaultWorldTests {
         #expect(omitted(FaultModel(tolerated: 0), .memory).contains(.crash))
     }
 
-    @Test("nodes that can't start again are killed for good, and no more of them than the system bears")
+    @Test("crash-stop nodes stay down, and no more crash than the system tolerates")
     func forGood() throws {
         let world = FaultWorld(FaultModel(tolerated: 1, restarts: false), nodes: 3, durability: .synced)
         var rates = FaultRates()

@@ -15,7 +15,7 @@ struct CostAuditTests {
         }
     }
 
-    @Test("what steps allocate is counted for the operation that caused them, and nothing without an allocator")
+    @Test("allocations are attributed to their operation, and are nil without a counter")
     func allocations() throws {
         final class Allocator: Sendable {
             let given = Atomic<UInt64>(0)
@@ -37,7 +37,7 @@ struct CostAuditTests {
         #expect(try CostAudit.run(TallySystem.self, nodes: [1]).allSatisfy { $0.allocatedBytes == nil })
     }
 
-    @Test("operations are told apart by their outcome, and what reliable links need doesn't count")
+    @Test("operations are told apart by their outcome, and the overhead of reliable links doesn't count")
     func outcomes() throws {
         let adds = try CostAudit.run(TallySystem.self, nodes: [2]).filter { $0.expected.kind == "add" }
         #expect(adds.map(\.expected.outcome) == ["odd", "even"])
@@ -47,7 +47,7 @@ struct CostAuditTests {
         }
     }
 
-    @Test("a wrong statement is told from a right one")
+    @Test("any deviation from the stated cost is detected")
     func unequal() throws {
         let row = try #require(try CostAudit.run(TallySystem.self, nodes: [2]).first)
         var wrong = row

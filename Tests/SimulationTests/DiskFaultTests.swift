@@ -16,7 +16,7 @@ struct DiskFaultTests {
         return try Simulation(MarkSystem.self, options: options).run()
     }
 
-    @Test("a torn write, a lost suffix, a failed sync and a full disk stop a node, which comes back whole")
+    @Test("a torn write, a lost suffix, a failed sync and a full disk stop a node, which then recovers")
     func stops() throws {
         let result = try run(
             script(
@@ -34,7 +34,7 @@ struct DiskFaultTests {
     }
 
     @Test(
-        "a node that finds damage doesn't start, which is no violation, and is replaced",
+        "a node with a corrupt disk refuses to start and is replaced, without a violation",
         arguments: ["bit flip", "misdirected write"])
     func damage(kind: String) throws {
         let result = try run(script((100, "\(kind) 1"), (120, "kill 1"), (140, "restart 1")))
@@ -48,7 +48,7 @@ struct DiskFaultTests {
         #expect(result.halts.isEmpty)
     }
 
-    @Test("where nothing can be replaced, a damaged node stays down, and too many of them show nothing")
+    @Test("without replacement a damaged node stays down, and losing too many makes the run unknown")
     func unreplaceable() throws {
         var options = SimulationOptions(for: TallySystem.self)
         options.faults = try script((100, "bit flip 1"), (120, "kill 1"), (140, "restart 1"), (150, "wipe 1"))
@@ -66,7 +66,7 @@ struct DiskFaultTests {
         #expect(result.trace.contains("isReplacement: true"))
     }
 
-    @Test("a replacement that counts at once is caught")
+    @Test("a replacement that answers before catching up is caught")
     func replacementAnswers() throws {
         var options = SimulationOptions.chaos(for: MarkSystem.self)
         var rates = FaultRates()
@@ -83,7 +83,7 @@ struct DiskFaultTests {
         #expect(summary.failures.first?.brokenProperty == "marks")
     }
 
-    @Test("a runtime that doesn't look at checksums is caught")
+    @Test("a runtime that ignores checksums is caught")
     func ignoredChecksums() throws {
         var options = SimulationOptions.chaos(for: MarkSystem.self)
         var rates = FaultRates()
@@ -100,7 +100,7 @@ struct DiskFaultTests {
         #expect(summary.coverage.corruptionsDetected == 0)
     }
 
-    @Test("in memory nodes crash only where they can be replaced, and buffered writes survive the process")
+    @Test("in-memory nodes crash only if they can be replaced, and buffered writes survive the process")
     func durability() throws {
         var options = SimulationOptions.chaos(for: TallySystem.self)
         options.durability = .memory

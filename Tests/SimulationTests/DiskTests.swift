@@ -31,7 +31,7 @@ struct DiskTests {
             && a.snapshot?.data == b.snapshot?.data
     }
 
-    @Test("is read back as it was written")
+    @Test("a disk image is read back as it was written")
     func roundTrip() throws {
         var random = SeededGenerator(seed: 1)
         for _ in 0..<100 {
@@ -62,7 +62,7 @@ struct DiskTests {
         }
     }
 
-    @Test("a torn write leaves what was synced and a beginning of the rest, never a refusal")
+    @Test("a torn write keeps the synced records and a prefix of the rest, and isn't reported as damage")
     func torn() {
         var random = SeededGenerator(seed: 4)
         var cuts = 0

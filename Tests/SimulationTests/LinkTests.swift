@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Simulated links")
 struct LinkTests {
-    /// Faults that TCP lives through with a notice to both ends.
+    /// Faults that TCP either masks or reports to both ends.
     private var options: SimulationOptions {
         var rates = FaultRates.chaos
         rates[.oneWay] = .never
@@ -14,7 +14,7 @@ struct LinkTests {
         return options
     }
 
-    @Test("links are TCP's: nothing is lost, repeated or overtaken without a notice")
+    @Test("links behave like TCP: nothing is silently lost, duplicated or reordered")
     func ordered() throws {
         let summary = try SimulationCampaign.run(TallySystem.self, seeds: 1...40, options: options)
         #expect(summary.passed == 40, "\(summary.failures.first.map { "\($0.seed) \($0.outcome)" } ?? "")")
@@ -23,7 +23,7 @@ struct LinkTests {
     }
 
     @Test(
-        "loss, duplication and reordering are seen by a protocol that counts",
+        "loss, duplication and reordering are seen by a protocol that numbers its messages",
         arguments: ["loss", "duplicate", "reorder"])
     func unordered(kind: String) throws {
         var options = options

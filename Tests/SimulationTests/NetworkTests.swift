@@ -7,7 +7,7 @@ import Workload
 @Suite("The simulated network")
 struct NetworkTests {
     @Test(
-        "draws delays of the distribution asked for",
+        "delays follow the requested distribution",
         arguments: [
             ("constant 300us", 300_000.0, 300_000...300_000), ("uniform 100us 500us", 300_000, 100_000...500_000),
             ("exponential 50us 300us 10ms", 300_000, 50_000...10_000_000),
@@ -24,13 +24,13 @@ struct NetworkTests {
     }
 
     @Test(
-        "refuses what is no distribution",
+        "an invalid delay distribution is rejected",
         arguments: ["", "constant", "constant 5", "uniform 5ms 1ms", "exponential 1ms 2ms", "log-normal 1ms -1 2ms"])
     func noDistribution(text: String) {
         #expect(DelayDistribution(parsing: text) == nil)
     }
 
-    @Test("knows matrices by name, each with its source, the same there and back", arguments: RegionMatrix.named)
+    @Test("built-in region matrices are found by name and are symmetric", arguments: RegionMatrix.named)
     func namedMatrices(matrix: RegionMatrix) {
         #expect(RegionMatrix.named(matrix.name) == matrix)
         for a in matrix.regions.indices {
@@ -39,7 +39,7 @@ struct NetworkTests {
         }
     }
 
-    @Test("reads a matrix that a user gives, in any order, with comments")
+    @Test("a region matrix is parsed in any order, with comments")
     func matrixText() throws {
         let text = """
             # round trips
@@ -58,7 +58,7 @@ struct NetworkTests {
     }
 
     @Test(
-        "says what is wrong with a matrix, and in which line",
+        "an invalid region matrix is rejected with the reason and line",
         arguments: [
             ("", "at least two regions"), ("a b: 1ms\na c: 2ms", "'b c' is missing"),
             ("a b: 1ms\nb a: 2ms", "line 2: 'b a' is given twice"), ("a b 1ms", "line 1: write two regions"),
@@ -70,7 +70,7 @@ struct NetworkTests {
         #expect(error?.description.contains(message) == true, "\(error?.description ?? "")")
     }
 
-    @Test("lets messages between regions take half a round trip, and a little more")
+    @Test("messages between regions take half a round trip plus jitter")
     func distance() throws {
         var options = SimulationOptions(for: TallySystem.self)
         options.spread(over: .threeRegions)
@@ -81,12 +81,12 @@ struct NetworkTests {
         options.thinkNanoseconds = 1
         let result = try Simulation(TallySystem.self, options: options).run()
         #expect(result.outcome == .passed)
-        // The client stands beside the front, and the store is 69 ms there and back.
+        // The client is in the front node's region, and the round trip to the store is 69 ms.
         let each = Double(result.virtualNanoseconds) / Double(result.answered) / 1e6
         #expect(each > 69 && each < 69 * 1.1, "\(each) ms")
     }
 
-    @Test("carries no more than a path's capacity, and ends a connection whose queue is full")
+    @Test("a link is limited to its capacity, and a full queue breaks the connection")
     func capacity() throws {
         var options = SimulationOptions(for: TallySystem.self)
         options.variant = VariantOptions([("streams", "on")])
@@ -101,7 +101,7 @@ struct NetworkTests {
         #expect(narrow.outcome == .passed, "the path is wide enough once it is healed: \(narrow.outcome)")
     }
 
-    @Test("queues what a path can't carry at once")
+    @Test("messages beyond a link's capacity are queued")
     func queueing() throws {
         var network = NetworkOptions()
         network.capacityBytesPerSecond = 1_000_000
@@ -114,11 +114,11 @@ struct NetworkTests {
         #expect(admit(2_000, 1, at: 1_000_000) == 3_000_000)
         #expect(admit(2_100, 1, at: 1_000_000) == nil)
         #expect(admit(2_000, 2, at: 1_000_000) == 2_000_000)
-        // One message that is longer than the queue passes an empty path.
+        // A message larger than the queue is accepted if the queue is empty.
         #expect(admit(9_000, 1, at: 4_000_000) == 9_000_000)
     }
 
-    @Test("a clogged link loses nothing, overtakes nothing and delivers when it is over")
+    @Test("a clogged link later delivers all messages in order")
     func clog() throws {
         var options = SimulationOptions(for: TallySystem.self)
         options.variant = VariantOptions([("streams", "on")])

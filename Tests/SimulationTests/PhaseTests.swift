@@ -8,7 +8,7 @@ struct PhaseTests {
         "\((summary.failures + summary.unknown).first.map { "seed \($0.seed): \($0.outcome)" } ?? "")"
     }
 
-    @Test("a system that bears losses passes under every fault, healed for all or for a quorum", arguments: [3, 5])
+    @Test("a fault-tolerant system passes under every fault, healed for all or for a quorum", arguments: [3, 5])
     func quorums(nodes: Int) throws {
         var options = SimulationOptions.chaos(for: MarkSystem.self)
         options.nodes = nodes
@@ -28,7 +28,7 @@ struct PhaseTests {
         #expect(coverage.clientsPaused > 20)
     }
 
-    @Test("replicas that never come to agree are a violation")
+    @Test("replicas that never converge are a violation")
     func convergence() throws {
         var options = SimulationOptions.chaos(for: MarkSystem.self)
         options.operations = 100
@@ -40,7 +40,7 @@ struct PhaseTests {
         #expect(result.outcome.description.contains("digest"), "\(result.outcome)")
     }
 
-    @Test("seeds draw networks, faults and rare options of their own, the same each time")
+    @Test("each seed deterministically draws its own network, faults and rare options")
     func swarm() {
         let options = SimulationOptions.chaos(for: MarkSystem.self)
         var delays: [DelayDistribution] = []
@@ -60,7 +60,7 @@ struct PhaseTests {
         #expect(bursts.count == 4)
     }
 
-    @Test("a script of the faults that struck lets the same run happen again", arguments: [3, 8, 15] as [UInt64])
+    @Test("replaying the injected faults as a script reproduces the run", arguments: [3, 8, 15] as [UInt64])
     func script(seed: UInt64) throws {
         var options = SimulationOptions.chaos(for: MarkSystem.self, seed: seed)
         options.operations = 150
@@ -74,7 +74,7 @@ struct PhaseTests {
         #expect(again.coverage == first.coverage)
     }
 
-    @Test("a clock shows its skew and drift, never runs backwards and finds the time of its deadlines")
+    @Test("a run passes with clock skew, drift and jumps")
     func clocks() throws {
         var options = SimulationOptions(for: MarkSystem.self)
         options.faults = .script([

@@ -39,7 +39,7 @@ struct ReliableLinkTests {
         #expect(properties.contains(property), "\(property)")
     }
 
-    @Test("a network that a system takes to be reliable delays messages and loses none, and its nodes don't crash")
+    @Test("if a system assumes reliable links and no crashes, messages are only delayed and no node crashes")
     func network() throws {
         let summary = try SimulationCampaign.run(
             CourierSystem.self, seeds: 1...40, options: options(layer: "off"))
@@ -53,7 +53,7 @@ struct ReliableLinkTests {
         #expect(coverage.crashes == 0)
     }
 
-    @Test("a fault that the system doesn't bear strikes where it is asked for")
+    @Test("a scripted fault is injected even if the system doesn't tolerate it")
     func told() throws {
         var options = SimulationOptions(for: CourierSystem.self)
         options.variant = VariantOptions([("layer", "off")])

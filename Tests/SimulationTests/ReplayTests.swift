@@ -11,7 +11,7 @@ struct ReplayTests {
         return try Simulation(TallySystem.self, options: options).run().trace
     }
 
-    /// The trace of a process of its own, whose hash seeds differ from this one's.
+    /// The trace of a separate process, whose hash seeds differ from this one's.
     static func traceOfAnotherProcess() async throws -> [UInt8] {
         let result = await #expect(processExitsWith: .success, observing: [\.standardOutputContent]) {
             print(try ReplayTests.trace())
@@ -30,7 +30,7 @@ struct ReplayTests {
         }.joined(separator: "\n")
     }
 
-    @Test("a seed's run is the same in every process, whatever faults strike")
+    @Test("a seed's run is the same in every process, under all faults")
     func fingerprints() async throws {
         let result = await #expect(processExitsWith: .success, observing: [\.standardOutputContent]) {
             print(try ReplayTests.digest())

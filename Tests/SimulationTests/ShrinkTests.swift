@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Shrinking")
 struct ShrinkTests {
-    @Test("finds the one crash that a lost snapshot needs among the faults of a chaotic run")
+    @Test("shrinking finds the one crash that a lost snapshot needs among the faults of a chaotic run")
     func lostSnapshot() throws {
         var options = SimulationOptions.chaos(for: TallySystem.self)
         options.mutation = "forget-snapshot"
@@ -30,7 +30,7 @@ struct ShrinkTests {
         #expect(again.fingerprint == shrunk.result.fingerprint)
     }
 
-    @Test("finds a known smallest run: two faults of sixty, nine operations, two nodes")
+    @Test("shrinking finds a known smallest run: two faults of sixty, nine operations, two nodes")
     func known() throws {
         let needed: [Fault] = [.pause(NodeID(1)), .loss(0.25)]
         var script = (0..<58).map { ScheduledFault(at: UInt64($0) * 1_234_567, .clockJump(NodeID(2), nanoseconds: $0)) }
@@ -63,7 +63,7 @@ struct ShrinkTests {
         #expect(shrunk.originalFaults == 60)
     }
 
-    @Test("keeps to the number of runs that it may take")
+    @Test("shrinking stays within its replay budget")
     func bounded() throws {
         var options = SimulationOptions.chaos(for: TallySystem.self)
         options.mutation = "forget-snapshot"

@@ -70,7 +70,7 @@ struct SimulationTests {
         #expect(summary.failures.first?.outcome.description.contains("counts:") == true)
     }
 
-    @Test("equal seeds give equal traces and other seeds others")
+    @Test("equal seeds give equal traces and different seeds different ones")
     func replay() throws {
         var options = SimulationOptions.chaos(for: TallySystem.self, seed: 7)
         options.traceLimit = 1 << 22
@@ -97,7 +97,7 @@ struct SimulationTests {
         #expect(traced.trace.contains("role:store"))
     }
 
-    @Test("a planted fault that doesn't exist is refused with those that do")
+    @Test("an unknown planted fault is rejected")
     func unknownMutation() {
         var options = SimulationOptions(for: TallySystem.self)
         options.mutation = "nonsense"

@@ -77,7 +77,7 @@ struct TallyJudge: HistoryJudge {
         let asked = entries.filter { $0.isAdd && $0.mayHaveHappened }.count
         var highest = UInt64(0)
         var seen: [UInt64] = []
-        // Entries are taken down in the order in which they ended.
+        // Entries are recorded in the order in which they ended.
         for entry in entries {
             guard let answer = entry.answer else { continue }
             if answer > asked { return violated("\(answer) counted of \(asked) asked for") }

@@ -67,7 +67,7 @@ struct LogCoversCount: Invariant {
 enum TallyMessage: WireCodable, Sendable {
     case ask(epoch: UInt64, number: UInt64, isAdd: Bool)
     case tell(epoch: UInt64, number: UInt64, count: UInt64)
-    /// The place in the order of messages since the link came up for the `link`th time.
+    /// A sequence number within the `link`th connection.
     case beat(link: UInt64, number: UInt64)
     /// Can't be read back, for a test.
     case broken
@@ -121,12 +121,12 @@ struct TallyNode: ProtocolNode, Sendable {
     var beat: (link: UInt64, number: UInt64)?
     var isLinkUp = false
 
-    // The front's.
+    // State of the front node.
     var epoch = UInt64(0)
     var nextNumber = UInt64(0)
     var waiting: [(number: UInt64, isAdd: Bool, token: RequestToken)] = []
 
-    // The store's: each front's answered numbers, in order of counting.
+    // State of the store: the requests answered for each incarnation of the front, in order.
     var counted: [(epoch: UInt64, number: UInt64, count: UInt64)] = []
     var total = UInt64(0)
     var lastIndex = UInt64(0)
@@ -146,7 +146,7 @@ struct TallyNode: ProtocolNode, Sendable {
         tally(input, now, &effects)
     }
 
-    /// Halts where a link isn't TCP's: something lost, repeated or overtaken while it was up, or a notice missing.
+    /// Halts if the link doesn't behave like TCP: on loss, duplication or reordering while up, or a missing notice.
     mutating func checkStream(_ input: Input<TallyNode>, _ now: Now, _ effects: inout Effects<TallyNode>) {
         let peer = NodeID(1 - id.rawValue)
         switch input {

@@ -15,9 +15,9 @@ struct PercentileIntervalTests {
     }
 
     enum Dependence: Sendable, CustomTestStringConvertible {
-        /// A first-order autoregression with this correlation of neighbours.
+        /// A first-order autoregression with this lag-1 correlation.
         case autoregression(Double)
-        /// So many neighbours have the same value, as those have that one sync answers.
+        /// Runs of this many equal values, like the latencies of operations that share a sync.
         case batches(Int)
 
         var testDescription: String { "\(self)" }
@@ -65,21 +65,21 @@ struct PercentileIntervalTests {
     }
 
     @Test(
-        "cover the truth nine times in ten at the least, however samples hang together",
+        "intervals cover the true percentile about 90 % of the time or more, even with correlated samples",
         arguments: [
             Dependence.autoregression(0), .autoregression(0.9), .autoregression(0.99), .batches(64),
         ])
     func coverage(dependence: Dependence) {
-        // Of 60 at 95 %, fewer than 52 come once in 200 draws; the seeds are fixed.
+        // With 95 % coverage, fewer than 52 of 60 has a probability of 1 in 200. The seeds are fixed.
         #expect(covered(dependence, effective: true) >= 52)
     }
 
-    @Test("that take dependent samples for independent ones cover it hardly ever")
+    @Test("intervals that ignore correlation rarely cover the true percentile")
     func plainCoverage() {
         #expect(covered(.autoregression(0.99), effective: false) < 20)
     }
 
-    @Test("independent samples keep most of their number, bursts lose it, and too few say nothing")
+    @Test("the effective size is large for independent samples, small for bursts, and nil with too little data")
     func effectiveSizes() throws {
         var rng = SeededGenerator(seed: 3)
         let independent = (0..<400).map { _ in (0..<1000).count { _ in rng.chance(0.01) } }
@@ -103,12 +103,12 @@ struct SteadinessTests {
         return (0..<count).map { level(Double($0) / Double(count)) * (0.95 + 0.1 * rng.unitInterval()) }
     }
 
-    @Test("a level with noise is steady", arguments: 0..<20 as Range<UInt64>)
+    @Test("constant throughput with noise is steady", arguments: 0..<20 as Range<UInt64>)
     func steady(seed: UInt64) {
         #expect(Steadiness.judge(noisy(100, seed: seed) { _ in 1000 }).verdict == .steady)
     }
 
-    @Test("a drift and a step beyond the tolerance are not", arguments: [50, 100, 5000])
+    @Test("a drift or step beyond the tolerance isn't steady", arguments: [50, 100, 5000])
     func drifting(count: Int) {
         #expect(Steadiness.judge(noisy(count, seed: 1) { 1000 * (1 + 0.15 * $0) }).verdict == .drifting)
         let step = Steadiness.judge(noisy(count, seed: 2) { $0 < 0.5 ? 1000 : 850 })
@@ -121,7 +121,7 @@ struct SteadinessTests {
         #expect(Steadiness.judge((0..<100).map { 1000 + 0.1 * Double($0) }).verdict == .steady)
     }
 
-    @Test("too few intervals are no verdict, and a window in which nothing moves is not steady")
+    @Test("too few intervals give no verdict, and zero throughput isn't steady")
     func degenerate() {
         #expect(Steadiness.judge([1, 2, 3]).verdict == .tooShort)
         #expect(Steadiness.judge(Array(repeating: 0, count: 20)).verdict == .drifting)
@@ -138,7 +138,7 @@ struct PairedComparisonTests {
         #expect(ShiftEstimate(pairs: [1, 2, 3], level: 0.7).interval != nil)
     }
 
-    @Test("the normal form above 200 pairs agrees with the exact one below")
+    @Test("the normal approximation above 200 pairs agrees with the exact one below")
     func largeSample() throws {
         var rng = SeededGenerator(seed: 2)
         let differences = (0..<201).map { _ in rng.unitInterval() }

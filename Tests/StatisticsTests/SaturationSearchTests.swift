@@ -40,7 +40,7 @@ struct SaturationSearchTests {
     private static let truth = 10_000 - log(100) / 0.005
 
     @Test(
-        "finds the rate at which an M/M/1 queue's p99 meets the objective, from far below and far above",
+        "the search finds the rate at which an M/M/1 queue's p99 meets the objective, from far below and far above",
         arguments: [10.0, 1_000, 9_000, 700_000], [0.1, 0.03])
     func singleServer(start: Double, tolerance: Double) throws {
         let search = SaturationSearch(start: start, tolerance: tolerance)
@@ -53,7 +53,7 @@ struct SaturationSearchTests {
         #expect(history.count <= 30, "\(history.count)")
     }
 
-    @Test("stops at a cliff, where less than nine tenths of the offered is achieved")
+    @Test("the search stops at a cliff where less than 90 % of the offered rate is achieved")
     func cliff() {
         let (answer, _) = run(SaturationSearch()) { rate in
             SaturationStep(
@@ -63,7 +63,7 @@ struct SaturationSearchTests {
         #expect(rate <= 33_333 && rate > 30_000 && breach > 33_333 && breach < 37_000)
     }
 
-    @Test("of a system without a limit climbs to the highest rate allowed and says so")
+    @Test("without a system limit, the search reaches the highest allowed rate and reports that")
     func flat() {
         let (answer, history) = run(SaturationSearch(rates: 1...500_000)) {
             SaturationStep(offeredPerSecond: $0, achievedPerSecond: $0, meetsObjective: true)
@@ -72,7 +72,7 @@ struct SaturationSearchTests {
         #expect(history.count < 15)
     }
 
-    @Test("never met, says so with the lowest rate that was tried")
+    @Test("if the objective is never met, the search reports the lowest rate tried")
     func never() {
         let (answer, history) = run(SaturationSearch(rates: 5...1_000_000)) {
             SaturationStep(offeredPerSecond: $0, achievedPerSecond: $0, meetsObjective: false)
@@ -81,7 +81,7 @@ struct SaturationSearchTests {
         #expect(history.count { $0.offeredPerSecond == 5 } >= 2, "the lowest is confirmed too")
     }
 
-    @Test("names what was in the way where it wasn't the system")
+    @Test("the search reports when the generator or the host was the limit")
     func obstacles() {
         let (answer, _) = run(SaturationSearch()) { rate in
             SaturationStep(
@@ -120,7 +120,7 @@ struct SaturationSearchTests {
         return answer.rate ?? 0
     }
 
-    @Test("gives the same answer again on a machine that others use half of the time")
+    @Test("the answer is repeatable on a machine that is busy half of the time")
     func repeatable() {
         let answers = (0..<20 as Range<UInt64>).map { disturbed(seed: $0, share: 0.5) }.sorted()
         #expect(answers.allSatisfy { $0 <= Self.truth }, "a rate beyond the truth never passes")
@@ -128,7 +128,7 @@ struct SaturationSearchTests {
         #expect(answers[10] > Self.truth * 0.95, "\(answers)")
     }
 
-    @Test("without steps left answers what it has")
+    @Test("a search that runs out of steps reports a lower bound")
     func bounded() {
         let search = SaturationSearch(mostSteps: 4)
         let (answer, history) = run(search, queue(capacity: 10_000, objective: 0.005))
@@ -139,7 +139,7 @@ struct SaturationSearchTests {
         #expect(search.soFar([]) == .unknown(reason: .steps))
     }
 
-    @Test("offers rates of three digits")
+    @Test("offered rates have three significant digits")
     func readable() {
         let (_, history) = run(SaturationSearch(start: 12.3), queue(capacity: 777, objective: 1))
         for rate in history.map(\.offeredPerSecond) {

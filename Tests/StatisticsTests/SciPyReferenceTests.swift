@@ -25,7 +25,7 @@ struct SciPyReferenceTests {
         #expect(close(SpecialFunctions.regularizedBeta(0.99, 990.5, 11.5), 0.6410040238639656))
     }
 
-    @Test("quantiles and tails of Student's t and the normal law")
+    @Test("quantiles and tails of Student's t and the normal distribution")
     func quantiles() {
         // st.t.ppf(p, degrees)
         #expect(close(SpecialFunctions.studentQuantile(0.975, degrees: 1), 12.706204736174694))

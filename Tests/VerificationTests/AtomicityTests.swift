@@ -82,7 +82,7 @@ struct AtomicityTests {
         #expect(AtomicityChecker.check(history).reason?.contains("in doubt") == true)
     }
 
-    @Test("nothing committed, nothing read, or nothing asked for is unknown")
+    @Test("a history without commits, reads or transfers is unknown")
     func vacuous() {
         #expect(AtomicityChecker.check(BankHistory(initialBalances: [1], finalBalances: [1], transfers: [])).isUnknown)
         let aborted = [Self.transfer(1, 0, 1, 5, .aborted)]

@@ -1,6 +1,6 @@
 import Verification
 
-/// The definitions of the weaker models, tried literally: every order, every subset of the operations without an answer.
+/// The weaker models by brute force: tries every order and every subset of the unanswered operations.
 enum BruteForceConsistency {
     static func holds(_ model: ConsistencyModel, _ history: [KeyValueOperation]) -> Bool {
         let history = history.filter { $0.outcome != .failed }
@@ -42,7 +42,7 @@ enum BruteForceConsistency {
 
     // MARK: Eventual
 
-    /// Registers only: whatever was seen (or removed) was written, in real time by an operation that had begun.
+    /// Whether every value seen or removed was written; with `inRealTime`, by a write that had begun. Registers only.
     private static func isWritten(_ operations: [KeyValueOperation], inRealTime: Bool) -> Bool {
         operations.allSatisfy { read in
             let begun = operations.filter {

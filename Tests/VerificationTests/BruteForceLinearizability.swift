@@ -1,7 +1,7 @@
 import Verification
 
-/// The definition of linearizability, tried literally: every order that respects real time, every subset of the
-/// operations without an answer, against a store that holds real lists and integers.
+/// Linearizability by brute force: tries every order that respects real time, every subset of the operations without an
+/// answer, against a store that holds real lists and integers.
 enum BruteForce {
     enum Value: Equatable {
         case absent

@@ -1,7 +1,7 @@
 import Testing
 import Verification
 
-/// Histories that are told in the literature because a careless checker gets them wrong.
+/// Well-known histories from the literature that a careless checker gets wrong.
 @Suite("Classic histories")
 struct ClassicHistoryTests {
     typealias Operation = KeyValueOperation
@@ -216,7 +216,7 @@ struct ClassicHistoryTests {
             ]),
     ]
 
-    @Test("the checker and the definition say the same", arguments: registers + others)
+    @Test("the checker and the definition agree", arguments: registers + others)
     func verdict(example: Case) {
         #expect(BruteForce.isLinearizable(example.history) == example.isLinearizable)
         let verdict = LinearizabilityChecker.check(history: example.history)
@@ -256,7 +256,7 @@ struct ClassicHistoryTests {
     }
 
     @Test(
-        "what could not have shown a fault is unknown",
+        "a history that couldn't reveal a fault is unknown",
         arguments: [
             [], [.put(0, 1, by: 0, (0, 10)), .put(0, 2, by: 0, (20, 30))], [.get(0, returning: 0, by: 0, (0, 10))],
             [.put(0, 1, .failed, by: 0, (0, 10)), .get(0, returning: 0, by: 0, (20, 30))],
@@ -269,7 +269,7 @@ struct ClassicHistoryTests {
 
     @Test("a search past its budget is unknown, with the reason")
     func budget() {
-        // Forty concurrent appends without telling answers, then a read that no order explains.
+        // Forty concurrent appends with unreported results, then a read that no order explains.
         var history = (1...40).map { Operation.append(0, $0, count: nil, by: UInt16($0), (0, 100)) }
         history.append(.get(0, returning: ValueIdentity.list((1...40).reversed() + [99]), by: 0, (110, 120)))
         let slow = LinearizabilityChecker.check(history: history, budget: .init(time: .milliseconds(50)))

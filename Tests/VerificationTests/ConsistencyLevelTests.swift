@@ -1,7 +1,7 @@
 import Testing
 import Verification
 
-@Suite("Models that a history earns")
+@Suite("Consistency levels of a history")
 struct ConsistencyLevelTests {
     typealias Operation = KeyValueOperation
 
@@ -82,7 +82,7 @@ struct ConsistencyLevelTests {
             ]),
     ]
 
-    @Test("a history keeps what it should and nothing stronger", arguments: cases)
+    @Test("a history satisfies exactly the expected models", arguments: cases)
     func levels(item: Case) {
         for model in ConsistencyModel.allCases {
             let verdict = ConsistencyChecker.check(history: item.history, model: model)
@@ -95,7 +95,7 @@ struct ConsistencyLevelTests {
         #expect(evidence.earned == ConsistencyModel.allCases.first(where: item.kept.contains))
     }
 
-    @Test("evidence names the strongest model that is kept, and says whether the stronger ones are settled")
+    @Test("evidence names the strongest model that holds, and says whether the stronger ones are settled")
     func evidence() {
         let stale = Self.cases[1].history
         let evidence = ConsistencyEvidence(history: stale)
@@ -104,7 +104,7 @@ struct ConsistencyLevelTests {
         #expect(evidence.staleness.staleReads == 1)
         #expect(evidence.staleness.versions.max == 1)
         #expect(evidence.staleness.nanoseconds.max == 10)
-        // What was judged by other means isn't judged again.
+        // Known verdicts aren't recomputed.
         let known = ConsistencyEvidence(
             history: stale, known: [.linearizable: .correct, .regular: .unknown(reason: "not tried")])
         #expect(known.earned == .linearizable)
@@ -124,7 +124,7 @@ struct ConsistencyLevelTests {
         #expect(ConsistencyChecker.check(history: [history[0]], model: .eventual).isUnknown)
     }
 
-    @Test("operations under way at once are in no order of their session")
+    @Test("concurrent operations of a session are unordered")
     func concurrentInSession() {
         let history: [Operation] = [
             .put(0, 1, by: 0, (0, 50)), .put(0, 2, by: 0, (10, 60)), .get(0, returning: 2, by: 1, (70, 80)),

@@ -46,7 +46,7 @@ struct ConsistencyPropertyTests {
         #expect(bad > 0, "\(bad) bad")
     }
 
-    @Test("what a stronger model allows, a weaker one does", arguments: [true, false])
+    @Test("a history that satisfies a model satisfies the weaker ones", arguments: [true, false])
     func implications(hasDistinctValues: Bool) {
         var earned: [ConsistencyModel: Int] = [:]
         for seed in 0..<200 as Range<UInt64> {
@@ -68,7 +68,7 @@ struct ConsistencyPropertyTests {
     }
 }
 
-/// Small random histories of sessions that are in order and replicas that lag: good by some models and bad by others.
+/// Small random histories from lagging replicas, which satisfy some models and violate others.
 struct WeakHistory {
     var generator: SeededGenerator
     var kinds: [KeyValueOperation.Kind]
@@ -113,7 +113,7 @@ struct WeakHistory {
         return history
     }
 
-    /// Moves all that a session did to later times, as if its clock were ahead: others may have seen its writes before.
+    /// Shifts a session's operations later, as if its clock were ahead, so that others may see its writes early.
     private mutating func delay(_ client: UInt16, in history: inout [KeyValueOperation]) {
         let delay = 10 + generator.below(60 as UInt64)
         for index in history.indices where history[index].client == client {

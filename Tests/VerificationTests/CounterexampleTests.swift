@@ -2,7 +2,7 @@ import Testing
 import Verification
 import Workload
 
-/// What a person sees of a violation: few operations, as text and as a drawing.
+/// The presentation of a violation: a few operations, as text and as a drawing.
 @Suite("Counter-examples")
 struct CounterexampleTests {
     private static let example = Counterexample(
@@ -14,7 +14,7 @@ struct CounterexampleTests {
             .init(actor: "client 1", label: "put k1 #2 indeterminate", startNanoseconds: 25, endNanoseconds: nil),
         ], notes: ["  a note"])
 
-    @Test("text marks what can't be explained")
+    @Test("the text marks the offending operation")
     func text() {
         #expect(
             Self.example.text == """
@@ -27,7 +27,7 @@ struct CounterexampleTests {
                 """)
     }
 
-    @Test("a drawing has a lane for each actor, a bar for each event, and escapes what is not XML")
+    @Test("a drawing has a lane for each actor, a bar for each event, and escapes special characters")
     func drawing() {
         let svg = Self.example.svg
         #expect(svg.hasPrefix("<svg xmlns=\"http://www.w3.org/2000/svg\""))
@@ -40,8 +40,8 @@ struct CounterexampleTests {
         #expect(Counterexample(summary: "nothing to draw").svg.contains("nothing to draw"))
     }
 
-    /// A correct history of compare-and-sets with few values, spoilt in the middle.
-    @Test("of thousands of operations a handful is shown, which are wrong by themselves", arguments: [1, 2, 3, 4, 5])
+    /// A correct history of compare-and-sets with few values, corrupted in the middle.
+    @Test("thousands of operations are reduced to a handful that show the violation", arguments: [1, 2, 3, 4, 5])
     func window(seed: UInt64) throws {
         var random = RandomHistory(seed: seed, kinds: [.get, .put, .compareAndSet], hasDistinctValues: false)
         random.indeterminateShare = 0
@@ -58,7 +58,7 @@ struct CounterexampleTests {
         #expect(violation.offender == history[middle], "\(violation.counterexample().text)")
     }
 
-    @Test("the part that is shown is wrong whatever the key held before")
+    @Test("the operations shown are a violation for every initial value")
     func whatever() throws {
         var random = RandomHistory(seed: 9, kinds: [.get, .put, .compareAndSet], hasDistinctValues: false)
         random.indeterminateShare = 0
@@ -83,7 +83,7 @@ struct CounterexampleTests {
 }
 
 extension String {
-    /// How often `part` stands in the text.
+    /// How often `part` occurs in the text.
     fileprivate func components(separatedBy part: String) -> Int {
         var count = 0
         var rest = self[...]

@@ -1,7 +1,6 @@
 import Testing
 import Verification
 
-/// What is read from the forms in which histories are kept.
 @Suite("Reading histories")
 struct HistoryReaderTests {
     static func read(
@@ -40,7 +39,7 @@ struct HistoryReaderTests {
          {:process 3, :type :invoke, :f :write, :value 1}]
         """
 
-    @Test("EDN events become operations, whatever pieces they come in", arguments: [1, 7, 4096])
+    @Test("EDN events become operations, for any chunk size", arguments: [1, 7, 4096])
     func edn(pieces: Int) throws {
         let history = try Self.read(Self.edn, pieces: pieces)
         #expect(history.format == .edn)
@@ -97,7 +96,7 @@ struct HistoryReaderTests {
         #expect(Self.labels(try Self.read(events, ignoresTimes: true)) == ["write 1"])
     }
 
-    @Test("lines of a log, among others")
+    @Test("events are read from a log, and other lines are skipped")
     func log() throws {
         let history = try Self.read(
             """
@@ -114,7 +113,7 @@ struct HistoryReaderTests {
         #expect(Self.labels(history) == ["write 3", "read → 3", "cas 3→4 mismatch"])
     }
 
-    @Test("keys come by name or before the value")
+    @Test("keys are read from a field or from a [key value] pair")
     func keys() throws {
         let named = try Self.read(
             """
@@ -136,7 +135,7 @@ struct HistoryReaderTests {
         #expect(Self.labels(tuples) == ["put 5 1", "get 5 → 1", "cas 6 1→2"])
     }
 
-    @Test("lists and locks")
+    @Test("histories of lists and locks are read")
     func others() throws {
         let lists = try Self.read(
             """
@@ -174,7 +173,7 @@ struct HistoryReaderTests {
         #expect(Self.labels(escaped) == ["write \"aé\n😀\" indeterminate"])
     }
 
-    @Test("operations in JSON are read with all that they tell")
+    @Test("all fields of JSON operations are read")
     func records() throws {
         let operations: [KeyValueOperation] = [
             .put(0, 12, by: 0, (0, 10)), .get(0, returning: 12, by: 1, (5, 20)), .get(0, returning: 0, by: 1, (1, 3)),
@@ -208,7 +207,7 @@ struct HistoryReaderTests {
         #expect(history.operations == operations)
     }
 
-    @Test("a history longer than the limit is an obstacle, not an endless read")
+    @Test("reading stops at the limit on operations and reports it")
     func limit() throws {
         let line = "{:process 0 :type :invoke :f :write :value 1}{:process 0 :type :ok :f :write :value 1}\n"
         var lines = 0
@@ -221,13 +220,13 @@ struct HistoryReaderTests {
     }
 }
 
-/// Files that are no histories: an error that names the line and says what to do.
+/// An invalid history gives an error that names the line and suggests a fix.
 @Suite("Reading bad histories")
 struct BadHistoryTests {
     static let invoke = "{:process 0, :type :invoke, :f :read, :value nil}\n"
 
     @Test(
-        "are refused with the line",
+        "an invalid history is rejected with its line number",
         arguments: [
             ("", 0, "empty"),
             ("INFO nothing to see\nnor here\n", 0, "no event"),

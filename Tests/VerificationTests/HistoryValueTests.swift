@@ -58,19 +58,19 @@ struct HistoryValueTests {
         ("{:a 1}", "{:a 1, :b nil}"), ("\"-5\"", "-5"), ("1/2", "1/3"),
     ]
 
-    @Test("are equal", arguments: equalInJSON.map { ($0, true) } + equalInEDN.map { ($0, false) })
+    @Test("different spellings of a value are equal", arguments: equalInJSON.map { ($0, true) } + equalInEDN.map { ($0, false) })
     func equal(values: (String, String), isJSON: Bool) throws {
         let verdict = try Self.verdict(written: values.0, read: values.1, isJSON: isJSON)
         #expect(verdict == .correct, "\(verdict.counterexample?.text ?? "")")
     }
 
-    @Test("are different", arguments: differentInJSON.map { ($0, true) } + differentInEDN.map { ($0, false) })
+    @Test("distinct values differ", arguments: differentInJSON.map { ($0, true) } + differentInEDN.map { ($0, false) })
     func different(values: (String, String), isJSON: Bool) throws {
         #expect(try Self.verdict(written: values.0, read: values.1, isJSON: isJSON).isViolated)
         #expect(try Self.verdict(written: values.0, read: values.0, isJSON: isJSON) == .correct)
     }
 
-    @Test("that aren't UTF-8 stay apart, and are shown apart", arguments: [true, false])
+    @Test("strings with invalid UTF-8 stay distinct and are shown escaped", arguments: [true, false])
     func invalidText(isJSON: Bool) throws {
         let quote = UInt8(ascii: "\"")
         let texts: [[UInt8]] = [
@@ -87,7 +87,7 @@ struct HistoryValueTests {
     }
 
     @Test(
-        "that have no meaning are refused with their line",
+        "invalid values are rejected with their line number",
         arguments: [
             (#""\ud800""#, "half of a character"), (#""\ud800\ud801""#, "half of a character"),
             (#""\udc00""#, "half of a character"), (#""\ud800x""#, "half of a character"), (#""\u12""#, "hexadecimal"),
@@ -102,7 +102,7 @@ struct HistoryValueTests {
         #expect(error?.description.contains(message) == true, "\(error?.description ?? "")")
     }
 
-    @Test("an accent of its own makes another key and another client")
+    @Test("keys and clients aren't Unicode-normalised")
     func keysAndClients() throws {
         var file = Array(
             """

@@ -31,7 +31,7 @@ struct KeyValueOperationTests {
         #expect(!ValueIdentity.isWritten(identity))
     }
 
-    @Test("written, foreign and list identities are no integers")
+    @Test("written, foreign and list identities aren't integers")
     func ranges() {
         for identity in [
             1, ValueIdentity.largestWritten, ValueIdentity.foreign(digest: 0), ValueIdentity.foreign(digest: .max),

@@ -85,15 +85,15 @@ struct LinearizabilityPiecesTests {
         var pieces = LinearizabilityPieces()
         #expect(pieces.settle(history) == history)
         let read = Operation.get(0, returning: 3, by: 0, (15, 20))
-        // One that is answered while another operation is under way is no last read.
+        // A read that overlaps another operation doesn't count as the last read.
         let late = Operation.put(0, 4, by: 1, (18, 30))
         #expect(pieces.settle(history + [read, late]).count == 5)
     }
 }
 
 /// Random histories of a real store in pieces: each ends with reads of all keys, while nothing else is under way.
-/// Operations without an answer take effect at any later time, in a later piece perhaps, or never. Some answers are then
-/// spoilt.
+/// Operations without an answer take effect at any later time, in a later piece perhaps, or never. Some answers are
+/// then corrupted.
 struct CutHistory {
     static let pieces = 4
     static let length: UInt64 = 1000
@@ -152,7 +152,7 @@ struct CutHistory {
         return hasDistinctValues ? nextValue : 1 + generator.below(3 as UInt64)
     }
 
-    /// An operation that takes effect at `time`, or that is lost and then returned.
+    /// Adds an operation that takes effect at `time`. If it is lost instead, returns it without applying it.
     private mutating func start(_ kind: Operation.Kind, _ key: Int, at time: UInt64) -> KeyValueOperation? {
         let span: Operation.Span = (time - generator.below(50 as UInt64), time + generator.below(50 as UInt64))
         let number = UInt32(key)

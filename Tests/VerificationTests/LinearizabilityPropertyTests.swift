@@ -1,7 +1,7 @@
 import Testing
 import Verification
 
-/// The checker and the definition agree on thousands of small histories, good and spoilt.
+/// The checker and the definition agree on thousands of small histories, valid and corrupted.
 @Suite("Linearizability against brute force")
 struct LinearizabilityPropertyTests {
     struct Mix: Sendable, CustomTestStringConvertible {

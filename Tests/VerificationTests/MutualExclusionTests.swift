@@ -27,7 +27,7 @@ struct MutualExclusionTests {
         #expect(hold.ending == ending)
     }
 
-    @Test("holds in turn are correct under every claim")
+    @Test("consecutive holds are correct under every claim")
     func inTurn() {
         let findings = MutualExclusionChecker.check(Self.good.reversed(), claims: [.fencing, .fifo])
         #expect(findings.verdict == .correct)
@@ -55,7 +55,7 @@ struct MutualExclusionTests {
         #expect(findings.verdict.isViolated)
     }
 
-    @Test("an overlap with a holder that lost the lock is counted apart, and excused only where claimed")
+    @Test("an overlap with a holder that lost the lock is counted separately, and allowed only if claimed")
     func lost() {
         let holds = [Self.hold(1, 0, 10, 50, .lost, token: 1), Self.hold(2, 5, 30, 60, token: 2)]
         #expect(MutualExclusionChecker.check(holds).verdict.isViolated)
@@ -76,7 +76,7 @@ struct MutualExclusionTests {
         #expect(findings.verdict.isViolated)
     }
 
-    @Test("where holds can be lost, a late grant proves nothing, one asked for afterwards does")
+    @Test("with losable holds, a lower token is a violation only if requested after the higher was granted")
     func lateGrant() {
         let late = [Self.hold(1, 0, 10, 20, token: 2), Self.hold(2, 5, 30, 40, token: 1)]
         #expect(MutualExclusionChecker.check(late, claims: .losableHolds).verdict == .correct)
@@ -84,7 +84,7 @@ struct MutualExclusionTests {
         #expect(MutualExclusionChecker.check(after, claims: .losableHolds).verdict.isViolated)
     }
 
-    @Test("a missing token is a violation only where tokens are claimed")
+    @Test("a missing token is a violation only if tokens are claimed")
     func missingToken() {
         var holds = Self.good
         holds[1].fencingToken = 0
@@ -92,7 +92,7 @@ struct MutualExclusionTests {
         #expect(MutualExclusionChecker.check(holds, claims: .fencing).verdict.isViolated)
     }
 
-    @Test("overtakes count pairs served against their arrival")
+    @Test("overtakes count pairs served out of arrival order")
     func overtakes() {
         let holds = [
             Self.hold(3, 2, 10, 20, arrival: 3), Self.hold(1, 0, 25, 30, arrival: 1),
@@ -105,7 +105,7 @@ struct MutualExclusionTests {
         #expect(MutualExclusionChecker.check(holds).verdict == .correct)
     }
 
-    @Test("first come first served without arrival numbers is unknown, with what clients saw counted")
+    @Test("FIFO order without arrival numbers is unknown, but apparent overtakes are counted")
     func noArrivals() {
         let holds = [Self.hold(3, 2, 10, 20), Self.hold(1, 0, 25, 30)]
         let findings = MutualExclusionChecker.check(holds, claims: .fifo)
@@ -147,7 +147,7 @@ struct MutualExclusionTests {
         #expect(MutualExclusionChecker.check(holds).verdict.isViolated)
     }
 
-    @Test("a fenced resource is judged by the stale writes that it took or refused")
+    @Test("a fenced resource is judged by the stale writes that it accepted or refused")
     func fencedResource() {
         let writes = [(1, 1, true), (2, 3, true), (1, 1, false), (2, 3, true), (3, 2, false)].map {
             FencedWrite(lock: 1, client: $0.0, token: $0.1, wasAccepted: $0.2)

@@ -4,7 +4,7 @@ import Verification
 /// Histories with the order that their system claims.
 @Suite("Order as a witness of sequential consistency")
 struct OrderWitnessTests {
-    /// An operation and its place.
+    /// An operation and its position.
     typealias Step = (KeyValueOperation, UInt64)
 
     private func verdict(_ steps: [Step]) -> Verdict {
@@ -27,7 +27,7 @@ struct OrderWitnessTests {
         )
     }
 
-    // MARK: What is sequential
+    // MARK: Valid histories
 
     @Test("a stale read is sequential, though not linearizable")
     func staleRead() {
@@ -49,9 +49,9 @@ struct OrderWitnessTests {
             ]) == .correct)
     }
 
-    @Test("each client seeing its own write first is not sequential, whatever places are claimed")
+    @Test("each client seeing its own write first is not sequential, whatever positions are claimed")
     func storeBuffering() {
-        // Dekker's test: no order of the two writes explains both absent reads; the places at least must say so.
+        // Dekker's test: no order of the two writes explains both absent reads, so all positions must be rejected.
         let history: [KeyValueOperation] = [
             .put(0, 1, by: 0, (0, 10)), .get(1, returning: 0, by: 0, (20, 30)),
             .put(1, 2, by: 1, (0, 10)), .get(0, returning: 0, by: 1, (20, 30)),
@@ -102,7 +102,7 @@ struct OrderWitnessTests {
             ]) == .correct)
     }
 
-    @Test("a write without an answer happens once, behind what its client had seen, and where there is room")
+    @Test("an unanswered write happens at most once, after what its client saw, and only at a free position")
     func unknownBounds() {
         let twice: [Step] = [
             Self.maybe(.put, 2, by: 2, at: 0), (.get(0, returning: 2, by: 1, (10, 20)), 2),
@@ -137,7 +137,7 @@ struct OrderWitnessTests {
         #expect(isViolated(Array(increments.dropLast()) + counted, "doesn't follow"))
     }
 
-    @Test("where several writes without an answer would do, later answers decide between them")
+    @Test("if several unanswered writes fit, later results decide between them")
     func unknownChoice() {
         let steps: [Step] = [
             Self.maybe(.put, 2, by: 2, at: 0), Self.maybe(.put, 3, by: 3, at: 0),
@@ -152,7 +152,7 @@ struct OrderWitnessTests {
         #expect(isViolated(steps + both, "doesn't follow"))
     }
 
-    @Test("a comparison that found something else leaves room for a write without an answer before it")
+    @Test("an unanswered write may precede a mismatch unless it wrote the expected value")
     func unknownBeforeMismatch() {
         let steps: [Step] = [
             (.put(0, 1, by: 0, (0, 10)), 1), Self.maybe(.put, 2, by: 2, at: 0),
@@ -165,7 +165,7 @@ struct OrderWitnessTests {
         #expect(isViolated(steps + [comparing(with: 2)], "doesn't follow"))
     }
 
-    // MARK: What is not
+    // MARK: Violations
 
     @Test("a client that goes back in the order is caught")
     func goesBack() {
@@ -180,7 +180,7 @@ struct OrderWitnessTests {
         #expect(isViolated(ownWrite, "client 0 went back"))
     }
 
-    @Test("operations of a client that overlap are in no order")
+    @Test("overlapping operations of a client are unordered")
     func overlapping() {
         #expect(
             verdict([
@@ -189,7 +189,7 @@ struct OrderWitnessTests {
             ]) == .correct)
     }
 
-    @Test("two writes with one place are caught")
+    @Test("two writes with the same position are caught")
     func sharedPlace() {
         #expect(
             isViolated(
@@ -199,7 +199,7 @@ struct OrderWitnessTests {
                 ], "same place"))
     }
 
-    @Test("a write that is given its place before one that had ended is caught")
+    @Test("a write positioned before an already completed write is caught")
     func realTime() {
         #expect(
             isViolated(
@@ -210,7 +210,7 @@ struct OrderWitnessTests {
     }
 
     @Test(
-        "an answer that the writes before its place don't give is caught",
+        "a result that doesn't match the preceding writes is caught",
         arguments: [
             .get(0, returning: 3, by: 1, (40, 50)), .delete(0, removed: false, by: 1, (40, 50)),
             .compareAndSet(0, from: 1, to: 9, .ok, by: 1, (40, 50)),
@@ -225,7 +225,7 @@ struct OrderWitnessTests {
         #expect(isViolated(steps, "doesn't follow from the writes before its place, which leave #2"))
     }
 
-    @Test("a history without reads, writes or places proves nothing")
+    @Test("a history without reads, writes or positions proves nothing")
     func vacuous() {
         #expect(verdict([]).isUnknown)
         #expect(verdict([(.put(0, 1, by: 0, (0, 10)), 1)]).isUnknown)
@@ -235,7 +235,7 @@ struct OrderWitnessTests {
         #expect(OrderWitness.check(history: [.put(0, 1, by: 0, (0, 10))], positions: []).isUnknown)
     }
 
-    @Test("a counter-example names the places")
+    @Test("a counter-example names the positions")
     func readable() throws {
         let history: [KeyValueOperation] = [.put(3, 1, by: 0, (0, 10)), .get(3, returning: 0, by: 1, (20, 30))]
         let verdict = OrderWitness.check(history: history, positions: [7, 7]) { "place \($0)!" }

@@ -2,7 +2,7 @@ import Verification
 import Workload
 
 /// Small random histories: each runs on a real store, with operations that take effect at a random instant within their
-/// interval, so that it is linearizable; a mutation then spoils it, perhaps.
+/// interval, so that it is linearizable; a mutation may then break it.
 struct RandomHistory {
     var generator: SeededGenerator
     var kinds: [KeyValueOperation.Kind]
@@ -103,13 +103,13 @@ struct RandomHistory {
         }
     }
 
-    /// Spoils one operation: another's answer, another's time, or a lost write called a success.
+    /// Corrupts one operation: gives it another's result or time, or marks a lost write as successful.
     mutating func mutated(_ history: [KeyValueOperation]) -> [KeyValueOperation] {
         var history = history
         let index = generator.below(history.count)
         let other = history[generator.below(history.count)]
         switch generator.below(5) {
-        // The result of a concatenation is no answer.
+        // For a concatenation, `result` holds a factor and not a response.
         case 0
         where history[index].kind == other.kind && history[index].hasReturned == other.hasReturned
             && other.kind != .concatenate:

@@ -4,7 +4,7 @@ import Workload
 
 @Suite("Staleness")
 struct StalenessTests {
-    @Test("counts what had been acknowledged since, and for how long")
+    @Test("staleness counts the newer acknowledged versions and their age")
     func counts() {
         let report = Staleness.measure([
             .put(0, 1, by: 0, (0, 10)), .put(0, 2, by: 0, (20, 30)), .put(0, 3, by: 0, (40, 50)),
@@ -18,7 +18,7 @@ struct StalenessTests {
         #expect(report.nanoseconds == .init(p50: 70, p99: 150, max: 150))
     }
 
-    @Test("doubts for the store: concurrent writes, writes not yet acknowledged, writes without an answer")
+    @Test("concurrent, unacknowledged and unanswered writes don't make a read stale")
     func doubts() {
         let concurrent = Staleness.measure([
             .put(0, 1, by: 0, (0, 30)), .put(0, 2, by: 1, (20, 40)), .get(0, returning: 1, by: 2, (50, 60)),
@@ -35,7 +35,7 @@ struct StalenessTests {
         #expect(ambiguous.ambiguousReads == 1)
     }
 
-    @Test("agrees with its definition on random histories")
+    @Test("staleness agrees with its definition on random histories")
     func definition() {
         var stale = 0
         for seed in 0..<500 as Range<UInt64> {

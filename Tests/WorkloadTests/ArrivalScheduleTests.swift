@@ -56,7 +56,7 @@ struct ArrivalScheduleTests {
         #expect(abs(dispersion - 1) < 0.2)
     }
 
-    @Test("a rate or a window that can't be is refused", arguments: [0, -1, .infinity, .nan, 1e12])
+    @Test("an invalid rate or window is rejected", arguments: [0, -1, .infinity, .nan, 1e12])
     func refusals(rate: Double) {
         #expect(throws: WorkloadError.self) {
             try ArrivalSchedule(.poisson, ratePerSecond: rate, windowNanoseconds: second, seed: 0)

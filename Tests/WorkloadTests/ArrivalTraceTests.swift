@@ -8,7 +8,7 @@ struct ArrivalTraceTests {
         try ArrivalTrace(parsing: Array(text.utf8), name: "t.txt")
     }
 
-    @Test("is read in seconds or nanoseconds, from its first time on, comments and empty lines left out")
+    @Test("a trace is read in seconds or nanoseconds relative to its start, skipping comments and empty lines")
     func reads() throws {
         #expect(
             try trace("# a trace\n0\n0.5\r\n\n 0.5 \n1.000000001\n").starts == [
@@ -20,7 +20,7 @@ struct ArrivalTraceTests {
     }
 
     @Test(
-        "is refused at its line",
+        "an invalid trace is rejected with its line number",
         arguments: [
             ("0\n1\nsoon\n", "t.txt:3: 'soon' is no time"),
             ("0\n2\n# back\n1\n", "t.txt:4: this time is earlier than the one before it"),
@@ -34,7 +34,7 @@ struct ArrivalTraceTests {
         #expect(error?.description.contains(message) == true, "\(error?.description ?? "nothing")")
     }
 
-    @Test("has the mean rate of its gaps, and another when it is scaled, its pattern kept")
+    @Test("scaling a trace changes its mean rate and keeps its pattern")
     func scaling() throws {
         let own = try trace("0\n1\n1\n4\n")
         #expect(own.ratePerSecond == 0.75)
@@ -44,7 +44,7 @@ struct ArrivalTraceTests {
         #expect(throws: WorkloadError.self) { try trace("1\n1\n").scaled(toRatePerSecond: 1) }
     }
 
-    @Test("is told from another by its fingerprint")
+    @Test("fingerprints distinguish traces")
     func fingerprint() throws {
         #expect(try trace("5\n6\n").fingerprint == trace("0\n1000000000ns\n").fingerprint)
         #expect(try trace("5\n6\n").fingerprint != trace("5\n6.1\n").fingerprint)
@@ -58,7 +58,7 @@ struct ThinkTimeTests {
     }
 
     @Test(
-        "is written in the largest units that leave whole numbers, and read back",
+        "a think time is written in the largest units that leave whole numbers, and read back",
         arguments: [
             (ThinkTime.constant(0), "0ns"), (.constant(5), "5ns"), (.constant(60_000_000_000), "60s"),
             (.exponential(1_500_000), "exponential:1500us"), (.uniform(1, 3_000_000), "uniform:1ns..3ms"),
@@ -70,7 +70,7 @@ struct ThinkTimeTests {
         #expect(try JSONDecoder().decode([ThinkTime].self, from: json) == [think])
     }
 
-    @Test("of an older record is read, in nanoseconds")
+    @Test("a think time in nanoseconds from an older record is read")
     func older() throws {
         let json = Data(#"["exponential:1500000ns"]"#.utf8)
         #expect(try JSONDecoder().decode([ThinkTime].self, from: json) == [.exponential(1_500_000)])
@@ -82,7 +82,7 @@ struct ThinkTimeTests {
     }
 
     @Test(
-        "that can't be is refused",
+        "an invalid think time is rejected",
         arguments: ["", "soon", "normal:1ns", "uniform:3ns..1ns", "uniform:1ns", "99999999999999ns"])
     func refused(text: String) {
         let error = #expect(throws: WorkloadError.self) { try read(text) }
@@ -90,7 +90,7 @@ struct ThinkTimeTests {
     }
 
     @Test(
-        "has the mean that it says, and the spread of its law",
+        "think times have the mean and standard deviation of their distribution",
         arguments: ["1000ns", "exponential:1000ns", "uniform:500ns..1500ns"])
     func moments(text: String) throws {
         let think = try read(text)

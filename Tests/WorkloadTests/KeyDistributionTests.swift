@@ -16,7 +16,7 @@ struct KeyDistributionTests {
     }
 
     @Test(
-        "what is not a form is refused with the valid ones",
+        "an invalid key distribution is rejected with the valid forms",
         arguments: [
             "", "zipf", "zipfian:1", "zipfian:nan", "zipfian:0.5,x", "uniform:1", "hotspot:0,1", "hotspot:0.5",
             "hotspot:0.1,0.2,0.3", "conflict", "conflict:101", "conflict:-1", "latest:",
@@ -42,7 +42,7 @@ struct KeyDistributionTests {
         #expect(abs(Zipfian.zeta(10_000, 0.5) - 198.54464544952413) < 1e-9)
     }
 
-    @Test("zipfian ranks have the frequencies of the law")
+    @Test("zipfian ranks have the expected frequencies")
     func zipfianFrequencies() throws {
         let keys = draw(try KeySampler(.zipfian(theta: 0.99, scrambled: false), keyCount: 1000))
         let zeta = Zipfian.zeta(1000, 0.99)
@@ -123,12 +123,12 @@ struct SizeAndMixTests {
         #expect(try SizeDistribution(parsing: text).description == text)
     }
 
-    @Test("sizes that are none are refused", arguments: ["", "-1", "1..", "9..3", "1..2..3", "99999999999", "x"])
+    @Test("invalid sizes are rejected", arguments: ["", "-1", "1..", "9..3", "1..2..3", "99999999999", "x"])
     func sizeRefusals(text: String) {
         #expect(throws: WorkloadError.self) { try SizeDistribution(parsing: text) }
     }
 
-    @Test("a size range is reached from end to end")
+    @Test("every size in a range is drawn")
     func sizeRange() throws {
         var rng = SeededGenerator(seed: 1)
         let sizes = try SizeDistribution(parsing: "3..6")
@@ -148,7 +148,7 @@ struct SizeAndMixTests {
     }
 
     @Test(
-        "mixes that are none are refused",
+        "invalid mixes are rejected",
         arguments: ["", "get=", "get=1,get=2", "get=0", "get,put", "get=-1", "get=1=2", "get=1,", "fly=1"])
     func mixRefusals(text: String) {
         #expect(throws: WorkloadError.self) { try OperationMix(parsing: text, allowedKinds: ["get", "put"]) }

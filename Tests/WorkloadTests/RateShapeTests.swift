@@ -5,13 +5,13 @@ import Workload
 struct RateShapeTests {
     static let texts = ["steady", "ramp:0.1..1", "steps:0.25,0.5,1", "spike:5@0.5+0.1", "sine:0.5x3", "steps:0,1"]
 
-    @Test("are read back as they are written", arguments: texts)
+    @Test("a rate shape round-trips through its text", arguments: texts)
     func roundTrip(text: String) throws {
         #expect(try RateShape(parsing: text).description == text)
     }
 
     @Test(
-        "that can't be are refused with the forms that can",
+        "an invalid rate shape is rejected with the valid forms",
         arguments: [
             "", "flat", "steady:1", "ramp:1", "ramp:-1..1", "ramp:a..b", "steps:", "steps:0,0", "spike:5",
             "spike:5@0.9+0.2",
@@ -22,7 +22,7 @@ struct RateShapeTests {
         #expect(error?.description.contains("ramp:0.1..1") == true)
     }
 
-    @Test("the integral is that of the factor, and its inverse comes back", arguments: texts)
+    @Test("the cumulative rate is the integral of the factor and can be inverted", arguments: texts)
     func integral(text: String) throws {
         let shape = try RateShape(parsing: text)
         var sum = 0.0
@@ -39,7 +39,7 @@ struct RateShapeTests {
         }
     }
 
-    @Test("arrivals follow the shape, by either law", arguments: ArrivalSchedule.Process.allCases)
+    @Test("arrivals follow the shape, for both processes", arguments: ArrivalSchedule.Process.allCases)
     func arrivals(process: ArrivalSchedule.Process) throws {
         let second: UInt64 = 1_000_000_000
         let schedule = try ArrivalSchedule(
@@ -56,7 +56,7 @@ struct RateShapeTests {
         #expect(schedule.count == 70_000)
         #expect(perSecond.reduce(0, +) == 70_000)
         for (count, expected) in zip(perSecond, [10_000, 40_000, 0, 20_000]) {
-            // Four standard deviations of the Poisson law.
+            // Four standard deviations of the Poisson distribution.
             #expect(abs(Double(count) - Double(expected)) <= 4 * Double(expected).squareRoot() + 1)
         }
     }

@@ -56,14 +56,14 @@ struct SeededGeneratorTests {
         #expect(abs(variance - 1.0 / 12) < 0.002)
     }
 
-    @Test("a chance of 0 never comes and of 1 always does")
+    @Test("a chance of 0 is never true and a chance of 1 always is")
     func certainChances() {
         var generator = SeededGenerator(seed: 5)
         #expect(!(0..<1000).contains { _ in generator.chance(0) })
         #expect((0..<1000).allSatisfy { _ in generator.chance(1) })
     }
 
-    @Test("exponential draws have the mean and the median of the law")
+    @Test("exponential draws have the expected mean and median")
     func exponential() {
         var generator = SeededGenerator(seed: 6)
         let draws = (0..<100_000).map { _ in generator.exponential(mean: 40) }
@@ -71,7 +71,7 @@ struct SeededGeneratorTests {
         #expect(abs(draws.sorted()[50_000] - 27.73) < 0.6)
     }
 
-    @Test("every order of three is shuffled to equally often")
+    @Test("all permutations of three elements are equally likely")
     func shuffle() {
         var generator = SeededGenerator(seed: 7)
         var counts: [[Int]: Int] = [:]

@@ -2,7 +2,7 @@ import ByteCoding
 
 @testable import ProtocolKit
 
-/// Keeps marks and halts where a link repeats, loses or overtakes.
+/// Stores marks, and halts if a link duplicates, loses or reorders messages.
 struct CourierNode: ProtocolNode, Sendable {
     typealias Message = LinkMessage<Parcel>
     typealias Request = MarkRequest
@@ -66,7 +66,7 @@ struct CourierNode: ProtocolNode, Sendable {
         incarnation = recovery.incarnation
         links = ReliableLinks(nodes: peers.count + 1, incarnation: incarnation, timer: TimerID(7))
         marks = recovery.log.map { $0.payload.number }
-        // Marks that had not arrived were lost with the memory.
+        // Resend this node's marks, because undelivered ones were lost in the crash.
         for mark in marks where mark >> 56 == UInt64(id.rawValue) { sendToAll(mark, now, &effects) }
     }
 
@@ -113,7 +113,7 @@ struct CourierNode: ProtocolNode, Sendable {
         if hasLayer {
             links.send(parcel, to: peer, after: ticket, at: now, effects: &effects)
         } else {
-            // Nothing may overtake what waits for the disk.
+            // Wait for the last ticket, so that this doesn't overtake messages that wait for the disk.
             effects.send(
                 LinkMessage(sender: 0, receiver: 0, .content(parcel, number: 0)), to: peer, after: effects.lastTicket)
         }

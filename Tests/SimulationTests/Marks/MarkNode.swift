@@ -5,7 +5,7 @@ enum MarkMessage: WireCodable, Sendable {
     case store([UInt64])
     case stored([UInt64])
     case ask(UInt64)
-    /// Everything that a node has, as the answer to a question or unasked (0), and whether the node counts.
+    /// All of a node's marks, in reply to a query or unsolicited (0), and whether the node counts towards quorums.
     case all(UInt64, isCurrent: Bool, [UInt64])
 
     func encode(into writer: inout ByteWriter) {
@@ -50,7 +50,7 @@ struct MarkNode: ProtocolNode, Sendable {
     let burst: Int
 
     var marks: [UInt64] = []
-    /// Whether what it says counts: not for a replacement that hasn't caught up.
+    /// Whether the node counts towards quorums; false for a replacement that hasn't caught up.
     var isCurrent = true
     var caughtUpWith: [NodeID] = []
     var incarnation = UInt64(0)
@@ -127,7 +127,7 @@ struct MarkNode: ProtocolNode, Sendable {
         }
     }
 
-    /// Answers, and says how many answers that makes: a notice never overtakes those given before it.
+    /// Replies, then sends the number of replies in a notice, so the client can check that notices don't overtake them.
     private mutating func reply(
         _ count: UInt64, to token: RequestToken, after ticket: Ticket, _ effects: inout Effects<MarkNode>
     ) {

@@ -17,7 +17,7 @@ enum MarkService: Service {
     static func kind(of operation: Operation) -> Int { TallyService.kind(of: operation) }
 }
 
-/// A read shows at least every mark whose making was answered before it was sent, and no more than were asked for.
+/// Checks that a read counts at least the marks acknowledged before it was sent, and at most those requested.
 struct MarkJudge: HistoryJudge {
     typealias Operation = TallyService.Operation
     typealias Result = UInt64
@@ -108,7 +108,7 @@ where Node.Request == MarkRequest, Node.Response == MarkResponse {
         case .start: break
         case .connected(let server): taken[Int(server.rawValue)] = 0
         case .notice(let notice, let server):
-            // An operation that was never begun, so that ending it is noticed.
+            // Report a misordered notice by completing an unknown operation, which violates the contract.
             guard case .count(let given) = notice, taken[Int(server.rawValue)] >= given else {
                 return effects.complete(OperationID(.max), .failed(.malformedAnswer))
             }

@@ -78,7 +78,7 @@ struct MarksAreReal: Invariant {
 }
 
 enum Mark {
-    /// A mark of 32 bits of a number and 32 that vouch for them.
+    /// A mark made of a 32-bit number and its 32-bit checksum.
     static func make(_ number: UInt64) -> UInt64 {
         number << 32 | (number &* 0x9E37_79B9_7F4A_7C15) >> 32
     }
