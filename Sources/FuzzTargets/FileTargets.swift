@@ -32,7 +32,7 @@ extension FuzzTarget {
             }
             let written = trace.starts.map { "\($0)ns\n" }.joined()
             guard try readBack("a trace", { try ArrivalTrace(parsing: Array(written.utf8), name: "trace") }) == trace
-            else { throw FuzzFailure("a trace of \(trace.starts.count) arrivals is another after it was written") }
+            else { throw FuzzFailure("a trace of \(trace.starts.count) arrivals changed in a round trip") }
             return true
         },
         FuzzTarget("file/regions") { region throws(FuzzFailure) in
@@ -45,7 +45,7 @@ extension FuzzTarget {
             let written = baseline.text
             guard try readBack("a baseline", { try Baseline(parsing: written, path: "baseline") }).text == written
             else {
-                throw FuzzFailure("a baseline of \(baseline.figures.count) figures is another after it was written")
+                throw FuzzFailure("a baseline of \(baseline.figures.count) figures changed in a round trip")
             }
             return true
         },
@@ -53,7 +53,7 @@ extension FuzzTarget {
             guard let histogram = unlessRefused({ try LatencyHistogram(encoded: Array(region)) }) else { return false }
             let written = histogram.encodedV2()
             guard try readBack("a histogram", { try LatencyHistogram(encoded: written) }).encodedV2() == written else {
-                throw FuzzFailure("a histogram of \(histogram.totalCount) values is another after it was written")
+                throw FuzzFailure("a histogram of \(histogram.totalCount) values changed in a round trip")
             }
             return true
         },
@@ -91,7 +91,7 @@ extension FuzzTarget {
             guard let record = unlessRefused({ try Record.decode(Array(region), path: name) }) else { return false }
             let written = try readBack("a record") { try record.encoded() }
             let again = try readBack("a record") { try Record.decode(written, path: name).encoded() }
-            guard again == written else { throw FuzzFailure("a record is another after it was written and read") }
+            guard again == written else { throw FuzzFailure("a record changed in a round trip") }
             return true
         }
     }

@@ -17,7 +17,7 @@ extension FuzzTarget {
                 try readBack("a state of \(store.count) keys") { try copy.restore(chunk: chunk) }
             }
             guard copy.digest == store.digest, copy.count == store.count else {
-                throw FuzzFailure("a state of \(store.count) keys is another after it was written and read")
+                throw FuzzFailure("a state of \(store.count) keys changed in a round trip")
             }
             return true
         }

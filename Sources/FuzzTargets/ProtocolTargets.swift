@@ -58,7 +58,7 @@ extension FuzzTarget {
             let written = bytes { request.encode(into: &$0) }
             let again = written.withUnsafeBytes { read($0) }
             guard let again, bytes({ again.encode(into: &$0) }) == written else {
-                throw FuzzFailure("\(request) is another request after it was written as '\(written.text)' and read")
+                throw FuzzFailure("\(request) changed after it was written as '\(written.text)' and read")
             }
             return true
         }
@@ -76,7 +76,7 @@ extension FuzzTarget {
             let written = bytes(of: response)
             let again = written.withUnsafeBytes { read($0) }
             guard let again, bytes(of: again) == written else {
-                throw FuzzFailure("\(response) is another answer after it was written as '\(written.text)' and read")
+                throw FuzzFailure("\(response) changed after it was written as '\(written.text)' and read")
             }
             return true
         }

@@ -119,7 +119,7 @@ extension FuzzTarget {
             try SpelledDisk.recover(try SpelledDisk.segment(writer.readable))
         }
         guard again.records == log.records, again.hardState == log.hardState else {
-            throw FuzzFailure("a log of \(log.records.count) records is another after it was written and read")
+            throw FuzzFailure("a log of \(log.records.count) records changed in a round trip")
         }
     }
 }

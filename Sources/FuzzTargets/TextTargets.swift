@@ -18,7 +18,7 @@ extension FuzzTarget {
             guard let faults = unlessRefused({ try FaultScript.read(string(region)) }) else { return false }
             let written = FaultScript.write(faults)
             guard try readBack(written, { try FaultScript.read(written) }) == faults else {
-                throw FuzzFailure("'\(written)' is another script than the one that it was written from")
+                throw FuzzFailure("'\(written)' doesn't parse back to the original script")
             }
             return true
         },
@@ -41,7 +41,7 @@ extension FuzzTarget {
             guard let value = unlessRefused({ try read(string(region)) }) else { return false }
             let written = value.description
             guard try readBack("'\(written)'", { try read(written) }) == value else {
-                throw FuzzFailure("'\(written)' is another value than the one that it was written from")
+                throw FuzzFailure("'\(written)' doesn't parse back to the original value")
             }
             return true
         }

@@ -33,7 +33,7 @@ extension FuzzTarget {
             guard let read else { return false }
             let written = read.encoded()
             guard try readBack("\(read)", { try Value(decoding: written) }).encoded() == written else {
-                throw FuzzFailure("\(read) is another value after it was written and read")
+                throw FuzzFailure("\(read) changed in a round trip")
             }
             return true
         }
@@ -69,7 +69,7 @@ extension FuzzTarget {
         for argument in arguments { writer.writeBulk(argument) }
         guard case .command(let again, writer.count)? = unlessRefused({ try parser.parse(writer.readable) }),
             (0..<again.count).map({ again.bytes($0) }) == arguments
-        else { throw FuzzFailure("the command \(arguments.map(\.text)) is another after it was written and read") }
+        else { throw FuzzFailure("the command \(arguments.map(\.text)) changed in a round trip") }
     }
 
     private static func checkValues(_ region: UnsafeRawBufferPointer) throws(FuzzFailure) -> Bool {
@@ -81,7 +81,7 @@ extension FuzzTarget {
         writer.write(value)
         guard case (let again, writer.count)?? = unlessRefused({ try RESPValue.parse(writer.readable) }),
             again == withoutLineBreaks(value)
-        else { throw FuzzFailure("\(value) is another value after it was written and read") }
+        else { throw FuzzFailure("\(value) changed in a round trip") }
         return true
     }
 

@@ -39,7 +39,7 @@ public struct OperationMix: Hashable, Sendable {
             shares.append(Share(kind: kind, weight: weight))
         }
         total = shares.reduce(0) { $0 + UInt64($1.weight) }
-        guard total > 0 else { throw unreadable("the weights add up to nothing") }
+        guard total > 0 else { throw unreadable("the weights add up to 0") }
         self.shares = shares
     }
 

@@ -72,7 +72,7 @@ public struct SeededGenerator: RandomNumberGenerator, Sendable, Equatable {
     /// The high word of a 128-bit product is the candidate; the low word says whether it fell into the short, biased
     /// stretch of 2⁶⁴ mod `bound` products, which is redrawn. `bound` must be positive.
     @inlinable public mutating func below(_ bound: UInt64) -> UInt64 {
-        precondition(bound > 0, "there is no number below zero to draw")
+        precondition(bound > 0, "the bound must be positive")
         var product = next().multipliedFullWidth(by: bound)
         if product.low < bound {
             let threshold = (0 &- bound) % bound
@@ -85,7 +85,7 @@ public struct SeededGenerator: RandomNumberGenerator, Sendable, Equatable {
 
     /// A number in `0..<bound`, for indices. `bound` must be positive.
     @inlinable public mutating func below(_ bound: Int) -> Int {
-        precondition(bound > 0, "there is no number below zero to draw")
+        precondition(bound > 0, "the bound must be positive")
         return Int(truncatingIfNeeded: below(UInt64(bound)))
     }
 

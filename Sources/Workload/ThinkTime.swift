@@ -54,7 +54,7 @@ public enum ThinkTime: Sendable, Hashable {
         }
         func time(_ part: some StringProtocol) throws(WorkloadError) -> UInt64 {
             guard let value = duration(String(part)), value <= Self.longestNanoseconds else {
-                throw refuse("'\(part)' is no time of at most a minute, with its unit")
+                throw refuse("'\(part)' isn't a time of at most a minute, with its unit")
             }
             return value
         }

@@ -55,7 +55,7 @@ struct DiskFaultTests {
         let result = try Simulation(TallySystem.self, options: options).run()
         #expect(result.coverage.corruptionsDetected == 1)
         #expect(result.coverage.replacements == 0)
-        #expect(result.outcome == .unknown("more nodes are lost for good than can be done without"))
+        #expect(result.outcome == .unknown("more nodes are permanently lost than the system tolerates"))
     }
 
     @Test("a wiped node is told that it is a replacement")

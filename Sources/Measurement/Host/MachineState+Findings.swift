@@ -51,7 +51,7 @@ extension MachineState {
     private var others: Finding {
         let advice =
             "other programs make latencies longer and differ from run to run; stop them, or use 'coordbench compare', in which "
-            + "they fall on both sides alike"
+            + "they affect both sides equally"
         let trouble: (Finding.Level, String)? =
             busyShare > 0.2 ? (.bad, advice) : busyShare > 0.05 ? (.doubtful, advice) : nil
         return finding("other programs", "use \(Self.percent(busyShare)) of the processors", trouble)
@@ -81,7 +81,7 @@ extension MachineState {
     private var governor: Finding {
         let isSlow = frequencyGovernor.map { $0 != "performance" } ?? false
         return finding(
-            "frequency governor", frequencyGovernor ?? "none to see",
+            "frequency governor", frequencyGovernor ?? "not exposed",
             isSlow
                 ? (
                     .doubtful,
@@ -93,9 +93,9 @@ extension MachineState {
     private var clock: Finding {
         let isSlow = clockSource.map { ["hpet", "acpi_pm", "jiffies", "refined-jiffies"].contains($0) } ?? false
         return finding(
-            "clock source", clockSource ?? "not told",
+            "clock source", clockSource ?? "unknown",
             isSlow
-                ? (.doubtful, "each look at the clock takes about a microsecond, and every operation takes several")
+                ? (.doubtful, "each clock read takes about a microsecond, and every operation takes several")
                 : nil)
     }
 
@@ -119,9 +119,9 @@ extension MachineState {
 
     private var memory: Finding {
         finding(
-            "free memory", freeMemoryBytes.map(Self.gigabytes) ?? "not told",
+            "free memory", freeMemoryBytes.map(Self.gigabytes) ?? "unknown",
             freeMemoryBytes.map { $0 < 1 << 30 } ?? false
-                ? (.doubtful, "long histories are given up, and their verdicts are unknown") : nil)
+                ? (.doubtful, "long histories are dropped, and their verdicts are unknown") : nil)
     }
 
     private var connections: Finding {

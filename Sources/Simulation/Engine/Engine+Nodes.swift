@@ -75,7 +75,7 @@ extension Engine {
             let (lost, cutShort, wrong) = host.disk.tear(&random)
             coverage.unsyncedBytesLost += UInt64(lost)
             if cutShort > 0 { coverage.writesTorn += 1 }
-            if let wrong { violate("torn write", "node \(index) takes it for damage: \(wrong.reason)") }
+            if let wrong { violate("torn write", "node \(index) mistakes it for corruption: \(wrong.reason)") }
         case (.synced, .randomPart):
             let kept = options.disk.keepsRandomPrefix && waiting > 0 ? random.below(waiting + 1) : 0
             coverage.unsyncedBytesLost += UInt64(host.disk.crash(keeping: kept))

@@ -22,7 +22,7 @@ extension Engine {
         phase = .recovery
         healSome()
         guard !isBeyondRepair else {
-            liveness = .notChecked("more nodes are lost for good than can be done without")
+            liveness = .notChecked("more nodes are permanently lost than the system tolerates")
             phase = .finished
             return
         }

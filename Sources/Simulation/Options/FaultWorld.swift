@@ -41,7 +41,7 @@ public struct FaultWorld: Sendable, Hashable {
         let hasDisk = durability != .memory
         let needsDisk = hasDisk ? nil : "nothing is on disk with durability memory"
         let needsRestart = model.restarts ? nil : "a node that has crashed can't start again"
-        let needsPatience = model.delays == .any ? nil : "messages and nodes are taken to be never too slow"
+        let needsPatience = model.delays == .any ? nil : "message and processing delays are assumed to be bounded"
         switch kind {
         case .crash:
             if !model.restarts { return model.tolerated > 0 ? nil : "no node may crash" }
@@ -53,19 +53,19 @@ public struct FaultWorld: Sendable, Hashable {
             return needsRestart ?? needsDisk ?? (model.tolerated > 0 ? nil : "no node may lose its disk")
         case .wipe: return canReplace ? nil : "no node can be replaced"
         case .oneWay, .slowLink, .clog: return nodes > 1 ? needsPatience : "there is one node"
-        case .clockJump: return model.clocks == .any ? nil : "clocks are taken to be \(model.clocks)"
+        case .clockJump: return model.clocks == .any ? nil : "clocks are assumed to be \(model.clocks)"
         case .pause, .partition, .slowDisk: return needsPatience
         case .disconnect: return nil
-        case .crashPoint: return crashPoints.isEmpty ? "the algorithm names no points" : objection(to: .crash)
+        case .crashPoint: return crashPoints.isEmpty ? "the algorithm has no crash points" : objection(to: .crash)
         case .clientCrash, .clientPause: return needsClients
         case .clientClockJump: return needsClients ?? objection(to: .clockJump)
         }
     }
 
-    private var needsClients: String? { model.includesClients ? nil : "clients are no part of the algorithm" }
+    private var needsClients: String? { model.includesClients ? nil : "clients don't take part in the algorithm" }
 
     /// The reason why message loss, duplication and reordering are excluded; nil if they are allowed.
-    public var objectionToMishaps: String? { model.links == .lossy ? nil : "links are taken to be reliable" }
+    public var objectionToMishaps: String? { model.links == .lossy ? nil : "links are assumed to be reliable" }
 
     /// Options without the faults that the system isn't expected to tolerate.
     func bounded(_ options: SimulationOptions) -> SimulationOptions {

@@ -54,7 +54,7 @@ struct TransactionDecisions {
     /// Checks AC1 and AC2: no transaction is both committed and aborted, whether on one participant or on two.
     private func agreement(_ transaction: UInt64) -> Verdict {
         if has(transaction, .committed), has(transaction, .aborted) {
-            return violation("AC1: transaction \(transaction) is committed here and aborted there", transaction)
+            return violation("AC1: transaction \(transaction) is both committed and aborted", transaction)
         }
         if has(transaction, .committed), has(transaction, .votedNo) {
             return violation("AC3: transaction \(transaction) committed although a participant voted no", transaction)

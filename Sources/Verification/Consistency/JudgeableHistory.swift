@@ -22,7 +22,7 @@ struct HistoryEvidence: Sendable {
 
     /// The reason why the operations added so far prove nothing, or `nil`.
     var reasonNotToJudge: String? {
-        if !hasObserved { return "nothing was observed: no read and no other telling result" }
+        if !hasObserved { return "nothing was observed: no read and no other informative result" }
         if !hasWritten { return "nothing was written" }
         return nil
     }

@@ -93,7 +93,7 @@ struct Places {
             hasObserved = hasObserved || operation.observes
             hasWritten = hasWritten || (operation.kind != .get && operation.outcome == .ok)
         }
-        if !hasObserved { return "nothing was observed: no read and no other telling result" }
+        if !hasObserved { return "nothing was observed: no read and no other informative result" }
         if !hasWritten && unknown.isEmpty { return "nothing was written" }
         return nil
     }

@@ -128,7 +128,7 @@ struct SequentialSearch {
             }
             guard branch() else {
                 return .violated(
-                    reason: "no order of the operations that keeps each client's own explains their answers",
+                    reason: "no order of the operations that respects each client's order explains their answers",
                     window: stuck.map { history.operations[Int($0)] })
             }
         }

@@ -52,7 +52,7 @@ struct DataReader {
         let line = bytes.line
         elementsLeft -= 1
         guard depth < Self.deepest, elementsLeft > 0 else {
-            throw error(line, "a value that is nested or long beyond measure", "an operation's value is a few numbers")
+            throw error(line, "a value that is too long or too deeply nested", "an operation's value is a few numbers")
         }
         try skipSpace()
         guard let byte = try bytes.peek() else { throw truncated(line) }
@@ -114,7 +114,7 @@ struct DataReader {
             if isJSON {
                 try skipSpace()
                 guard try bytes.peek() == UInt8(ascii: ":") else {
-                    throw error(bytes.line, "no colon behind the name \(key)", "write \"name\": value")
+                    throw error(bytes.line, "no colon after the name \(key)", "write \"name\": value")
                 }
                 bytes.advance()
             }
@@ -164,7 +164,7 @@ struct DataReader {
         let line = bytes.line
         let token = try token()
         guard let first = token.first else {
-            throw error(line, "a byte that begins no value", "is this a history in EDN or JSON?")
+            throw error(line, "a byte that can't start a value", "is this a history in EDN or JSON?")
         }
         if (0x30...0x39).contains(first) || first == UInt8(ascii: "-") || first == UInt8(ascii: "+") {
             return try number(token, line) ?? .symbol(token)
@@ -261,7 +261,7 @@ struct DataReader {
         default:
             throw error(
                 line, "an escape \\\(DataValue.shown([byte])), which \(isJSON ? "JSON" : "EDN") doesn't have",
-                "write a backslash of its own as \\\\")
+                "write a literal backslash as \\\\")
         }
     }
 
@@ -308,7 +308,7 @@ struct DataReader {
 
     private func truncated(_ line: Int) -> HistoryError {
         error(
-            line, "the file ends in the middle of what begins here",
+            line, "the file ends inside the value that starts here",
             "it was cut off: copy it again, or drop the unfinished rest")
     }
 

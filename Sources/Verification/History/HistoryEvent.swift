@@ -41,7 +41,7 @@ extension HistoryEvent {
         switch found["process"] {
         case .integer(let number)?: process = .number(number)
         case .text?, .symbol?: process = .other
-        default: throw Self.missing("process", "the number of who did it", line)
+        default: throw Self.missing("process", "which process did it", line)
         }
         self.type = try EventType(parsing: type, line: line)
         self.function = function

@@ -100,8 +100,8 @@ public struct HistoryReader {
             guard let byte = try bytes.peek() else {
                 if opening == nil { break }
                 throw HistoryError(
-                    line: bytes.line, "the file ends before the list that it begins with does",
-                    remedy: "it was cut off: copy it again, or close the list behind the last event")
+                    line: bytes.line, "the file ends before its outer list is closed",
+                    remedy: "it was cut off: copy it again, or close the list after the last event")
             }
             if opening != nil, byte == UInt8(ascii: "]") || byte == UInt8(ascii: ")") {
                 bytes.advance()

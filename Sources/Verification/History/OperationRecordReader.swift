@@ -36,7 +36,7 @@ struct OperationRecordReader {
 
     func operation(_ vocabulary: inout HistoryVocabulary) throws(HistoryError) -> KeyValueOperation {
         vocabulary.readsIdentities = true
-        guard let word = fields["op"]?.word else { throw error("an operation's 'op' is no word", "such as \"get\"") }
+        guard let word = fields["op"]?.word else { throw error("an operation's 'op' isn't a name", "such as \"get\"") }
         let outcome = try outcome()
         let parts = try identities(word, outcome, &vocabulary)
         let client: DataValue

@@ -154,16 +154,16 @@ struct ZoneCheck {
         switch ClusterChains(clusters: clusters, replaced: replaced, numbers: numbers) {
         case .neverWritten(let number, let value):
             return .violated(
-                reason: "a success that expected \(ValueIdentity.text(value)), which was never there",
+                reason: "a successful update that expected \(ValueIdentity.text(value)), which was never there",
                 window: witnesses([number]))
         case .replacedTwice(let number, let first, let second):
             return .violated(
-                reason: "one value replaced by two successes",
+                reason: "one value replaced by two successful updates",
                 window: witnesses([number]) + witnesses([first]) + witnesses([second]))
         case .outOfOrder(let chain):
             return .violated(reason: "values that follow each other out of order", window: witnesses(chain))
         case .circular(let chain):
-            return .violated(reason: "values that replace each other in a circle", window: witnesses(chain))
+            return .violated(reason: "values that replace each other in a cycle", window: witnesses(chain))
         case .chains(let chains):
             return judge(chains)
         }
