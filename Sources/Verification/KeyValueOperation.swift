@@ -158,18 +158,6 @@ extension KeyValueOperation {
     }
 }
 
-extension KeyValueOperation {
-    /// A string concatenation, whose response carries no information.
-    public static func concatenate(
-        _ key: UInt32, _ text: some Collection<UInt8>, _ outcome: Outcome = .ok, by client: UInt16, _ span: Span
-    ) -> Self {
-        Self(
-            .concatenate, key: key, client: client, argument: TextIdentity.identity(of: text),
-            result: TextIdentity.factor(ofLength: text.count), outcome: outcome, invokedNanoseconds: span.invoked,
-            returnedNanoseconds: span.returned)
-    }
-}
-
 extension KeyValueOperation: CustomStringConvertible {
     /// The operation as counter-examples show it, for example `cas k3 #1→#2 mismatch`.
     public var description: String { HistoryNames.numbers.label(self) }

@@ -19,8 +19,6 @@ public struct KeySampler: Sendable {
     /// YCSB's `ScrambledZipfianGenerator` draws ranks over ten billion items and hashes them down to the key count.
     static let scrambledItemCount = 10_000_000_000
 
-    /// How the keys are distributed.
-    public let distribution: KeyDistribution
     /// How many keys there are.
     public let keyCount: Int
     @usableFromInline var method: Method
@@ -39,7 +37,6 @@ public struct KeySampler: Sendable {
         guard clientCount > 0, (0..<clientCount).contains(clientIndex) else {
             throw .impossible(subject: "clients", reason: "client \(clientIndex) of \(clientCount) does not exist")
         }
-        self.distribution = distribution
         self.keyCount = keyCount
         switch distribution {
         case .uniform: method = .uniform

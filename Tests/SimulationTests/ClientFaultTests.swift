@@ -4,18 +4,19 @@ import Workload
 
 @testable import Simulation
 
+/// Runs ``MarkSystem`` under a fault script, with tracing on.
+func runMarks(_ script: String) throws -> SimulationResult {
+    var options = SimulationOptions(for: MarkSystem.self)
+    options.faults = .script(try FaultScript.read(script))
+    options.traceLimit = 1 << 24
+    return try Simulation(MarkSystem.self, options: options).run()
+}
+
 @Suite("Faults of clients")
 struct ClientFaultTests {
-    private func run(_ script: String) throws -> SimulationResult {
-        var options = SimulationOptions(for: MarkSystem.self)
-        options.faults = .script(try FaultScript.read(script))
-        options.traceLimit = 1 << 24
-        return try Simulation(MarkSystem.self, options: options).run()
-    }
-
     @Test("the users of a killed client resume after its restart")
     func crash() throws {
-        let result = try run("@100ms kill c1; @400ms restart c1")
+        let result = try runMarks("@100ms kill c1; @400ms restart c1")
         #expect(result.outcome == .passed)
         #expect(result.coverage.clientsCrashed == 1)
         #expect(result.trace.split(separator: "\n").count { $0.contains(" c1 start(") } == 2)
@@ -24,7 +25,7 @@ struct ClientFaultTests {
 
     @Test("a paused client gets its events only after it resumes")
     func pause() throws {
-        let result = try run("@100ms pause c0; @600ms resume c0")
+        let result = try runMarks("@100ms pause c0; @600ms resume c0")
         #expect(result.outcome == .passed)
         #expect(result.coverage.clientsPaused == 1)
         let lines = result.trace.split(separator: "\n")
@@ -49,10 +50,7 @@ struct ClientFaultTests {
 struct CrashPointTests {
     @Test("a node is killed when it next reaches the scripted crash point")
     func kill() throws {
-        var options = SimulationOptions(for: MarkSystem.self)
-        options.faults = .script(try FaultScript.read("@100ms kill 0 at kept; @500ms restart"))
-        options.traceLimit = 1 << 24
-        let result = try Simulation(MarkSystem.self, options: options).run()
+        let result = try runMarks("@100ms kill 0 at kept; @500ms restart")
         #expect(result.outcome == .passed)
         #expect(result.coverage.crashesAtPoints == 1)
         #expect(result.coverage.restarts == 1)

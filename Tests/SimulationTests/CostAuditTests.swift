@@ -50,23 +50,13 @@ struct CostAuditTests {
     @Test("any deviation from the stated cost is detected")
     func unequal() throws {
         let row = try #require(try CostAudit.run(TallySystem.self, nodes: [2]).first)
-        var wrong = row
-        wrong.expected.messageDelays += 1
-        #expect(!wrong.isEqual)
-        wrong = row
-        wrong.expected.messages -= 1
-        #expect(!wrong.isEqual)
-        wrong = row
-        wrong.expected.clientMessages = 6
-        #expect(!wrong.isEqual)
-        wrong = row
-        wrong.expected.syncDelays = 0
-        #expect(!wrong.isEqual)
-        wrong = row
-        wrong.agreeing -= 1
-        #expect(!wrong.isEqual)
-        wrong = row
-        wrong.measured?.nanoseconds += 1
-        #expect(!wrong.isEqual)
+        var wrong = Array(repeating: row, count: 6)
+        wrong[0].expected.messageDelays += 1
+        wrong[1].expected.messages -= 1
+        wrong[2].expected.clientMessages = 6
+        wrong[3].expected.syncDelays = 0
+        wrong[4].agreeing -= 1
+        wrong[5].measured?.nanoseconds += 1
+        for changed in wrong { #expect(!changed.isEqual, "\(changed)") }
     }
 }

@@ -4,25 +4,13 @@ import Testing
 
 @Suite("Faults of disks")
 struct DiskFaultTests {
-    private func script(_ faults: (UInt64, String)...) throws -> FaultPlan {
-        .script(try faults.map { ScheduledFault(at: .milliseconds($0), try Fault(parsing: $1)) })
-    }
-
-    private func run(_ faults: FaultPlan, mutation: String? = nil) throws -> SimulationResult {
-        var options = SimulationOptions(for: MarkSystem.self)
-        options.faults = faults
-        options.mutation = mutation
-        options.traceLimit = 1 << 22
-        return try Simulation(MarkSystem.self, options: options).run()
-    }
-
     @Test("a torn write, a lost suffix, a failed sync and a full disk stop a node, which then recovers")
     func stops() throws {
-        let result = try run(
-            script(
-                (50, "torn write 0"), (60, "restart 0"), (100, "lost suffix 1"), (110, "restart 1"),
-                (150, "sync error 2"), (170, "restart 2"), (200, "disk full 0"), (280, "restart 0"),
-                (290, "disk free 0"), (291, "restart 0")))
+        let result = try runMarks(
+            """
+            @50ms torn write 0; @60ms restart 0; @100ms lost suffix 1; @110ms restart 1; @150ms sync error 2
+            @170ms restart 2; @200ms disk full 0; @280ms restart 0; @290ms disk free 0; @291ms restart 0
+            """)
         #expect(result.outcome == .passed)
         #expect(result.coverage.crashes == 4)
         #expect(result.coverage.restarts == 4)
@@ -37,7 +25,7 @@ struct DiskFaultTests {
         "a node with a corrupt disk refuses to start and is replaced, without a violation",
         arguments: ["bit flip", "misdirected write"])
     func damage(kind: String) throws {
-        let result = try run(script((100, "\(kind) 1"), (120, "kill 1"), (140, "restart 1")))
+        let result = try runMarks("@100ms \(kind) 1; @120ms kill 1; @140ms restart 1")
         #expect(result.outcome == .passed)
         #expect(result.coverage.disksDamaged == 1)
         #expect(result.coverage.corruptionsDetected == 1)
@@ -51,7 +39,8 @@ struct DiskFaultTests {
     @Test("without replacement a damaged node stays down, and losing too many makes the run unknown")
     func unreplaceable() throws {
         var options = SimulationOptions(for: TallySystem.self)
-        options.faults = try script((100, "bit flip 1"), (120, "kill 1"), (140, "restart 1"), (150, "wipe 1"))
+        options.faults = .script(
+            try FaultScript.read("@100ms bit flip 1; @120ms kill 1; @140ms restart 1; @150ms wipe 1"))
         let result = try Simulation(TallySystem.self, options: options).run()
         #expect(result.coverage.corruptionsDetected == 1)
         #expect(result.coverage.replacements == 0)
@@ -60,7 +49,7 @@ struct DiskFaultTests {
 
     @Test("a wiped node is told that it is a replacement")
     func wipe() throws {
-        let result = try run(script((100, "wipe 2"), (150, "restart 2")))
+        let result = try runMarks("@100ms wipe 2; @150ms restart 2")
         #expect(result.outcome == .passed)
         #expect(result.coverage.replacements == 1)
         #expect(result.trace.contains("isReplacement: true"))

@@ -42,22 +42,12 @@ struct DiskTests {
         }
     }
 
-    @Test("every flipped bit is noticed")
-    func bitFlips() {
-        var random = SeededGenerator(seed: 2)
+    @Test("every flipped bit and every misdirected write is noticed", arguments: [true, false])
+    func damage(isBitFlip: Bool) {
+        var random = SeededGenerator(seed: isBitFlip ? 2 : 3)
         for _ in 0..<2_000 {
             var bytes = DiskBytes(image(&random), identity: identity, padding: random.below(24))
-            bytes.flipBit(&random)
-            #expect(throws: LogDamage.self) { try bytes.read() }
-        }
-    }
-
-    @Test("every misdirected write is noticed")
-    func misdirected() {
-        var random = SeededGenerator(seed: 3)
-        for _ in 0..<2_000 {
-            var bytes = DiskBytes(image(&random), identity: identity, padding: random.below(24))
-            bytes.misdirectLast(&random)
+            if isBitFlip { bytes.flipBit(&random) } else { bytes.misdirectLast(&random) }
             #expect(throws: LogDamage.self) { try bytes.read() }
         }
     }
@@ -90,24 +80,19 @@ struct DiskTests {
     }
 
     @Test("damage is found at the start, and stays until the disk is replaced")
-    func refusal() {
+    func refusal() throws {
         var random = SeededGenerator(seed: 5)
         var disk = SimulatedDisk(node: 2)
         let wrong = disk.write(.append(record(1, &random)))
         #expect(wrong == nil)
         if disk.beginSync() { _ = disk.finishSync() }
         disk.damages = [(.bitFlip, random)]
-        guard case .failure = disk.recovery(incarnation: 2, seed: 1),
-            case .failure = disk.recovery(incarnation: 3, seed: 1)
-        else {
-            Issue.record("the damage isn't noticed")
-            return
+        for incarnation in [2, 3] as [UInt64] {
+            let result = disk.recovery(incarnation: incarnation, seed: 1)
+            #expect(throws: LogDamage.self) { try result.get() }
         }
         disk.wipe()
-        guard case .success(let recovery) = disk.recovery(incarnation: 3, seed: 1) else {
-            Issue.record("an empty disk is refused")
-            return
-        }
+        let recovery = try disk.recovery(incarnation: 3, seed: 1).get()
         #expect(recovery.log.isEmpty)
         #expect(disk.isEmpty)
     }

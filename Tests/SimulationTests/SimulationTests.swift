@@ -44,21 +44,17 @@ struct SimulationTests {
     @Test(
         "a planted fault is caught",
         arguments: [
-            "answer-before-sync", "count-again", "forget-snapshot", "never-resend", "answer-twice", "bad-coding",
-            "skip-index",
+            ("answer-before-sync", "counts:"), ("count-again", "counts:"), ("forget-snapshot", "counts:"),
+            ("never-resend", "liveness:"), ("answer-twice", "contract:"), ("bad-coding", "codec:"),
+            ("skip-index", "contract:"),
         ])
-    func planted(mutation: String) throws {
+    func planted(mutation: String, property: String) throws {
         var options = SimulationOptions.chaos(for: TallySystem.self)
         options.mutation = mutation
         let summary = try SimulationCampaign.run(
             TallySystem.self, seeds: 1...60, options: options, stopsAtFailure: true)
         let outcome = try #require(summary.failures.first).outcome.description
-        let expected = [
-            "answer-before-sync": "counts:", "count-again": "counts:", "forget-snapshot": "counts:",
-            "never-resend": "liveness:", "answer-twice": "contract:", "bad-coding": "codec:",
-            "skip-index": "contract:",
-        ]
-        #expect(outcome.contains(try #require(expected[mutation])), "\(outcome)")
+        #expect(outcome.contains(property), "\(outcome)")
     }
 
     @Test("a disk that lies about syncs is caught")
@@ -110,22 +106,14 @@ struct SimulationTests {
         options.stepLimit = 100
         let result = try Simulation(TallySystem.self, options: options).run()
         #expect(result.steps >= 100 && result.steps < 110)
-        guard case .unknown = result.outcome else {
-            Issue.record("\(result.outcome)")
-            return
-        }
+        #expect(result.outcome.description.hasPrefix("unknown: "), "\(result.outcome)")
     }
 
     @Test("scripted faults happen at their times")
     func script() throws {
         var options = SimulationOptions(for: TallySystem.self)
-        options.faults = .script([
-            ScheduledFault(at: .milliseconds(20), .kill(NodeID(1))),
-            ScheduledFault(at: .milliseconds(60), .restart(NodeID(1))),
-            ScheduledFault(at: .milliseconds(100), .partition([NodeID(1)], clients: [])),
-            ScheduledFault(at: .milliseconds(150), .heal),
-            ScheduledFault(at: .milliseconds(160), .pause(NodeID(0))),
-        ])
+        options.faults = .script(
+            try FaultScript.read("@20ms kill 1; @60ms restart 1; @100ms partition 1|rest; @150ms heal; @160ms pause 0"))
         options.traceLimit = 1 << 22
         let result = try Simulation(TallySystem.self, options: options).run()
         #expect(result.outcome == .passed)

@@ -66,8 +66,6 @@ struct TallyJudge: HistoryJudge {
                 received: received))
     }
 
-    mutating func merge(_ other: TallyJudge) { entries += other.entries }
-
     func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         [JudgedProperty(property: "counts", verdict: verdict, basis: "\(count) operations")]
     }

@@ -16,28 +16,8 @@ enum BruteForceConsistency {
 
     // MARK: Sequential
 
-    /// Whether `first` comes before `second` in a session's own order.
-    private static func isBefore(_ first: KeyValueOperation, _ second: KeyValueOperation) -> Bool {
-        first.client == second.client && first.precedes(second)
-    }
-
     private static func isSequential(_ operations: [KeyValueOperation]) -> Bool {
-        search(operations, Array(repeating: false, count: operations.count), [:])
-    }
-
-    private static func search(
-        _ operations: [KeyValueOperation], _ taken: [Bool], _ values: [UInt32: BruteForce.Value]
-    ) -> Bool {
-        let left = operations.indices.filter { !taken[$0] }
-        if left.allSatisfy({ !operations[$0].hasReturned }) { return true }
-        for index in left where !left.contains(where: { isBefore(operations[$0], operations[index]) }) {
-            let key = operations[index].key
-            guard let after = BruteForce.apply(operations[index], values[key] ?? .absent) else { continue }
-            var more = taken
-            more[index] = true
-            if search(operations, more, values.merging([key: after]) { $1 }) { return true }
-        }
-        return false
+        BruteForce.hasOrder(operations) { $0.client == $1.client && $0.precedes($1) }
     }
 
     // MARK: Eventual

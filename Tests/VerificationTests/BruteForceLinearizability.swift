@@ -25,17 +25,21 @@ enum BruteForce {
 
     static func isLinearizable(_ history: [KeyValueOperation]) -> Bool {
         let byKey = Dictionary(grouping: history.filter { $0.outcome != .failed }, by: \.key)
-        return byKey.values.allSatisfy { search($0, Array(repeating: false, count: $0.count), .absent) }
+        return byKey.values.allSatisfy { operations in hasOrder(operations) { $0.precedes($1) } }
     }
 
-    private static func search(_ operations: [KeyValueOperation], _ taken: [Bool], _ value: Value) -> Bool {
-        let left = operations.indices.filter { !taken[$0] }
-        if left.allSatisfy({ !operations[$0].hasReturned }) { return true }
-        for index in left where !left.contains(where: { operations[$0].precedes(operations[index]) }) {
-            guard let after = apply(operations[index], value) else { continue }
-            var more = taken
-            more[index] = true
-            if search(operations, more, after) { return true }
+    /// Whether some order that respects `isBefore` explains the results of the remaining operations.
+    static func hasOrder(
+        _ remaining: [KeyValueOperation], from values: [UInt32: Value] = [:],
+        isBefore: (KeyValueOperation, KeyValueOperation) -> Bool
+    ) -> Bool {
+        if remaining.allSatisfy({ !$0.hasReturned }) { return true }
+        for (index, next) in remaining.enumerated() where !remaining.contains(where: { isBefore($0, next) }) {
+            guard let after = apply(next, values[next.key] ?? .absent) else { continue }
+            var (rest, updated) = (remaining, values)
+            rest.remove(at: index)
+            updated[next.key] = after
+            if hasOrder(rest, from: updated, isBefore: isBefore) { return true }
         }
         return false
     }

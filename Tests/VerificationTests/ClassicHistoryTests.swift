@@ -255,12 +255,15 @@ struct ClassicHistoryTests {
         #expect(counterexample.events.last?.startNanoseconds == wrong.invokedNanoseconds)
     }
 
+    static let unansweredRead = KeyValueOperation(
+        .get, key: 0, client: 0, result: 1, outcome: .indeterminate, invokedNanoseconds: 20, returnedNanoseconds: .max)
+
     @Test(
         "a history that couldn't reveal a fault is unknown",
         arguments: [
             [], [.put(0, 1, by: 0, (0, 10)), .put(0, 2, by: 0, (20, 30))], [.get(0, returning: 0, by: 0, (0, 10))],
             [.put(0, 1, .failed, by: 0, (0, 10)), .get(0, returning: 0, by: 0, (20, 30))],
-            [.put(0, 1, by: 0, (0, 10)), .get(0, returning: 1, .indeterminateSpan)],
+            [.put(0, 1, by: 0, (0, 10)), unansweredRead],
             [.put(0, 1, by: 0, (20, 10)), .get(0, returning: 1, by: 0, (30, 40))],
         ] as [[KeyValueOperation]])
     func vacuous(history: [KeyValueOperation]) {
@@ -286,15 +289,4 @@ struct ClassicHistoryTests {
         history += [.put(1, 1, by: 0, (0, 10)), .get(1, returning: 0, by: 0, (20, 30))]
         #expect(LinearizabilityChecker.check(history: history, budget: .init(time: .milliseconds(50))).isViolated)
     }
-}
-
-extension KeyValueOperation {
-    /// A read that was never answered.
-    fileprivate static func get(_ key: UInt32, returning value: UInt64, _ span: Open) -> Self {
-        Self(
-            .get, key: key, client: 0, result: value, outcome: .indeterminate, invokedNanoseconds: 20,
-            returnedNanoseconds: never)
-    }
-
-    fileprivate enum Open { case indeterminateSpan }
 }

@@ -31,10 +31,10 @@ struct CounterexampleTests {
     func drawing() {
         let svg = Self.example.svg
         #expect(svg.hasPrefix("<svg xmlns=\"http://www.w3.org/2000/svg\""))
-        #expect(svg.components(separatedBy: "class=\"actor\"") == 2)
-        #expect(svg.components(separatedBy: "class=\"bar") == 3)
-        #expect(svg.components(separatedBy: "class=\"bar offender\"") == 1)
-        #expect(svg.components(separatedBy: "class=\"bar open\"") == 1)
+        #expect(svg.ranges(of: "class=\"actor\"").count == 2)
+        #expect(svg.ranges(of: "class=\"bar").count == 3)
+        #expect(svg.ranges(of: "class=\"bar offender\"").count == 1)
+        #expect(svg.ranges(of: "class=\"bar open\"").count == 1)
         #expect(svg.contains("stale &lt;read&gt; &amp; &quot;more&quot;"))
         #expect(svg.contains("prefers-color-scheme: dark"))
         #expect(Counterexample(summary: "nothing to draw").svg.contains("nothing to draw"))
@@ -79,18 +79,5 @@ struct CounterexampleTests {
             let part = [.put(0, value, by: 7, (0, 1))] + violation.operations
             #expect(ConsistencyChecker.check(history: part, model: .linearizable).isViolated)
         }
-    }
-}
-
-extension String {
-    /// How often `part` occurs in the text.
-    fileprivate func components(separatedBy part: String) -> Int {
-        var count = 0
-        var rest = self[...]
-        while let range = rest.firstRange(of: part) {
-            count += 1
-            rest = rest[range.upperBound...]
-        }
-        return count
     }
 }

@@ -58,7 +58,9 @@ struct HistoryValueTests {
         ("{:a 1}", "{:a 1, :b nil}"), ("\"-5\"", "-5"), ("1/2", "1/3"),
     ]
 
-    @Test("different spellings of a value are equal", arguments: equalInJSON.map { ($0, true) } + equalInEDN.map { ($0, false) })
+    @Test(
+        "different spellings of a value are equal",
+        arguments: equalInJSON.map { ($0, true) } + equalInEDN.map { ($0, false) })
     func equal(values: (String, String), isJSON: Bool) throws {
         let verdict = try Self.verdict(written: values.0, read: values.1, isJSON: isJSON)
         #expect(verdict == .correct, "\(verdict.counterexample?.text ?? "")")
@@ -104,16 +106,12 @@ struct HistoryValueTests {
 
     @Test("keys and clients aren't Unicode-normalised")
     func keysAndClients() throws {
-        var file = Array(
+        let history = try HistoryReaderTests.read(
             """
             {"client":"\u{e9}","op":"put","key":"\u{e9}","value":1,"invoked":1,"returned":2}
             {"client":"e\u{301}","op":"put","key":"e\u{301}","value":2,"invoked":3,"returned":4}
             {"client":"\u{e9}","op":"get","key":"\u{e9}","value":1,"invoked":5,"returned":6}
-            """.utf8)
-        let history = try HistoryReader(model: .kv).read { () throws(HistoryError) -> [UInt8] in
-            defer { file = [] }
-            return file
-        }
+            """, .kv)
         #expect(history.operations.map(\.key) == [0, 1, 0])
         #expect(history.operations.map(\.client) == [0, 1, 0])
         #expect(ConsistencyChecker.check(history: history.operations, model: .linearizable) == .correct)

@@ -100,17 +100,15 @@ struct MutualExclusionTests {
         ]
         let findings = MutualExclusionChecker.check(holds, claims: .fifo)
         #expect(findings.overtakes == 2)
-        #expect(findings.apparentOvertakes == 2)
         #expect(findings.verdict.isViolated)
         #expect(MutualExclusionChecker.check(holds).verdict == .correct)
     }
 
-    @Test("FIFO order without arrival numbers is unknown, but apparent overtakes are counted")
+    @Test("FIFO order without arrival numbers is unknown")
     func noArrivals() {
         let holds = [Self.hold(3, 2, 10, 20), Self.hold(1, 0, 25, 30)]
         let findings = MutualExclusionChecker.check(holds, claims: .fifo)
         #expect(findings.verdict.isUnknown)
-        #expect(findings.apparentOvertakes == 1)
         #expect(findings.overtakes == nil)
     }
 
@@ -154,7 +152,7 @@ struct MutualExclusionTests {
         }
         let good = FencedResourceChecker.check(writes)
         #expect(good.verdict == .correct)
-        #expect((good.staleTried, good.staleRefused, good.staleAccepted, good.freshRefused) == (2, 2, 0, 0))
+        #expect((good.staleTried, good.staleRefused, good.staleAccepted) == (2, 2, 0))
         let bad = FencedResourceChecker.check(
             writes + [FencedWrite(lock: 1, client: 1, token: 1, wasAccepted: true)])
         #expect(bad.verdict.isViolated)

@@ -84,10 +84,14 @@ struct RandomHistory {
             if happens { state = ValueIdentity.integer(before + delta) }
             return .increment(key, adding: delta, returning: isLost ? nil : before + delta, outcome, by: client, span)
         case .concatenate:
-            let joined = KeyValueOperation.concatenate(key, Array(text().utf8), outcome, by: client, span)
+            let piece = Array(text().utf8)
+            let joined = KeyValueOperation(
+                .concatenate, key: key, client: client, argument: TextIdentity.identity(of: piece),
+                result: TextIdentity.factor(ofLength: piece.count), outcome: outcome, invokedNanoseconds: span.invoked,
+                returnedNanoseconds: span.returned)
             if happens {
                 let before = texts[state] ?? []
-                let after = before + (BruteForce.texts[joined.argument] ?? [])
+                let after = before + piece
                 state = TextIdentity.identity(of: after)
                 texts[state] = after
             }

@@ -5,10 +5,6 @@ func appendBigEndian(_ value: some FixedWidthInteger, to bytes: inout [UInt8]) {
 struct BigEndianReader {
     var rest: ArraySlice<UInt8>
 
-    init(_ bytes: ArraySlice<UInt8>) {
-        rest = bytes
-    }
-
     mutating func read<T: FixedWidthInteger>() throws(HistogramDecodingError) -> T {
         let size = T.bitWidth / 8
         guard rest.count >= size else { throw .wrongLength("the header is cut off") }
@@ -68,7 +64,7 @@ enum StoredZlib {
     }
 
     static func unwrap(_ stream: ArraySlice<UInt8>) throws(HistogramDecodingError) -> [UInt8] {
-        var reader = BigEndianReader(stream)
+        var reader = BigEndianReader(rest: stream)
         let header: UInt16 = try reader.read()
         guard header % 31 == 0, header >> 8 & 0x0F == 8, header & 0x20 == 0 else { throw .badZlib("no zlib header") }
         var bytes: [UInt8] = []

@@ -87,7 +87,7 @@ extension LatencyHistogram {
 
     /// Reads the V2 form, plain or compressed (stored blocks only). The extremes come out as the ends of their counters.
     public init(encoded bytes: [UInt8]) throws(HistogramDecodingError) {
-        var reader = BigEndianReader(bytes[...])
+        var reader = BigEndianReader(rest: bytes[...])
         let cookie: UInt32 = try reader.read()
         if cookie == Self.compressedCookie {
             let length: UInt32 = try reader.read()

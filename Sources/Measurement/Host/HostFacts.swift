@@ -90,13 +90,6 @@ public struct HostFacts: Sendable, Codable, Equatable {
         /// Its value here.
         public let now: String
 
-        /// Creates a difference.
-        public init(fact: String, before: String, now: String) {
-            self.fact = fact
-            self.before = before
-            self.now = now
-        }
-
         /// "kernel: 6.1 before, 6.6 now"
         public var description: String { "\(fact): \(before) before, \(now) now" }
     }

@@ -77,24 +77,17 @@ public struct HostActivity: Sendable, Codable, Equatable {
         }
     }
 
-    private init(total: UInt64, idle: UInt64, steal: UInt64, pressure: UInt64?) {
-        totalNanoseconds = total
-        idleNanoseconds = idle
-        stealNanoseconds = steal
-        processorPressureNanoseconds = pressure
-    }
-
     /// The activity since an earlier reading, clamped at zero.
     public func since(_ earlier: HostActivity) -> HostActivity {
         func rise(_ now: UInt64, _ before: UInt64) -> UInt64 { now >= before ? now - before : 0 }
-        var pressure: UInt64?
-        if let now = processorPressureNanoseconds, let before = earlier.processorPressureNanoseconds {
-            pressure = rise(now, before)
+        var change = self
+        change.totalNanoseconds = rise(totalNanoseconds, earlier.totalNanoseconds)
+        change.idleNanoseconds = rise(idleNanoseconds, earlier.idleNanoseconds)
+        change.stealNanoseconds = rise(stealNanoseconds, earlier.stealNanoseconds)
+        change.processorPressureNanoseconds = processorPressureNanoseconds.flatMap { now in
+            earlier.processorPressureNanoseconds.map { rise(now, $0) }
         }
-        return HostActivity(
-            total: rise(totalNanoseconds, earlier.totalNanoseconds),
-            idle: rise(idleNanoseconds, earlier.idleNanoseconds),
-            steal: rise(stealNanoseconds, earlier.stealNanoseconds), pressure: pressure)
+        return change
     }
 
     /// Adds the activity of another period.

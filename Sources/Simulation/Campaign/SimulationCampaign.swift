@@ -1,13 +1,8 @@
 import Dispatch
 import Foundation
+import Glibc
 import ProtocolKit
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
 
 /// Runs a range of seeds on several threads.
 public enum SimulationCampaign {

@@ -13,8 +13,6 @@ struct User {
     var answeredInRecovery = 0
     var isScheduled = false
     var random: SeededGenerator
-
-    init(random: SeededGenerator) { self.random = random }
 }
 
 @usableFromInline

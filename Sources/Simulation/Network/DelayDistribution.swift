@@ -1,11 +1,6 @@
+import Glibc
 import ProtocolKit
 import Workload
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
 
 /// The distribution of message delays in nanoseconds, excluding the delay between regions.
 public enum DelayDistribution: Sendable, Hashable {

@@ -1,11 +1,6 @@
+import Glibc
 import ProtocolKit
 import Workload
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
 
 extension SimulationOptions {
     /// Resolves the options that depend on the seed.

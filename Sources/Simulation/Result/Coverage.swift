@@ -59,33 +59,14 @@ public struct Coverage: Sendable, Hashable {
     }
 
     public static func += (total: inout Coverage, other: Coverage) {
-        total.messagesSent += other.messagesSent
-        total.linkMessages += other.linkMessages
-        total.messagesDropped += other.messagesDropped
-        total.messagesDuplicated += other.messagesDuplicated
-        total.messagesReordered += other.messagesReordered
-        total.messagesStalled += other.messagesStalled
-        total.clogs += other.clogs
-        total.queuesOverflowed += other.queuesOverflowed
-        total.crashes += other.crashes
-        total.restarts += other.restarts
-        total.pauses += other.pauses
-        total.crashesAtPoints += other.crashesAtPoints
-        total.clientsCrashed += other.clientsCrashed
-        total.clientsPaused += other.clientsPaused
-        total.partitions += other.partitions
-        total.linksBroken += other.linksBroken
-        total.clientsDisconnected += other.clientsDisconnected
-        total.syncs += other.syncs
-        total.unsyncedBytesLost += other.unsyncedBytesLost
-        total.writesTorn += other.writesTorn
-        total.disksDamaged += other.disksDamaged
-        total.corruptionsDetected += other.corruptionsDetected
-        total.stopsForDisk += other.stopsForDisk
-        total.replacements += other.replacements
-        total.quorumsHealed += other.quorumsHealed
-        total.convergences += other.convergences
-        total.batchedPasses += other.batchedPasses
+        let counters: [WritableKeyPath<Coverage, UInt64>] = [
+            \.messagesSent, \.linkMessages, \.messagesDropped, \.messagesDuplicated, \.messagesReordered,
+            \.messagesStalled, \.clogs, \.queuesOverflowed, \.crashes, \.restarts, \.pauses, \.crashesAtPoints,
+            \.clientsCrashed, \.clientsPaused, \.partitions, \.linksBroken, \.clientsDisconnected, \.syncs,
+            \.unsyncedBytesLost, \.writesTorn, \.disksDamaged, \.corruptionsDetected, \.stopsForDisk, \.replacements,
+            \.quorumsHealed, \.convergences, \.batchedPasses,
+        ]
+        for counter in counters { total[keyPath: counter] += other[keyPath: counter] }
         for index in total.events.indices { total.events[index] += other.events[index] }
     }
 }

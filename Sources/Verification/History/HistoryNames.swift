@@ -1,13 +1,13 @@
 /// The display names of keys, values and actors.
 public struct HistoryNames: Sendable, Hashable {
     /// Names of keys, by number; a key without one is `k` and its number.
-    public var keys: [String]
+    public var keys: [String] = []
     /// Names of values, by identity; a value without one is formatted by ``ValueIdentity/text(_:)``.
-    public var values: [UInt64: String]
+    public var values: [UInt64: String] = [:]
     /// Names of actors, by the number of their session; an actor without one is `client` and the number.
-    public var actors: [String]
+    public var actors: [String] = []
     /// The naming style of operations.
-    public var wording: Wording
+    public var wording: Wording = .store
 
     /// Whether the identities below 2⁶⁰ are the integers that were written, and 2⁶⁰ is 0.
     public var areValuesIntegers = false
@@ -24,15 +24,8 @@ public struct HistoryNames: Sendable, Hashable {
         case mutex
     }
 
-    /// Names of a history.
-    public init(
-        keys: [String] = [], values: [UInt64: String] = [:], actors: [String] = [], wording: Wording = .store
-    ) {
-        self.keys = keys
-        self.values = values
-        self.actors = actors
-        self.wording = wording
-    }
+    /// Creates an empty set of names.
+    public init() {}
 
     /// Names that show everything by its number.
     public static let numbers = HistoryNames()

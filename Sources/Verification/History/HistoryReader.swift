@@ -76,7 +76,7 @@ public struct HistoryReader {
         case UInt8(ascii: "{"), UInt8(ascii: "["), UInt8(ascii: "("), UInt8(ascii: "#"):
             format = try readMaps(bytes, into: &history)
         default:
-            try LogLines(bytes).read(into: &history)
+            try LogLines(bytes: bytes).read(into: &history)
             format = .log
         }
         return try history.finished(format)

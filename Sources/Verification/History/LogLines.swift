@@ -7,11 +7,7 @@
 /// All other lines are skipped, but an event of an unknown type is an error.
 struct LogLines {
     private static let longestLine = 1 << 20
-    private let bytes: HistoryBytes
-
-    init(_ bytes: HistoryBytes) {
-        self.bytes = bytes
-    }
+    let bytes: HistoryBytes
 
     func read(into history: inout HistoryBuilder) throws(HistoryError) {
         while !history.isFull {

@@ -30,8 +30,6 @@ public enum FencedResourceChecker {
         public var staleRefused = 0
         /// Stale writes that were accepted, which means lost data.
         public var staleAccepted = 0
-        /// Writes refused although their token was not stale.
-        public var freshRefused = 0
     }
 
     /// Judges `writes` in the order in which the resource decided them.
@@ -56,8 +54,6 @@ public enum FencedResourceChecker {
                 }
             } else if write.wasAccepted {
                 highest[write.lock] = write
-            } else {
-                findings.freshRefused += 1
             }
         }
         if let accepted {

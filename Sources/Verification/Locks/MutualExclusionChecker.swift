@@ -35,9 +35,6 @@ public enum MutualExclusionChecker {
         public var tokenRegressions = 0
         /// Pairs of requests served in the opposite order of their arrival numbers; `nil` where those are not known.
         public var overtakes: Int?
-        /// Pairs of requests served in the opposite order of their *sending*. Messages may pass each other, so this
-        /// proves nothing, but it is what clients see.
-        public var apparentOvertakes = 0
     }
 
     /// Judges `holds`, which may be in any order and of many locks.
@@ -158,7 +155,6 @@ public enum MutualExclusionChecker {
     private static func order(
         _ holds: ArraySlice<LockHold>, _ claims: Claims, _ findings: inout Findings
     ) -> Verdict {
-        findings.apparentOvertakes += InversionCount.inversions(holds.map(\.requestedNanoseconds))
         guard holds.allSatisfy({ $0.arrival != 0 }) else {
             return claims.contains(.fifo)
                 ? .unknown(

@@ -58,19 +58,14 @@ struct CourierSystem: ClusterSystem {
 }
 
 /// A mark on its way, or the answer that it is kept; numbered from 1 for each receiver and start of the sender.
-struct Parcel: WireCodable, Sendable {
+struct Parcel: Sendable {
     var start: UInt64
     var number: UInt64
     var isAnswer: Bool
     var mark: UInt64
+}
 
-    init(start: UInt64, number: UInt64, isAnswer: Bool, mark: UInt64) {
-        self.start = start
-        self.number = number
-        self.isAnswer = isAnswer
-        self.mark = mark
-    }
-
+extension Parcel: WireCodable {
     func encode(into writer: inout ByteWriter) {
         writer.write(start)
         writer.write(number)

@@ -47,7 +47,6 @@ struct MarkNode: ProtocolNode, Sendable {
     let id: NodeID
     let members: [NodeID]
     let mutation: String?
-    let burst: Int
 
     var marks: [UInt64] = []
     /// Whether the node counts towards quorums; false for a replacement that hasn't caught up.

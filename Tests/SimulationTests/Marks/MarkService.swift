@@ -40,11 +40,6 @@ struct MarkJudge: HistoryJudge {
         }
     }
 
-    mutating func merge(_ other: MarkJudge) {
-        adds += other.adds
-        reads += other.reads
-    }
-
     func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         [JudgedProperty(property: "marks", verdict: verdict, basis: "\(count) operations")]
     }

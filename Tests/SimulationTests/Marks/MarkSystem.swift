@@ -17,16 +17,14 @@ struct MarkSystem: ClusterSystem {
         ])
 
     let mutation: String?
-    let burst: Int
 
     init(options: VariantOptions, mutation: String?) throws(OptionError) {
         try Self.descriptor.check(options, mutation: mutation)
-        burst = options["burst"].flatMap { Int($0) } ?? 8
         self.mutation = mutation
     }
 
     func makeNode(_ id: NodeID, members: [NodeID]) -> MarkNode {
-        MarkNode(id: id, members: members, mutation: mutation, burst: burst)
+        MarkNode(id: id, members: members, mutation: mutation)
     }
 
     func makeClient(number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64) -> MarkClient<
