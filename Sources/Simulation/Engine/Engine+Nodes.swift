@@ -95,7 +95,7 @@ extension Engine {
             host.inbox.append(Arrival(event: event, cause: cause, generation: generation))
             host.isPassScheduled = true
             queue.push(
-                .turn, at: now &+ host.passRandom.below(options.batchDelayNanoseconds &+ 1), target: index, payload: 0)
+                .pass, at: now &+ host.passRandom.below(options.batchDelayNanoseconds &+ 1), target: index, payload: 0)
             return
         }
         if case .linkUp(let peer) = event { links.learn(index, Int(peer.rawValue), epoch: generation) }
@@ -104,7 +104,7 @@ extension Engine {
     }
 
     /// Handles a random number of the queued inputs, then ends the pass.
-    func takeTurn(_ index: Int) {
+    func runPass(_ index: Int) {
         let host = hosts[index]
         guard host.isUp, host.isPassScheduled else { return }
         host.isPassScheduled = false
@@ -141,7 +141,7 @@ extension Engine {
                 host.inboxHead = 0
             }
             host.isPassScheduled = true
-            queue.push(.turn, at: now &+ 1, target: index, payload: 0)
+            queue.push(.pass, at: now &+ 1, target: index, payload: 0)
         }
     }
 
@@ -171,7 +171,7 @@ extension Engine {
         host.isPaused = false
         if host.inboxHead < host.inbox.count, !host.isPassScheduled {
             host.isPassScheduled = true
-            queue.push(.turn, at: now, target: index, payload: 0)
+            queue.push(.pass, at: now, target: index, payload: 0)
         }
         guard host.hasUnannouncedSync else { return }
         host.hasUnannouncedSync = false

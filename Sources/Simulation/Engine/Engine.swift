@@ -162,7 +162,7 @@ final class Engine {
         switch event.kind {
         case .message: arrive(event.payload, at: target)
         case .nodeTimer: nodeTimer(target, event.payload)
-        case .turn: takeTurn(target)
+        case .pass: runPass(target)
         case .synced: syncDone(target, incarnation: event.payload)
         case .lie: lie(target, incarnation: event.payload)
         case .snapshotRead: snapshotRead(target, event.payload)

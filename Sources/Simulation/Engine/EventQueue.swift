@@ -7,7 +7,7 @@ enum EventKind: UInt8 {
     /// Timer `payload` of node `target`.
     case nodeTimer
     /// Node `target` handles its inbox.
-    case turn
+    case pass
     /// The sync of node `target` is done; `payload` is the incarnation's low bits.
     case synced
     /// Node `target` is told that everything up to its last ticket is synced, which is a lie.

@@ -182,7 +182,7 @@ struct DataReader {
         let suffix = isJSON ? nil : token.last.flatMap { "NM".utf8.contains($0) ? $0 : nil }
         let digits = suffix == nil ? token[...] : token.dropLast()
         guard let number = DecimalNumber(digits) else { return nil }
-        if number.isBeyondMeasure {
+        if number.isOutOfRange {
             throw error(line, "a number with an exponent beyond a billion", "no store holds such a number")
         }
         if suffix == UInt8(ascii: "M") { return .number("\(number.text)M") }

@@ -10,7 +10,7 @@ struct DecimalNumber {
     /// Whether it was written with a point or an exponent.
     private(set) var isFloat = false
     /// Whether the exponent is beyond ``largestExponent``.
-    private(set) var isBeyondMeasure = false
+    private(set) var isOutOfRange = false
 
     /// Reads an optional sign, digits, an optional fraction and an optional exponent; `nil` for anything else.
     init?(_ text: some Collection<UInt8>) {
@@ -40,7 +40,7 @@ struct DecimalNumber {
             digits.removeLast()
             exponent += 1
         }
-        if digits.isEmpty { (exponent, isNegative, isBeyondMeasure) = (0, false, false) }
+        if digits.isEmpty { (exponent, isNegative, isOutOfRange) = (0, false, false) }
     }
 
     private static func digits(_ text: inout ArraySlice<UInt8>) -> ArraySlice<UInt8> {
@@ -55,7 +55,7 @@ struct DecimalNumber {
         let digits = Self.digits(&text)
         if digits.isEmpty { return nil }
         guard let power = Int(String(decoding: digits, as: UTF8.self)), power <= Self.largestExponent else {
-            isBeyondMeasure = true
+            isOutOfRange = true
             return 0
         }
         return sign == UInt8(ascii: "-") ? -power : power
