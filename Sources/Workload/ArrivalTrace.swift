@@ -51,8 +51,8 @@ public struct ArrivalTrace: Sendable, Hashable {
             }
             guard let time = Self.nanoseconds(word) else {
                 throw refuse(
-                    "'\(String(decoding: word.prefix(40), as: UTF8.self))' isn't a time; write one per line, in seconds "
-                        + "with up to nine decimals (12.5) or in nanoseconds (250ns)")
+                    "'\(String(decoding: word.prefix(40), as: UTF8.self))' isn't a time; write one per line, "
+                        + "in seconds with up to nine decimals (12.5) or in nanoseconds (250ns)")
             }
             if let last = times.last, time < last { throw refuse("this time is earlier than the one before it") }
             if let first = times.first, time - first > Self.longestNanoseconds {

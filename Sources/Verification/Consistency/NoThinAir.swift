@@ -75,7 +75,8 @@ private struct BegunWrites {
             return operation.outcome == .mismatch ? nil : objection(toValue: operation.result, by: ended)
         case .delete:
             if operation.result > 1 { return "an answer that no delete can give" }
-            return operation.result == 1 && count(leaving, by: ended) == 0 ? "a delete removed a value before any was written" : nil
+            return operation.result == 1 && count(leaving, by: ended) == 0
+                ? "a delete removed a value before any was written" : nil
         case .increment: return objection(toInteger: operation.result, by: ended)
         case .append:
             let isPossible = operation.result >= 1 && operation.result <= UInt64(count(pieces, by: ended))
