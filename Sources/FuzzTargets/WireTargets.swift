@@ -21,7 +21,7 @@ extension FuzzTarget {
         FuzzTarget("wire/values", check: checkValues),
     ]
 
-    /// Bytes that are to be one value of a binary form.
+    /// A target that decodes exactly one binary value.
     static func value<Value: WireCodable & Sendable>(_ name: String, _ type: Value.Type) -> FuzzTarget {
         FuzzTarget(name) { region throws(FuzzFailure) in
             let read = unlessRefused {
@@ -33,13 +33,13 @@ extension FuzzTarget {
             guard let read else { return false }
             let written = read.encoded()
             guard try readBack("\(read)", { try Value(decoding: written) }).encoded() == written else {
-                throw FuzzFailure("\(read) is another value after it was written and read")
+                throw FuzzFailure("\(read) changed in a round trip")
             }
             return true
         }
     }
 
-    /// Reads commands one behind the other, as a connection does.
+    /// Reads consecutive commands, as a connection does.
     private static func checkCommands(_ region: UnsafeRawBufferPointer) throws(FuzzFailure) -> Bool {
         let parser = RESPCommandParser()
         var rest = region
@@ -69,7 +69,7 @@ extension FuzzTarget {
         for argument in arguments { writer.writeBulk(argument) }
         guard case .command(let again, writer.count)? = unlessRefused({ try parser.parse(writer.readable) }),
             (0..<again.count).map({ again.bytes($0) }) == arguments
-        else { throw FuzzFailure("the command \(arguments.map(\.text)) is another after it was written and read") }
+        else { throw FuzzFailure("the command \(arguments.map(\.text)) changed in a round trip") }
     }
 
     private static func checkValues(_ region: UnsafeRawBufferPointer) throws(FuzzFailure) -> Bool {
@@ -81,7 +81,7 @@ extension FuzzTarget {
         writer.write(value)
         guard case (let again, writer.count)?? = unlessRefused({ try RESPValue.parse(writer.readable) }),
             again == withoutLineBreaks(value)
-        else { throw FuzzFailure("\(value) is another value after it was written and read") }
+        else { throw FuzzFailure("\(value) changed in a round trip") }
         return true
     }
 

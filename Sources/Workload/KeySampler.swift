@@ -19,13 +19,12 @@ public struct KeySampler: Sendable {
     /// YCSB's `ScrambledZipfianGenerator` draws ranks over ten billion items and hashes them down to the key count.
     static let scrambledItemCount = 10_000_000_000
 
-    /// How the keys are distributed.
-    public let distribution: KeyDistribution
     /// How many keys there are.
     public let keyCount: Int
     @usableFromInline var method: Method
 
-    /// Makes the sampler of client `clientIndex` out of `clientCount`; only `sequential` and `conflict` ask which.
+    /// Makes the sampler of client `clientIndex` out of `clientCount`; only `sequential` and `conflict` depend on the
+    /// client.
     ///
     /// With `conflict` all clients share key 0 and divide the others, so it needs more keys than clients. Throws
     /// `WorkloadError.impossible` for that, and for a key or client count that isn't positive.
@@ -38,7 +37,6 @@ public struct KeySampler: Sendable {
         guard clientCount > 0, (0..<clientCount).contains(clientIndex) else {
             throw .impossible(subject: "clients", reason: "client \(clientIndex) of \(clientCount) does not exist")
         }
-        self.distribution = distribution
         self.keyCount = keyCount
         switch distribution {
         case .uniform: method = .uniform

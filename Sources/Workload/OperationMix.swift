@@ -17,7 +17,7 @@ public struct OperationMix: Hashable, Sendable {
 
     /// Reads `kind=weight,kind=weight` or a single kind alone.
     ///
-    /// `allowedKinds`, where given, are the operations of the system under test. Throws `WorkloadError.unreadable`.
+    /// `allowedKinds`, if given, are the operations of the system under test. Throws `WorkloadError.unreadable`.
     public init(parsing text: String, allowedKinds: [String]?) throws(WorkloadError) {
         func unreadable(_ reason: String) -> WorkloadError {
             .unreadable(subject: "operation mix", text: text, reason: reason, validForms: Self.validForms)
@@ -39,7 +39,7 @@ public struct OperationMix: Hashable, Sendable {
             shares.append(Share(kind: kind, weight: weight))
         }
         total = shares.reduce(0) { $0 + UInt64($1.weight) }
-        guard total > 0 else { throw unreadable("the weights add up to nothing") }
+        guard total > 0 else { throw unreadable("the weights add up to 0") }
         self.shares = shares
     }
 

@@ -15,7 +15,7 @@ struct CostAuditTests {
         }
     }
 
-    @Test("what steps allocate is counted for the operation that caused them, and nothing without an allocator")
+    @Test("allocations are attributed to their operation, and are nil without a counter")
     func allocations() throws {
         final class Allocator: Sendable {
             let given = Atomic<UInt64>(0)
@@ -37,7 +37,7 @@ struct CostAuditTests {
         #expect(try CostAudit.run(TallySystem.self, nodes: [1]).allSatisfy { $0.allocatedBytes == nil })
     }
 
-    @Test("operations are told apart by their outcome, and what reliable links need doesn't count")
+    @Test("operations are told apart by their outcome, and the overhead of reliable links doesn't count")
     func outcomes() throws {
         let adds = try CostAudit.run(TallySystem.self, nodes: [2]).filter { $0.expected.kind == "add" }
         #expect(adds.map(\.expected.outcome) == ["odd", "even"])
@@ -47,26 +47,16 @@ struct CostAuditTests {
         }
     }
 
-    @Test("a wrong statement is told from a right one")
+    @Test("any deviation from the stated cost is detected")
     func unequal() throws {
         let row = try #require(try CostAudit.run(TallySystem.self, nodes: [2]).first)
-        var wrong = row
-        wrong.expected.messageDelays += 1
-        #expect(!wrong.isEqual)
-        wrong = row
-        wrong.expected.messages -= 1
-        #expect(!wrong.isEqual)
-        wrong = row
-        wrong.expected.clientMessages = 6
-        #expect(!wrong.isEqual)
-        wrong = row
-        wrong.expected.syncDelays = 0
-        #expect(!wrong.isEqual)
-        wrong = row
-        wrong.agreeing -= 1
-        #expect(!wrong.isEqual)
-        wrong = row
-        wrong.measured?.nanoseconds += 1
-        #expect(!wrong.isEqual)
+        var wrong = Array(repeating: row, count: 6)
+        wrong[0].expected.messageDelays += 1
+        wrong[1].expected.messages -= 1
+        wrong[2].expected.clientMessages = 6
+        wrong[3].expected.syncDelays = 0
+        wrong[4].agreeing -= 1
+        wrong[5].measured?.nanoseconds += 1
+        for changed in wrong { #expect(!changed.isEqual, "\(changed)") }
     }
 }

@@ -4,25 +4,13 @@ import Testing
 
 @Suite("Faults of disks")
 struct DiskFaultTests {
-    private func script(_ faults: (UInt64, String)...) throws -> FaultPlan {
-        .script(try faults.map { ScheduledFault(at: .milliseconds($0), try Fault(parsing: $1)) })
-    }
-
-    private func run(_ faults: FaultPlan, mutation: String? = nil) throws -> SimulationResult {
-        var options = SimulationOptions(for: MarkSystem.self)
-        options.faults = faults
-        options.mutation = mutation
-        options.traceLimit = 1 << 22
-        return try Simulation(MarkSystem.self, options: options).run()
-    }
-
-    @Test("a torn write, a lost suffix, a failed sync and a full disk stop a node, which comes back whole")
+    @Test("a torn write, a lost suffix, a failed sync and a full disk stop a node, which then recovers")
     func stops() throws {
-        let result = try run(
-            script(
-                (50, "torn write 0"), (60, "restart 0"), (100, "lost suffix 1"), (110, "restart 1"),
-                (150, "sync error 2"), (170, "restart 2"), (200, "disk full 0"), (280, "restart 0"),
-                (290, "disk free 0"), (291, "restart 0")))
+        let result = try runMarks(
+            """
+            @50ms torn write 0; @60ms restart 0; @100ms lost suffix 1; @110ms restart 1; @150ms sync error 2
+            @170ms restart 2; @200ms disk full 0; @280ms restart 0; @290ms disk free 0; @291ms restart 0
+            """)
         #expect(result.outcome == .passed)
         #expect(result.coverage.crashes == 4)
         #expect(result.coverage.restarts == 4)
@@ -34,10 +22,10 @@ struct DiskFaultTests {
     }
 
     @Test(
-        "a node that finds damage doesn't start, which is no violation, and is replaced",
+        "a node with a corrupt disk refuses to start and is replaced, without a violation",
         arguments: ["bit flip", "misdirected write"])
     func damage(kind: String) throws {
-        let result = try run(script((100, "\(kind) 1"), (120, "kill 1"), (140, "restart 1")))
+        let result = try runMarks("@100ms \(kind) 1; @120ms kill 1; @140ms restart 1")
         #expect(result.outcome == .passed)
         #expect(result.coverage.disksDamaged == 1)
         #expect(result.coverage.corruptionsDetected == 1)
@@ -48,25 +36,26 @@ struct DiskFaultTests {
         #expect(result.halts.isEmpty)
     }
 
-    @Test("where nothing can be replaced, a damaged node stays down, and too many of them show nothing")
+    @Test("without replacement a damaged node stays down, and losing too many makes the run unknown")
     func unreplaceable() throws {
         var options = SimulationOptions(for: TallySystem.self)
-        options.faults = try script((100, "bit flip 1"), (120, "kill 1"), (140, "restart 1"), (150, "wipe 1"))
+        options.faults = .script(
+            try FaultScript.read("@100ms bit flip 1; @120ms kill 1; @140ms restart 1; @150ms wipe 1"))
         let result = try Simulation(TallySystem.self, options: options).run()
         #expect(result.coverage.corruptionsDetected == 1)
         #expect(result.coverage.replacements == 0)
-        #expect(result.outcome == .unknown("more nodes are lost for good than can be done without"))
+        #expect(result.outcome == .unknown("more nodes are permanently lost than the system tolerates"))
     }
 
     @Test("a wiped node is told that it is a replacement")
     func wipe() throws {
-        let result = try run(script((100, "wipe 2"), (150, "restart 2")))
+        let result = try runMarks("@100ms wipe 2; @150ms restart 2")
         #expect(result.outcome == .passed)
         #expect(result.coverage.replacements == 1)
         #expect(result.trace.contains("isReplacement: true"))
     }
 
-    @Test("a replacement that counts at once is caught")
+    @Test("a replacement that answers before catching up is caught")
     func replacementAnswers() throws {
         var options = SimulationOptions.chaos(for: MarkSystem.self)
         var rates = FaultRates()
@@ -83,7 +72,7 @@ struct DiskFaultTests {
         #expect(summary.failures.first?.brokenProperty == "marks")
     }
 
-    @Test("a runtime that doesn't look at checksums is caught")
+    @Test("a runtime that ignores checksums is caught")
     func ignoredChecksums() throws {
         var options = SimulationOptions.chaos(for: MarkSystem.self)
         var rates = FaultRates()
@@ -100,7 +89,7 @@ struct DiskFaultTests {
         #expect(summary.coverage.corruptionsDetected == 0)
     }
 
-    @Test("in memory nodes crash only where they can be replaced, and buffered writes survive the process")
+    @Test("in-memory nodes crash only if they can be replaced, and buffered writes survive the process")
     func durability() throws {
         var options = SimulationOptions.chaos(for: TallySystem.self)
         options.durability = .memory

@@ -1,6 +1,6 @@
 import Verification
 
-/// The definitions of the weaker models, tried literally: every order, every subset of the operations without an answer.
+/// The weaker models by brute force: tries every order and every subset of the unanswered operations.
 enum BruteForceConsistency {
     static func holds(_ model: ConsistencyModel, _ history: [KeyValueOperation]) -> Bool {
         let history = history.filter { $0.outcome != .failed }
@@ -16,33 +16,13 @@ enum BruteForceConsistency {
 
     // MARK: Sequential
 
-    /// Whether `first` comes before `second` in a session's own order.
-    private static func isBefore(_ first: KeyValueOperation, _ second: KeyValueOperation) -> Bool {
-        first.client == second.client && first.precedes(second)
-    }
-
     private static func isSequential(_ operations: [KeyValueOperation]) -> Bool {
-        search(operations, Array(repeating: false, count: operations.count), [:])
-    }
-
-    private static func search(
-        _ operations: [KeyValueOperation], _ taken: [Bool], _ values: [UInt32: BruteForce.Value]
-    ) -> Bool {
-        let left = operations.indices.filter { !taken[$0] }
-        if left.allSatisfy({ !operations[$0].hasReturned }) { return true }
-        for index in left where !left.contains(where: { isBefore(operations[$0], operations[index]) }) {
-            let key = operations[index].key
-            guard let after = BruteForce.apply(operations[index], values[key] ?? .absent) else { continue }
-            var more = taken
-            more[index] = true
-            if search(operations, more, values.merging([key: after]) { $1 }) { return true }
-        }
-        return false
+        BruteForce.hasOrder(operations) { $0.client == $1.client && $0.precedes($1) }
     }
 
     // MARK: Eventual
 
-    /// Registers only: whatever was seen (or removed) was written, in real time by an operation that had begun.
+    /// Whether every value seen or removed was written; with `inRealTime`, by a write that had begun. Registers only.
     private static func isWritten(_ operations: [KeyValueOperation], inRealTime: Bool) -> Bool {
         operations.allSatisfy { read in
             let begun = operations.filter {

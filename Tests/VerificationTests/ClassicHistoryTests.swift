@@ -1,7 +1,7 @@
 import Testing
 import Verification
 
-/// Histories that are told in the literature because a careless checker gets them wrong.
+/// Well-known histories from the literature that a careless checker gets wrong.
 @Suite("Classic histories")
 struct ClassicHistoryTests {
     typealias Operation = KeyValueOperation
@@ -216,7 +216,7 @@ struct ClassicHistoryTests {
             ]),
     ]
 
-    @Test("the checker and the definition say the same", arguments: registers + others)
+    @Test("the checker and the definition agree", arguments: registers + others)
     func verdict(example: Case) {
         #expect(BruteForce.isLinearizable(example.history) == example.isLinearizable)
         let verdict = LinearizabilityChecker.check(history: example.history)
@@ -255,12 +255,15 @@ struct ClassicHistoryTests {
         #expect(counterexample.events.last?.startNanoseconds == wrong.invokedNanoseconds)
     }
 
+    static let unansweredRead = KeyValueOperation(
+        .get, key: 0, client: 0, result: 1, outcome: .indeterminate, invokedNanoseconds: 20, returnedNanoseconds: .max)
+
     @Test(
-        "what could not have shown a fault is unknown",
+        "a history that couldn't reveal a fault is unknown",
         arguments: [
             [], [.put(0, 1, by: 0, (0, 10)), .put(0, 2, by: 0, (20, 30))], [.get(0, returning: 0, by: 0, (0, 10))],
             [.put(0, 1, .failed, by: 0, (0, 10)), .get(0, returning: 0, by: 0, (20, 30))],
-            [.put(0, 1, by: 0, (0, 10)), .get(0, returning: 1, .indeterminateSpan)],
+            [.put(0, 1, by: 0, (0, 10)), unansweredRead],
             [.put(0, 1, by: 0, (20, 10)), .get(0, returning: 1, by: 0, (30, 40))],
         ] as [[KeyValueOperation]])
     func vacuous(history: [KeyValueOperation]) {
@@ -269,7 +272,7 @@ struct ClassicHistoryTests {
 
     @Test("a search past its budget is unknown, with the reason")
     func budget() {
-        // Forty concurrent appends without telling answers, then a read that no order explains.
+        // Forty concurrent appends with unreported results, then a read that no order explains.
         var history = (1...40).map { Operation.append(0, $0, count: nil, by: UInt16($0), (0, 100)) }
         history.append(.get(0, returning: ValueIdentity.list((1...40).reversed() + [99]), by: 0, (110, 120)))
         let slow = LinearizabilityChecker.check(history: history, budget: .init(time: .milliseconds(50)))
@@ -286,15 +289,4 @@ struct ClassicHistoryTests {
         history += [.put(1, 1, by: 0, (0, 10)), .get(1, returning: 0, by: 0, (20, 30))]
         #expect(LinearizabilityChecker.check(history: history, budget: .init(time: .milliseconds(50))).isViolated)
     }
-}
-
-extension KeyValueOperation {
-    /// A read that was never answered.
-    fileprivate static func get(_ key: UInt32, returning value: UInt64, _ span: Open) -> Self {
-        Self(
-            .get, key: key, client: 0, result: value, outcome: .indeterminate, invokedNanoseconds: 20,
-            returnedNanoseconds: never)
-    }
-
-    fileprivate enum Open { case indeterminateSpan }
 }

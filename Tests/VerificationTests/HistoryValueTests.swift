@@ -58,19 +58,21 @@ struct HistoryValueTests {
         ("{:a 1}", "{:a 1, :b nil}"), ("\"-5\"", "-5"), ("1/2", "1/3"),
     ]
 
-    @Test("are equal", arguments: equalInJSON.map { ($0, true) } + equalInEDN.map { ($0, false) })
+    @Test(
+        "different spellings of a value are equal",
+        arguments: equalInJSON.map { ($0, true) } + equalInEDN.map { ($0, false) })
     func equal(values: (String, String), isJSON: Bool) throws {
         let verdict = try Self.verdict(written: values.0, read: values.1, isJSON: isJSON)
         #expect(verdict == .correct, "\(verdict.counterexample?.text ?? "")")
     }
 
-    @Test("are different", arguments: differentInJSON.map { ($0, true) } + differentInEDN.map { ($0, false) })
+    @Test("distinct values differ", arguments: differentInJSON.map { ($0, true) } + differentInEDN.map { ($0, false) })
     func different(values: (String, String), isJSON: Bool) throws {
         #expect(try Self.verdict(written: values.0, read: values.1, isJSON: isJSON).isViolated)
         #expect(try Self.verdict(written: values.0, read: values.0, isJSON: isJSON) == .correct)
     }
 
-    @Test("that aren't UTF-8 stay apart, and are shown apart", arguments: [true, false])
+    @Test("strings with invalid UTF-8 stay distinct and are shown escaped", arguments: [true, false])
     func invalidText(isJSON: Bool) throws {
         let quote = UInt8(ascii: "\"")
         let texts: [[UInt8]] = [
@@ -87,7 +89,7 @@ struct HistoryValueTests {
     }
 
     @Test(
-        "that have no meaning are refused with their line",
+        "invalid values are rejected with their line number",
         arguments: [
             (#""\ud800""#, "half of a character"), (#""\ud800\ud801""#, "half of a character"),
             (#""\udc00""#, "half of a character"), (#""\ud800x""#, "half of a character"), (#""\u12""#, "hexadecimal"),
@@ -102,18 +104,14 @@ struct HistoryValueTests {
         #expect(error?.description.contains(message) == true, "\(error?.description ?? "")")
     }
 
-    @Test("an accent of its own makes another key and another client")
+    @Test("keys and clients aren't Unicode-normalised")
     func keysAndClients() throws {
-        var file = Array(
+        let history = try HistoryReaderTests.read(
             """
             {"client":"\u{e9}","op":"put","key":"\u{e9}","value":1,"invoked":1,"returned":2}
             {"client":"e\u{301}","op":"put","key":"e\u{301}","value":2,"invoked":3,"returned":4}
             {"client":"\u{e9}","op":"get","key":"\u{e9}","value":1,"invoked":5,"returned":6}
-            """.utf8)
-        let history = try HistoryReader(model: .kv).read { () throws(HistoryError) -> [UInt8] in
-            defer { file = [] }
-            return file
-        }
+            """, .kv)
         #expect(history.operations.map(\.key) == [0, 1, 0])
         #expect(history.operations.map(\.client) == [0, 1, 0])
         #expect(ConsistencyChecker.check(history: history.operations, model: .linearizable) == .correct)

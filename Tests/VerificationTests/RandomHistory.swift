@@ -2,7 +2,7 @@ import Verification
 import Workload
 
 /// Small random histories: each runs on a real store, with operations that take effect at a random instant within their
-/// interval, so that it is linearizable; a mutation then spoils it, perhaps.
+/// interval, so that it is linearizable; a mutation may then break it.
 struct RandomHistory {
     var generator: SeededGenerator
     var kinds: [KeyValueOperation.Kind]
@@ -84,10 +84,14 @@ struct RandomHistory {
             if happens { state = ValueIdentity.integer(before + delta) }
             return .increment(key, adding: delta, returning: isLost ? nil : before + delta, outcome, by: client, span)
         case .concatenate:
-            let joined = KeyValueOperation.concatenate(key, Array(text().utf8), outcome, by: client, span)
+            let piece = Array(text().utf8)
+            let joined = KeyValueOperation(
+                .concatenate, key: key, client: client, argument: TextIdentity.identity(of: piece),
+                result: TextIdentity.factor(ofLength: piece.count), outcome: outcome, invokedNanoseconds: span.invoked,
+                returnedNanoseconds: span.returned)
             if happens {
                 let before = texts[state] ?? []
-                let after = before + (BruteForce.texts[joined.argument] ?? [])
+                let after = before + piece
                 state = TextIdentity.identity(of: after)
                 texts[state] = after
             }
@@ -103,13 +107,13 @@ struct RandomHistory {
         }
     }
 
-    /// Spoils one operation: another's answer, another's time, or a lost write called a success.
+    /// Corrupts one operation: gives it another's result or time, or marks a lost write as successful.
     mutating func mutated(_ history: [KeyValueOperation]) -> [KeyValueOperation] {
         var history = history
         let index = generator.below(history.count)
         let other = history[generator.below(history.count)]
         switch generator.below(5) {
-        // The result of a concatenation is no answer.
+        // For a concatenation, `result` holds a factor and not a response.
         case 0
         where history[index].kind == other.kind && history[index].hasReturned == other.hasReturned
             && other.kind != .concatenate:

@@ -1,16 +1,16 @@
 /// A number as it was written, in full precision: `digits` · 10^`exponent`.
 struct DecimalNumber {
-    /// Exponents beyond it are refused. No store holds such numbers, and sums of them could overflow.
+    /// Larger exponents are refused. No store holds such numbers, and sums of them could overflow.
     static let largestExponent = 1_000_000_000
 
     private var isNegative = false
-    /// Without zeros at either end; none for 0.
+    /// The digits without leading or trailing zeros; empty for 0.
     private var digits: ArraySlice<UInt8> = []
     private var exponent = 0
     /// Whether it was written with a point or an exponent.
     private(set) var isFloat = false
     /// Whether the exponent is beyond ``largestExponent``.
-    private(set) var isBeyondMeasure = false
+    private(set) var isOutOfRange = false
 
     /// Reads an optional sign, digits, an optional fraction and an optional exponent; `nil` for anything else.
     init?(_ text: some Collection<UInt8>) {
@@ -40,7 +40,7 @@ struct DecimalNumber {
             digits.removeLast()
             exponent += 1
         }
-        if digits.isEmpty { (exponent, isNegative, isBeyondMeasure) = (0, false, false) }
+        if digits.isEmpty { (exponent, isNegative, isOutOfRange) = (0, false, false) }
     }
 
     private static func digits(_ text: inout ArraySlice<UInt8>) -> ArraySlice<UInt8> {
@@ -55,7 +55,7 @@ struct DecimalNumber {
         let digits = Self.digits(&text)
         if digits.isEmpty { return nil }
         guard let power = Int(String(decoding: digits, as: UTF8.self)), power <= Self.largestExponent else {
-            isBeyondMeasure = true
+            isOutOfRange = true
             return 0
         }
         return sign == UInt8(ascii: "-") ? -power : power
@@ -67,7 +67,7 @@ struct DecimalNumber {
         return Int64(text)
     }
 
-    /// The only text for this value: `1200`, `-0.5`, `12e40`.
+    /// The canonical form of this value: `1200`, `-0.5`, `12e40`.
     var text: String {
         let sign = isNegative ? "-" : ""
         let digits = String(decoding: digits, as: UTF8.self)

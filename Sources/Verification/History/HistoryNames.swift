@@ -1,17 +1,17 @@
-/// What keys, values and actors are called where a person reads about them.
+/// The display names of keys, values and actors.
 public struct HistoryNames: Sendable, Hashable {
     /// Names of keys, by number; a key without one is `k` and its number.
-    public var keys: [String]
-    /// Names of values, by identity; a value without one is told by ``ValueIdentity/text(_:)``.
-    public var values: [UInt64: String]
+    public var keys: [String] = []
+    /// Names of values, by identity; a value without one is formatted by ``ValueIdentity/text(_:)``.
+    public var values: [UInt64: String] = [:]
     /// Names of actors, by the number of their session; an actor without one is `client` and the number.
-    public var actors: [String]
-    /// What an operation is called in a history of this kind.
-    public var wording: Wording
+    public var actors: [String] = []
+    /// The naming style of operations.
+    public var wording: Wording = .store
 
     /// Whether the identities below 2⁶⁰ are the integers that were written, and 2⁶⁰ is 0.
     public var areValuesIntegers = false
-    /// What the times of the history count, where it is not nanoseconds.
+    /// The unit of the history's times, if not nanoseconds.
     public var unit: String?
 
     /// How operations are worded.
@@ -24,17 +24,10 @@ public struct HistoryNames: Sendable, Hashable {
         case mutex
     }
 
-    /// Names of a history.
-    public init(
-        keys: [String] = [], values: [UInt64: String] = [:], actors: [String] = [], wording: Wording = .store
-    ) {
-        self.keys = keys
-        self.values = values
-        self.actors = actors
-        self.wording = wording
-    }
+    /// Creates an empty set of names.
+    public init() {}
 
-    /// Everything is called by its number.
+    /// Names that show everything by its number.
     public static let numbers = HistoryNames()
 
     /// The name of a key.

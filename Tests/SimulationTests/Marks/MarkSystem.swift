@@ -17,16 +17,14 @@ struct MarkSystem: ClusterSystem {
         ])
 
     let mutation: String?
-    let burst: Int
 
     init(options: VariantOptions, mutation: String?) throws(OptionError) {
         try Self.descriptor.check(options, mutation: mutation)
-        burst = options["burst"].flatMap { Int($0) } ?? 8
         self.mutation = mutation
     }
 
     func makeNode(_ id: NodeID, members: [NodeID]) -> MarkNode {
-        MarkNode(id: id, members: members, mutation: mutation, burst: burst)
+        MarkNode(id: id, members: members, mutation: mutation)
     }
 
     func makeClient(number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64) -> MarkClient<
@@ -78,7 +76,7 @@ struct MarksAreReal: Invariant {
 }
 
 enum Mark {
-    /// A mark of 32 bits of a number and 32 that vouch for them.
+    /// A mark made of a 32-bit number and its 32-bit checksum.
     static func make(_ number: UInt64) -> UInt64 {
         number << 32 | (number &* 0x9E37_79B9_7F4A_7C15) >> 32
     }
