@@ -18,7 +18,7 @@ public enum WireError: Error, Equatable, Sendable {
 }
 
 extension WireError: CustomStringConvertible {
-    /// What is wrong, in words.
+    /// A description of the error.
     public var description: String {
         switch self {
         case .truncated: "truncated: the bytes end before the value does"

@@ -4,7 +4,7 @@
     import Darwin
 #endif
 
-/// A growing output buffer of one owner: bytes are appended at the end and consumed from the front.
+/// A growing output buffer with a single owner: bytes are appended at the end and consumed from the front.
 ///
 /// Messages are coded straight into the buffer that the socket is written from, so a message costs no buffer of its own.
 /// Integers are little-endian.
@@ -15,7 +15,7 @@ public struct ByteWriter: ~Copyable {
     @usableFromInline var tail = 0
     /// Whether the reader speaks version 3 of the Redis protocol, in which null has a form of its own.
     public var speaksRESP3 = false
-    /// Long byte strings that wait among the buffer's own bytes; nil where they are copied into the buffer.
+    /// Long byte strings queued by reference between the buffer's own bytes; nil if sharing is off.
     @usableFromInline var shared: SharedPieces?
 
     /// An empty buffer with room for `capacity` bytes before it grows.
@@ -34,7 +34,7 @@ public struct ByteWriter: ~Copyable {
     @inlinable
     public var count: Int { tail &- head }
 
-    /// Whether nothing waits.
+    /// Whether the buffer has no unconsumed bytes.
     @inlinable
     public var isEmpty: Bool { tail == head }
 
@@ -55,7 +55,7 @@ public struct ByteWriter: ~Copyable {
         }
     }
 
-    /// Drops everything, keeping the room.
+    /// Drops everything, keeping the capacity.
     @inlinable
     public mutating func removeAll() {
         head = 0
@@ -69,7 +69,7 @@ public struct ByteWriter: ~Copyable {
         tail = head &+ count
     }
 
-    /// Gives back room when a burst had made the buffer larger than `limit` and nothing waits.
+    /// Shrinks an empty buffer whose capacity has grown beyond `limit`.
     public mutating func shrink(to limit: Int) {
         guard isEmpty, capacity > limit else { return }
         base.deallocate()
@@ -169,14 +169,14 @@ public struct ByteWriter: ~Copyable {
         write(raw: bytes)
     }
 
-    /// Overwrites four bytes at an offset from the first waiting byte: a length known only afterwards.
+    /// Overwrites four bytes at an offset from the first waiting byte, to fill in a length afterwards.
     @inlinable
     public mutating func patch(_ value: UInt32, at offset: Int) {
         precondition(offset >= 0 && offset + 4 <= count, "patching outside the buffer")
         base.storeBytes(of: value.littleEndian, toByteOffset: head &+ offset, as: UInt32.self)
     }
 
-    /// Everything that waits, as a copy; without shared pieces.
+    /// A copy of the unconsumed bytes, excluding shared pieces.
     @inlinable
     public func bytes() -> Bytes {
         Bytes(copying: readable)

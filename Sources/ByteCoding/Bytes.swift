@@ -7,7 +7,7 @@
 /// A cheap slice of immutable bytes: 16 bytes wide, sharing its storage.
 ///
 /// Entries of a log, keys and values travel as `Bytes`, so that decoding a batch costs one allocation for the batch and
-/// none for each piece. A slice keeps the whole storage alive: what outlives a batch by far is copied with ``compacted()``.
+/// none for each piece. A slice keeps the whole storage alive, so copy long-lived slices with ``compacted()``.
 public struct Bytes: Sendable {
     @usableFromInline let storage: [UInt8]
     @usableFromInline let lower: UInt32
@@ -70,8 +70,8 @@ public struct Bytes: Sendable {
             upper: lower &+ UInt32(truncatingIfNeeded: range.upperBound))
     }
 
-    /// The storage that this slice and another lie in one behind the other, from `before` bytes ahead of this one to the
-    /// other's end; nil where they don't, or share no storage.
+    /// The slice from `before` bytes ahead of this one to the end of `other`; nil unless the two are adjacent in the
+    /// same storage.
     @inlinable
     public func joined(to other: Bytes, before: Int) -> Bytes? {
         guard upper == other.lower, Int(lower) >= before,
@@ -81,7 +81,7 @@ public struct Bytes: Sendable {
         return Bytes(storage: storage, lower: lower &- UInt32(truncatingIfNeeded: before), upper: other.upper)
     }
 
-    /// The same bytes with the `count` before them in their storage; nil where there aren't as many.
+    /// The slice extended by the `count` preceding bytes of its storage; nil if there are fewer.
     @inlinable
     public func preceded(by count: Int) -> Bytes? {
         guard Int(lower) >= count else { return nil }
@@ -112,7 +112,7 @@ public struct Bytes: Sendable {
         count == storage.count ? storage : Array(storage[Int(lower)..<Int(upper)])
     }
 
-    /// The bytes read as UTF-8, with replacement characters where they aren't.
+    /// The bytes read as UTF-8, with replacement characters for invalid sequences.
     public var text: String {
         withUnsafeBytes { String(decoding: $0, as: UTF8.self) }
     }

@@ -1,5 +1,5 @@
-// What the fields of a message are made of, and how several are appended at once: a message is coded in a line that
-// appends its fields and a line that reads them.
+// Wire coding for the field types of messages, and overloads that append several fields at once. A message then needs
+// one line to encode and one to decode.
 
 extension WireCodable where Self: FixedWidthInteger & BitwiseCopyable {
     /// Appends the integer in little-endian order.
@@ -51,7 +51,7 @@ extension Optional: WireEncodable where Wrapped: WireEncodable {
 }
 
 extension ByteReader {
-    /// Reads a value that may be missing. (`read()` reads one that is there, even into an optional.)
+    /// Reads a value that may be missing. (`read()` always reads a non-optional value, even into an optional.)
     @inlinable
     public mutating func readOptional<Value: WireCodable>() throws(WireError) -> Value? {
         try readBool() ? try Value(from: &self) : nil
@@ -70,7 +70,7 @@ extension ByteReader {
     }
 }
 
-/// One of some numbered cases, coded as its number.
+/// An enumeration that is encoded as its one-byte raw value.
 public protocol WireCase: WireCodable, RawRepresentable where RawValue == UInt8 {}
 
 extension WireCase {

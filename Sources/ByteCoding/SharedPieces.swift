@@ -1,6 +1,6 @@
-/// Long byte strings that a buffer refers to in place of copying them, each with its place among the buffer's own bytes.
+/// Long byte strings that a buffer references instead of copying, each with its position among the buffer's own bytes.
 ///
-/// A stored value of a megabyte that a thousand clients have asked for is so in memory once.
+/// A one-megabyte value requested by a thousand clients is thus in memory only once.
 @usableFromInline
 final class SharedPieces {
     /// Shorter byte strings are copied: that costs less than a system call of their own.
@@ -38,7 +38,7 @@ final class SharedPieces {
         passed += ownBytes
     }
 
-    /// Hands out the rest of the first piece and takes off as much as `body` used.
+    /// Passes the rest of the first piece to `body` and consumes as many bytes as it used.
     func take(_ body: (UnsafeRawBufferPointer) -> Int) -> Int {
         let used = pieces[first].bytes.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[taken...])) }
         guard used > 0 else { return used }
@@ -49,7 +49,7 @@ final class SharedPieces {
     }
 
     private func removeFirst() {
-        // The bytes are let go at once, the place in the list later.
+        // Release the bytes now and the list entry later.
         pieces[first].bytes = Bytes()
         taken = 0
         first += 1
@@ -77,9 +77,10 @@ extension ByteWriter {
     @inlinable
     package var sharedCount: Int { shared?.count ?? 0 }
 
-    /// Hands out the first waiting bytes that lie together, and takes off as many as `body` returns; negative is an error.
+    /// Passes the first contiguous region to `body` and consumes as many bytes as it returns. A negative count is an
+    /// error.
     ///
-    /// - Parameter body: also learns whether more bytes wait behind these.
+    /// - Parameter body: receives the region and whether more bytes follow it.
     package mutating func take(_ body: (_ region: UnsafeRawBufferPointer, _ hasMore: Bool) -> Int) -> Int {
         guard let shared, !shared.isEmpty else {
             let used = body(readable, false)

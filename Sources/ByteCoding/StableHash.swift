@@ -1,5 +1,5 @@
-/// A 64-bit hash of bytes with fixed constants, eight bytes a step by multiply and fold: the same in every process, so
-/// that what is ordered by it is ordered alike on every replica and in every replay.
+/// A 64-bit multiply-and-fold hash with fixed constants, eight bytes per step. It is the same in every process, so hash
+/// order agrees across replicas and replays.
 @inlinable
 public func stableHash(_ region: UnsafeRawBufferPointer) -> UInt64 {
     var hash = 0x9E37_79B9_7F4A_7C15 ^ UInt64(region.count)

@@ -2,11 +2,11 @@ import ProtocolKit
 import ByteCoding
 import Synchronization
 
-/// Puts with nothing filled in, by the length of their keys. All of a load's users share them.
+/// Blank put requests, indexed by key length and shared by all users of a load.
 enum PutTemplates {
-    /// Larger values than this have none: copying the value is what a put costs then.
+    /// The largest value that gets a template. For larger values, copying dominates the cost of a put.
     static let largestValueBytes = 4_096
-    /// The longest name of a key that a load has is a letter and so many digits.
+    /// The maximum number of digits after the letter in a key's name.
     private static let mostDigits = 10
 
     private static let made = Mutex<(valueBytes: Int, prefixBytes: Int, requests: [[UInt8]])>((0, 0, []))
@@ -40,13 +40,12 @@ struct KeyNames: Sendable {
     /// Where each name begins and ends.
     private let places: [(start: UInt32, end: UInt32)]
 
-    /// Names beyond so many are made when they are needed.
+    /// The number of names to cache; further ones are created on demand.
     static let mostKept = 1 << 17
 
     private static let made = Mutex<[KeyNames]>([])
 
-    /// The names of keys `0 ..< count`; those that were made last where they are the same, since all of a load's users
-    /// share them.
+    /// Returns the names of keys `0 ..< count`. The last result is cached, since all users of a load share it.
     static func of(_ space: KeyValueNaming.Space, count: Int, prefix: [UInt8] = []) -> KeyNames {
         made.withLock { made in
             let kept = min(count, mostKept)

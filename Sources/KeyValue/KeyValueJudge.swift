@@ -3,20 +3,20 @@ import ByteCoding
 import Verification
 import Workload
 
-/// Takes down a key-value history in 40 bytes an operation and judges whether it keeps what the system promises.
+/// Records a key-value history in 40 bytes per operation and checks it against the system's promise.
 ///
 /// A session is one user on one client's connections: users do one thing at a time, so a session is in order.
 public struct KeyValueJudge: HistoryJudge {
-    /// What was kept of an operation.
+    /// The data retained while an operation was in flight.
     public typealias Note = KeyValueNote
     /// What users get.
     public typealias Result = KeyValueResponse
 
     private var operations = RunList<KeyValueOperation>()
-    /// What has been judged, where the history is judged in pieces.
+    /// The state of the pieces already checked, if the history is judged in pieces.
     private var pieces = LinearizabilityPieces()
     private var countLetGo = 0
-    /// What is held; a copy in one piece.
+    /// A contiguous copy of the operations in memory.
     public var history: [KeyValueOperation] { operations.all }
     private var unnamedKeys = 0
     private var sessions: [Session: UInt16] = [:]
@@ -29,7 +29,7 @@ public struct KeyValueJudge: HistoryJudge {
         var user: Int
     }
 
-    /// What the history is judged by.
+    /// The model that the history is checked against.
     public let promise: ConsistencyModel
 
     /// Bytes of every piece that the load appends; nil where they differ.
@@ -97,7 +97,7 @@ public struct KeyValueJudge: HistoryJudge {
         }
     }
 
-    /// What stands for a number of removed keys that no server can truly answer.
+    /// A stand-in for any count of deleted keys that a correct server can't return.
     private static let impossibleCount: UInt64 = 2
 
     private func result(
@@ -126,7 +126,7 @@ public struct KeyValueJudge: HistoryJudge {
         promise == .linearizable && options.keyCount <= mostPinned && !options.mix.kinds.contains("append")
     }
 
-    /// Judges what is held, and keeps a value for each key.
+    /// Judges the operations in memory, and keeps a value for each key.
     public mutating func settle(budgetNanoseconds: UInt64) {
         guard promise == .linearizable else { return }
         let history = operations.removeAll()
@@ -156,7 +156,7 @@ public struct KeyValueJudge: HistoryJudge {
         return [JudgedProperty(property: promise.rawValue, verdict: verdict, basis: basis)]
     }
 
-    /// Every model that the history keeps, and how old its reads were; nil where it isn't known whole.
+    /// The models that the history satisfies and the staleness of its reads; nil if the history is incomplete.
     public func consistency(knowing verdicts: [JudgedProperty], budgetNanoseconds: UInt64) -> ConsistencyEvidence? {
         guard unnamedKeys == 0, sessionsLeftOut == 0, pieces.count == 0 else { return nil }
         var known: [ConsistencyModel: Verdict] = [:]

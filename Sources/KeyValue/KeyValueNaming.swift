@@ -6,7 +6,7 @@ import Verification
 ///
 /// Keys are `k`, `c` or `l` (registers, counters, lists: kinds of operation that would spoil each other's values don't
 /// share keys) and a decimal number. On servers that hold others' data a prefix goes first, which ends in a colon. A
-/// written value begins with its identity in 16 hexadecimal digits, then filling.
+/// written value begins with its identity in 16 hexadecimal digits, followed by padding.
 enum KeyValueNaming {
     enum Space: UInt8, CaseIterable, Sendable {
         case register = 0x6B
@@ -37,7 +37,7 @@ enum KeyValueNaming {
         }
     }
 
-    /// The number under which histories know a key: the spaces side by side, or nil for a key that no load has named.
+    /// A key's number in histories, with a separate range per key space; nil if no load generates the key.
     static func number(of key: Bytes) -> UInt32? {
         var start = key.count
         while start > 0, key[start - 1] != UInt8(ascii: ":") { start -= 1 }
@@ -55,7 +55,7 @@ enum KeyValueNaming {
         return number + base(of: space)
     }
 
-    /// The number under which histories know a load's key, or nil where there is none.
+    /// The number of a load's key in histories; nil if it is out of range.
     static func number(_ space: Space, _ number: Int) -> UInt32? {
         number >= 0 && number < Int(perSpace) ? UInt32(number) + base(of: space) : nil
     }
@@ -63,7 +63,7 @@ enum KeyValueNaming {
     /// Whether a key's number is a counter's.
     static func isCounter(_ number: UInt32) -> Bool { number / perSpace == 1 }
 
-    /// So many numbers each space has.
+    /// The size of each key space's range of numbers.
     private static let perSpace: UInt32 = 1_000_000_000
 
     private static func base(of space: Space) -> UInt32 {
@@ -74,7 +74,7 @@ enum KeyValueNaming {
         }
     }
 
-    /// A value of a size without its identity: what values of the same size are copied from.
+    /// A blank value from which all values of this size are copied.
     static func template(size: Int) -> [UInt8] {
         [UInt8](repeating: filling, count: max(size, identityBytes))
     }
@@ -107,7 +107,7 @@ enum KeyValueNaming {
                 }
                 return ValueIdentity.integer(number)
             }
-            // No load writes an empty value, and it is not an absent one.
+            // No load writes an empty value, and empty isn't the same as absent.
             guard !region.isEmpty else { return ValueIdentity.foreign(digest: 0) }
             var identity = ValueIdentity.absent
             var offset = 0
@@ -137,8 +137,8 @@ enum KeyValueNaming {
         number.magnitude < 1 << 60
     }
 
-    /// The identity of a value that a load has made, from its first digits alone: a value that was read is looked at to
-    /// its end, one's own needn't be.
+    /// The identity of a value that a load generated. Unlike a value that was read, only its leading digits need
+    /// checking.
     static func identity(ofWritten value: Bytes) -> UInt64 {
         value.withUnsafeBytes { region in
             hexadecimal(region, at: 0) ?? ValueIdentity.foreign(digest: stableHash(region))

@@ -2,14 +2,13 @@ import ProtocolKit
 import ByteCoding
 import Verification
 
-/// What judging and later operations need of a key-value operation, without its key and value: keeping one until its answer
-/// comes costs no reference.
+/// The part of a key-value operation that the judge and later operations need. It omits the key and value bytes, so
+/// storing it retains no reference.
 public struct KeyValueNote: Sendable, Hashable {
-    /// What was asked.
     var kind: KeyValueOperation.Kind
-    /// The number under which histories know the key; nil for a key that no load has named.
+    /// The key's number in histories; nil if no load generates the key.
     var key: UInt32?
-    /// The identity of the value written or appended, or what is added.
+    /// The identity of the value written or appended, or the amount of an increment.
     var argument: UInt64 = 0
     /// The identity of the value expected.
     var expected: UInt64 = 0

@@ -1,7 +1,7 @@
 import ProtocolKit
 import ByteCoding
 
-/// What users ask of a replicated key-value store.
+/// An operation on a replicated key-value store.
 public enum KeyValueCommand: Hashable, Sendable {
     /// Reads a key's value.
     case get(key: Bytes)
@@ -17,7 +17,7 @@ public enum KeyValueCommand: Hashable, Sendable {
     case append(key: Bytes, value: Bytes)
 }
 
-/// What users of a key-value store get.
+/// A key-value store's response.
 public enum KeyValueResponse: Hashable, Sendable {
     /// A write was done.
     case done
@@ -32,8 +32,8 @@ public enum KeyValueResponse: Hashable, Sendable {
     case refused(Refusal)
 }
 
-/// The binary form of commands (``StampedCommand``): an operation byte, the stamp where there is one, the key after its length,
-/// the rest.
+/// The binary form of commands (``StampedCommand``): an operation byte, the stamp if any, the key after its length, the
+/// rest.
 @usableFromInline
 enum CommandTag {
     @usableFromInline static let get: UInt8 = 1

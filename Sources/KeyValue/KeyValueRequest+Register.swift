@@ -1,18 +1,18 @@
 import ProtocolKit
 
-/// Where a plain read or write of one key lies in a request's binary form: all that a replicated register serves.
+/// The location of key and value in an encoded get or put, the only operations that a replicated register serves.
 public struct RegisterAccess: Hashable, Sendable {
     /// Whether it reads; otherwise it writes ``value``.
     public let isRead: Bool
-    /// Where the key lies.
+    /// The byte range of the key.
     public let key: Range<Int>
-    /// Where the value to be written lies; empty for a read.
+    /// The byte range of the value to write; empty for a read.
     public let value: Range<Int>
 }
 
 extension KeyValueRequest {
     /// The request as a read or write of one register; nil for every other operation, for commands of a session and for
-    /// what is malformed.
+    /// malformed requests.
     public var registerAccess: RegisterAccess? {
         payload.withUnsafeBytes { region in
             guard region.count >= 5, region[0] == CommandTag.get || region[0] == CommandTag.put else { return nil }

@@ -2,12 +2,12 @@ import ProtocolKit
 import ByteCoding
 import RESP
 
-/// A key-value command in the binary form in which log and wire carry it: coded once, where it enters the cluster.
+/// A key-value command in its binary form for log and wire. It is encoded once, on entering the cluster.
 public struct KeyValueRequest: Hashable, Sendable {
     /// The binary form.
     public let payload: Bytes
 
-    /// Takes the binary form over, unchecked.
+    /// Wraps a payload without validating it.
     @inlinable
     public init(payload: Bytes) {
         self.payload = payload
@@ -42,8 +42,8 @@ public struct KeyValueRequest: Hashable, Sendable {
         }
     }
 
-    /// Appends a key behind what a request to read it begins with, and returns where the key begins: coding a get of that
-    /// part of the memory copies nothing.
+    /// Appends a get request's header and a key, and returns the key's offset. Encoding a get of that slice then needs
+    /// no copy.
     static func layOutGet(in memory: inout [UInt8], key appendKey: (inout [UInt8]) -> Void) -> Int {
         let start = memory.count + headerBytes
         memory.append(contentsOf: [CommandTag.get, 0, 0, 0, 0])
@@ -52,15 +52,15 @@ public struct KeyValueRequest: Hashable, Sendable {
         return start
     }
 
-    /// A request to put a value under a key of so many bytes, with `filling` in place of both.
+    /// A put request with a key and a value of the given lengths, both consisting of `filling`.
     static func putTemplate(keyBytes: Int, valueBytes: Int, filling: UInt8) -> [UInt8] {
         var request = [UInt8](repeating: filling, count: headerBytes + keyBytes + valueBytes)
         request.withUnsafeMutableBufferPointer { writeHeader(CommandTag.put, keyBytes, at: headerBytes, in: $0) }
         return request
     }
 
-    /// A put whose key and value lie in memory just as a request carries them, a template's copy: coding it copies nothing.
-    /// `change` gets the value to write it.
+    /// Creates a put in a copy of a template, laid out so that encoding it needs no further copy. `change` fills in the
+    /// value.
     ///
     /// - Parameter template: from ``putTemplate(keyBytes:valueBytes:filling:)``, for the key's length.
     static func put(
@@ -93,7 +93,7 @@ public struct KeyValueRequest: Hashable, Sendable {
         }
     }
 
-    /// Whether bytes begin as a request with this tag and a key of this one's length does.
+    /// Whether `whole` starts with the request header for this tag and this key's length.
     private static func begins(_ whole: Bytes, _ tag: UInt8, _ key: Bytes) -> Bool {
         whole.withUnsafeBytes { region in
             region[0] == tag
@@ -101,7 +101,7 @@ public struct KeyValueRequest: Hashable, Sendable {
         }
     }
 
-    /// The request that a key and a value of ``put(key:template:_:)`` lie in; nil for others.
+    /// The encoded request around a key and value from ``put(key:template:_:)``; nil for any others.
     private static func laidOut(_ key: Bytes, _ value: Bytes) -> Bytes? {
         guard let whole = key.joined(to: value, before: headerBytes), begins(whole, CommandTag.put, key) else {
             return nil
@@ -148,7 +148,7 @@ extension KeyValueRequest: ServiceRequest {
     /// Opens a session.
     public static var openSession: KeyValueRequest? { KeyValueRequest(CommandTag.openSession, Bytes()) }
 
-    /// The session whose number is the answer.
+    /// The session whose ID the response contains.
     public static func session(openedBy response: KeyValueResponse) -> SessionID? {
         if case .integer(let id) = response, id > 0 { SessionID(UInt64(id)) } else { nil }
     }
@@ -237,7 +237,7 @@ extension KeyValueRequest: PrefixedRequest {
         encode(into: &writer, behind: 0) { _ in }
     }
 
-    /// Appends the command behind `count` arguments, which `prefix` writes.
+    /// Appends the command after `count` arguments, which `prefix` writes.
     public func encode(into writer: inout ByteWriter, behind count: Int, _ prefix: (inout ByteWriter) -> Void) {
         payload.withUnsafeBytes { region in
             if count == 0, writer.writeWithoutStamp(region) { return }

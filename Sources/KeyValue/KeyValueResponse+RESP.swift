@@ -3,11 +3,11 @@ import ByteCoding
 import RESP
 
 extension KeyValueResponse: ClientResponse {
-    /// The answer that isn't one.
+    /// Creates a refusal.
     @inlinable
     public static func refusal(_ refusal: Refusal) -> KeyValueResponse { .refused(refusal) }
 
-    /// The refusal, if it is one.
+    /// The refusal, or nil for a regular response.
     @inlinable
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }

@@ -11,7 +11,7 @@ public enum KeyValueService: Service {
     public typealias Operation = KeyValueCommand
     /// What users get.
     public typealias Result = KeyValueResponse
-    /// What is kept of an operation until it ends.
+    /// The data retained while an operation is in flight.
     public typealias Note = KeyValueNote
     /// Makes the load.
     public typealias Source = KeyValueSource
@@ -25,7 +25,7 @@ public enum KeyValueService: Service {
     /// Half reads, half writes, as YCSB's workload A.
     public static var defaultMix: String { "get=50,put=50" }
 
-    /// What is kept of an operation.
+    /// Returns the data to retain while an operation is in flight.
     public static func note(of operation: KeyValueCommand) -> KeyValueNote { KeyValueNote(operation) }
 
     /// The kind of an operation.

@@ -49,12 +49,12 @@ public struct KeyValueSnapshot: StateSnapshot {
 }
 
 extension KeyValueStore {
-    /// A frozen copy; costs the table of shards, not their contents.
+    /// A frozen copy; it copies the table of shards, not their contents.
     public func snapshot() -> KeyValueSnapshot {
         KeyValueSnapshot(self)
     }
 
-    /// Takes the next chunk of a snapshot.
+    /// Restores the next chunk of a snapshot.
     public mutating func restore(chunk: Bytes) throws(WireError) {
         try chunk.withUnsafeBytes { (region) throws(WireError) in
             var reader = ByteReader(region)

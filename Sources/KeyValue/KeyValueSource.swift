@@ -20,16 +20,16 @@ public struct KeyValueSource: OperationSource {
     /// The key spaces that the mix writes to, for reads to choose from.
     private let spaces: [KeyValueNaming.Space]
     private var keys: KeySampler
-    /// What values are copied from, where all are of one size.
+    /// The template for values, if all have the same size.
     private let template: [UInt8]?
-    /// What puts are copied from, by the length of their keys; none where values differ in size or are large.
+    /// The templates for puts, indexed by key length; empty if values vary in size or are large.
     private let requests: [[UInt8]]
     private let registers: KeyNames
     private let counters: KeyNames
     private let lists: KeyNames
     private var generator: SeededGenerator
     private var nextIdentity: UInt64
-    /// What the user last saw in each register, for compare-and-set; empty where the mix has none.
+    /// The identity that the user last saw in each register, for compare-and-set; empty where the mix has none.
     private var lastSeen: [UInt64]
 
     /// The source of one user.
@@ -74,8 +74,7 @@ public struct KeyValueSource: OperationSource {
     /// The user's next operation.
     public mutating func next() -> KeyValueCommand { nextNoted().operation }
 
-    /// The user's next operation, and what is kept of it: written down where it is made, so that nothing need be read out
-    /// of the command.
+    /// The user's next operation and its note. They are created together, so the command needn't be parsed.
     public mutating func nextNoted() -> (operation: KeyValueCommand, note: KeyValueNote) {
         let kind = kinds[options.mix.next(&generator)]
         let key = keys.next(&generator)
@@ -114,11 +113,11 @@ public struct KeyValueSource: OperationSource {
         }
     }
 
-    /// Nothing must follow; what was seen is remembered for compare-and-set.
+    /// Records the observed value for compare-and-set. There is never a follow-up.
     public mutating func followUp(
         _ note: KeyValueNote, _ completion: Completion<KeyValueResponse>
     ) -> (operation: KeyValueCommand, delayNanoseconds: UInt64)? {
-        // A number beyond the registers is of another space.
+        // A number beyond the registers belongs to another space.
         guard !lastSeen.isEmpty, let key = note.key.map(Int.init), key < lastSeen.count else { return nil }
         switch (note.kind, completion) {
         case (.get, .answered(.value(let value))):
@@ -197,7 +196,7 @@ public struct KeyValueSource: OperationSource {
         return source.spaces.flatMap { space in (0..<keys).map { .get(key: source.name(space, $0)) } }
     }
 
-    /// The user number that loads: no user of a run has it.
+    /// The user number for preloading, which no real user has.
     private static let loader = (1 << 20) - 2
 }
 

@@ -7,7 +7,7 @@ import RESP
 /// It is cut into shards so that a frozen copy for a snapshot costs little: writing to a shard afterwards copies that
 /// shard's table once, not the whole store.
 public struct KeyValueStore: StateMachine {
-    /// What clients ask.
+    /// The type of client requests.
     public typealias Request = KeyValueRequest
 
     static let shardCount = 256
@@ -112,7 +112,7 @@ public struct KeyValueStore: StateMachine {
         count(Self.itemHash(hash, value), of: position, in: shard)
     }
 
-    /// Counts an item that was written into the digest, in place of what it was before.
+    /// Replaces an item's contribution to the digest after a write.
     private mutating func count(_ digest: UInt64, of position: Int, in shard: Int) {
         itemDigest &+= digest &- shards[shard].items[position].digest
         shards[shard].keep(digest: digest, at: position)
@@ -167,7 +167,7 @@ public struct KeyValueStore: StateMachine {
         return .integer(Int64(length))
     }
 
-    /// Takes over an item of a snapshot.
+    /// Restores an item of a snapshot.
     mutating func restore(key: Bytes, value: Bytes) {
         key.withUnsafeBytes { key in
             value.withUnsafeBytes { write(key, stableHash(key), $0) }

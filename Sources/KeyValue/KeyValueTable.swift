@@ -10,7 +10,7 @@ struct KeyValueTable: Sendable {
         var hash: UInt64
         var key: Bytes
         var value: [UInt8]
-        /// What the owner of the table has computed from the item, kept here so that it needn't do so again.
+        /// A digest of the item, cached for the table's owner.
         var digest: UInt64 = 0
     }
 
@@ -37,7 +37,7 @@ struct KeyValueTable: Sendable {
         place(position: items.count - 1)
     }
 
-    /// Replaces the value at a position, in place where the length is the same and the old one has no other reference.
+    /// Replaces the value at a position, in place if the length is the same and the old one has no other reference.
     mutating func replace(at position: Int, with value: UnsafeRawBufferPointer) {
         if items[position].value.count == value.count {
             items[position].value.withUnsafeMutableBytes { $0.copyMemory(from: value) }

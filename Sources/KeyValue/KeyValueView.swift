@@ -1,12 +1,12 @@
 import ProtocolKit
 import ByteCoding
 
-/// A coded command in place: where its parts lie. Nil where the bytes aren't a command.
+/// A view of an encoded command's parts. Initialisation fails if the bytes aren't a command.
 struct KeyValueView {
     let tag: UInt8
     let stamp: SessionStamp?
     let key: UnsafeRawBufferPointer
-    /// What follows the key.
+    /// The bytes after the key.
     let tail: UnsafeRawBufferPointer
 
     init?(_ region: UnsafeRawBufferPointer) {

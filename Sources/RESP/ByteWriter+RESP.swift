@@ -102,7 +102,7 @@ extension ByteWriter {
         writeLineEnd()
     }
 
-    /// Appends null: a bulk string of no length, or RESP3's own form.
+    /// Appends null: the null bulk string, or RESP3's own form.
     @inlinable
     public mutating func writeNull() {
         write(literal: speaksRESP3 ? "_\r\n" : "$-1\r\n")

@@ -24,7 +24,7 @@ public struct RESPCommand {
         return UnsafeRawBufferPointer(start: base + Int(span.lower), count: Int(span.count))
     }
 
-    /// An argument as bytes of its own.
+    /// A copy of an argument.
     @inlinable
     public func bytes(_ index: Int) -> Bytes {
         Bytes(copying: self[index])

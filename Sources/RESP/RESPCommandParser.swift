@@ -4,7 +4,7 @@ import ByteCoding
 ///
 /// Source: the RESP2 protocol specification of Redis.
 public struct RESPCommandParser {
-    /// What a parse found.
+    /// The result of a parse.
     public enum Step {
         /// A command and the number of bytes it took.
         case command(RESPCommand, consumed: Int)

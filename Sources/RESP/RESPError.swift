@@ -2,16 +2,16 @@
 public enum RESPError: Error, Equatable, Sendable {
     /// A line, bulk string or array longer than its bound.
     case tooLarge(what: String, limit: Int)
-    /// A byte that can't stand where it does.
+    /// A byte that is invalid at its position.
     case unexpectedByte(UInt8, expected: String)
-    /// A length or number that isn't one.
+    /// A malformed length or number.
     case invalidNumber
     /// Arrays nested deeper than the bound.
     case tooDeep(limit: Int)
 }
 
 extension RESPError: CustomStringConvertible {
-    /// What is wrong, in the words that Redis clients show.
+    /// The error message, worded as in Redis.
     public var description: String {
         switch self {
         case .tooLarge(let what, let limit): "Protocol error: \(what) exceeds the limit of \(limit)"

@@ -1,6 +1,6 @@
 import ByteCoding
 
-/// What a server says. Maps and pushes are of RESP3, the rest is RESP2.
+/// A value sent by a server. Maps and pushes are RESP3; the rest is RESP2.
 public enum RESPValue: Hashable, Sendable {
     /// A status line such as `OK`.
     case simple(Bytes)
@@ -14,9 +14,9 @@ public enum RESPValue: Hashable, Sendable {
     case null
     /// An array of values.
     case array([RESPValue])
-    /// The keys and values of a map, by turns.
+    /// The keys and values of a map, alternating.
     case map([RESPValue])
-    /// Something that no request asked for. The first element says what kind it is.
+    /// An unsolicited message, whose first element names its kind.
     case push([RESPValue])
 
     /// The status `OK`; doesn't allocate.

@@ -34,8 +34,7 @@ static inline int clinux_epoll_remove(int epoll, int fd) {
     return epoll_ctl(epoll, EPOLL_CTL_DEL, fd, 0);
 }
 
-// Takes up to 64 ready descriptors, waiting at most so many milliseconds for the first: their tokens and what they are
-// ready for.
+// Stores the tokens and readiness of up to 64 ready descriptors, waiting at most `milliseconds` for the first.
 static inline int clinux_epoll_poll(int epoll, uint64_t *tokens, uint32_t *readiness, int milliseconds) {
     struct epoll_event events[64];
     int count = epoll_wait(epoll, events, 64, milliseconds);

@@ -4,7 +4,7 @@
 /// |---|---|
 /// | `current` | this program |
 /// | `git:HEAD~1` | a revision, built in a work tree of its own |
-/// | `../other` | a folder with the sources, as they are there, built where they are |
+/// | `../other` | a folder with the sources, built in place |
 /// | `./coordbench-old` | an executable |
 package enum BuildSource: Sendable, Hashable, CustomStringConvertible {
     case current
@@ -54,7 +54,7 @@ package enum BuildError: Error, Hashable, Sendable, CustomStringConvertible {
     case notABuild(path: String)
     case noRepository(reason: String)
     case unknownRevision(String, reason: String)
-    /// A program that builds need can't be started.
+    /// A required build tool can't be started.
     case toolMissing(String, reason: String)
     case failed(title: String, log: String, lastLines: String)
     case cannotKeep(path: String, reason: String)

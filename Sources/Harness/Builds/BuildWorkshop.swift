@@ -1,16 +1,16 @@
 import Foundation
 import Glibc
 
-/// Makes programs of build sources, before any clock starts.
+/// Builds the programs to compare, before any measurement starts.
 ///
-/// Revisions are built one after the other in one work tree under `.build/revisions`, so that each builds on what the
-/// last has left; the programs are kept there by commit and not built again.
+/// Revisions are built one after the other in one work tree under `.build/revisions`, so that builds are incremental;
+/// the programs are kept there by commit and not built again.
 package struct BuildWorkshop: Sendable {
     /// A folder of the repository that revisions are looked up in.
     package var repository: String
     package var executable: String
     package var interruption: Interruption
-    /// Told of the progress, since a build takes minutes.
+    /// Receives progress messages, since a build takes minutes.
     package var note: @Sendable (String) -> Void
 
     package init(
@@ -23,7 +23,7 @@ package struct BuildWorkshop: Sendable {
         self.note = note
     }
 
-    /// The program of a source, built where it must be.
+    /// Returns a source's program, building it if necessary.
     ///
     /// - Parameters:
     ///   - system: a system with its options that the program's nodes must know.
@@ -42,7 +42,7 @@ package struct BuildWorkshop: Sendable {
         return BuiltProgram(executable: path, title: title, version: version)
     }
 
-    /// A copy of a program at another path: the same code, and the side effects of being another file.
+    /// Copies a program, so that the same code runs from a different file.
     package static func copy(_ executable: String, to path: String) throws(BuildError) {
         unlink(path)
         do {
@@ -88,7 +88,7 @@ package struct BuildWorkshop: Sendable {
         let tree = "\(cache)/tree"
         try checkOut(commit, in: tree)
         let program = try build(package: tree, title: title, log: "\(cache)/\(short)/build.log")
-        // Renamed when it is whole, so that a copy broken off isn't taken for a program later.
+        // Rename only when complete, so that an interrupted copy isn't later mistaken for a program.
         try Self.copy(program, to: "\(kept).part")
         guard rename("\(kept).part", kept) == 0 else {
             throw .cannotKeep(path: kept, reason: String(cString: strerror(errno)))
@@ -102,7 +102,7 @@ package struct BuildWorkshop: Sendable {
             let ended = try ChildProgram.run(
                 ["git", "-C", tree, "checkout", "--quiet", "--detach", "--force", commit], interruption: interruption)
             guard ended.status != 0 else { return }
-            // A work tree in disorder is made anew.
+            // Recreate a broken work tree.
             try? FileManager.default.removeItem(atPath: tree)
         }
         _ = try git(["worktree", "prune"], or: refuse)

@@ -9,12 +9,11 @@ enum ChildProgram {
         var output: String
     }
 
-    /// Runs a program with its standard output in memory (at most a megabyte is kept), its standard error there too or in
-    /// a file.
+    /// Runs a program and captures its standard output and error, either in memory (at most a megabyte) or in a file.
     ///
     /// - Parameters:
-    ///   - log: the file for both outputs; memory is then empty.
-    ///   - seconds: after which it is ended; nil to wait for ever.
+    ///   - log: the file for both outputs; the returned output is then empty.
+    ///   - seconds: the timeout after which it is killed; nil for none.
     /// - Throws: ``BuildError/toolMissing(_:reason:)`` where it can't be started.
     static func run(
         _ words: [String], log: String? = nil, seconds: Int? = nil, interruption: Interruption? = nil

@@ -9,7 +9,7 @@ public struct CatalogueEntry: Sendable {
     package let subject: PlannedTrial.Subject
     /// Starts nodes and drives a load on them; nil for subjects without nodes that exchange messages.
     package let cluster: ClusterEntry?
-    /// Drives a load on servers, also where they run elsewhere; nil for subjects without servers.
+    /// Drives a load on servers, including external ones; nil for subjects without servers.
     let client: ClusterEntry?
     package let aliases: [String]
     /// Runs a trial on it; nil for a system that can only be planned.
@@ -28,7 +28,7 @@ public struct CatalogueEntry: Sendable {
         check = { options throws(OptionError) in try cluster.checkOptions(options, nil) }
     }
 
-    /// Servers that run elsewhere, under any of these names, and are loaded as the clients of `client` do it.
+    /// An entry for external servers, known by any of these names and driven by the clients of `client`.
     package init(elsewhere descriptor: SystemDescriptor, aliases: [String], client: ClusterEntry) {
         self.descriptor = descriptor
         service = client.service
@@ -44,7 +44,7 @@ public struct CatalogueEntry: Sendable {
     ///
     /// - Parameters:
     ///   - run: runs a trial on it.
-    ///   - check: a family's own check of options; where there is none they are checked against the descriptor.
+    ///   - check: a family's own check of options; if nil, they are checked against the descriptor.
     package init(
         descriptor: SystemDescriptor, service: ServiceFacts, subject: PlannedTrial.Subject,
         run: TrialRun? = nil, check: (@Sendable (VariantOptions) throws(OptionError) -> Void)? = nil
@@ -74,8 +74,8 @@ package struct ServiceFacts: Sendable, Hashable, Codable {
     package var kinds: [String]
     package var defaultMix: String
 
-    /// The operations on a lock among threads: `acquire` has it alone, `read` shares it with other readers where the
-    /// lock can.
+    /// The operations on a lock among threads: `acquire` takes it exclusively, `read` shares it with other readers if
+    /// the lock supports that.
     package static let threadLock = ServiceFacts(
         name: "thread-lock", kinds: ["acquire", "read"], defaultMix: "acquire")
     /// The operations on a stack among threads: an update is a push or a pop.

@@ -19,9 +19,9 @@ package struct CatalogueListing: Codable, Sendable {
         package var fewestNodes: Int
         package var mostNodes: Int
         package var options: [Option]
-        /// The parts that the default number of nodes play; none where all play the same.
+        /// The roles in a cluster of the default size; empty if all nodes have the same role.
         package var roles: [Role]
-        /// The failures that so many nodes tolerate with default options, in words.
+        /// The failures that a cluster of the default size tolerates with default options, in words.
         package var bears: [String]
         /// The assumptions of the algorithm, in words.
         package var reliesOn: [String]
@@ -58,14 +58,14 @@ package struct CatalogueListing: Codable, Sendable {
 
     package var systems: [System]
 
-    /// The listing of a catalogue, of one family where given.
+    /// Lists a catalogue, optionally restricted to one family.
     package init(_ catalogue: SystemCatalogue, family: SystemDescriptor.Family? = nil) {
         systems = SystemDescriptor.Family.allCases.filter { family == nil || $0 == family }.flatMap { family in
             catalogue.entries(of: family).map(System.init)
         }
     }
 
-    /// Only the system of this name, where it is in the listing.
+    /// The listing restricted to the system of this name.
     package func only(_ name: String) -> CatalogueListing {
         var copy = self
         copy.systems = systems.filter { $0.name == name }
@@ -97,7 +97,7 @@ extension CatalogueListing.System {
             mutations: descriptor.mutations.map { CatalogueListing.Fault(name: $0.name, breaks: $0.breaks) })
     }
 
-    /// The parts with the nodes that play them, in the order in which they come first.
+    /// The roles with their nodes, in order of first appearance.
     private static func roles(_ names: [String?]) -> [CatalogueListing.Role] {
         var roles: [CatalogueListing.Role] = []
         for (node, name) in names.enumerated() {

@@ -10,8 +10,7 @@ extension ClusterEntry {
         try CostAudit.run(simulated, variant: variant, nodes: nodes, allocatedBytes: allocatedBytes)
     }
 
-    /// Runs seeds of the simulator under faults of every kind, on so many nodes, with so many operations each; once
-    /// `isCancelled` says so, no more are started.
+    /// Simulates a range of seeds under faults of every kind. No further seed starts once `isCancelled` returns true.
     package func simulate(
         _ variant: VariantOptions, _ nodes: Int, _ seeds: ClosedRange<UInt64>, _ operations: Int,
         _ isCancelled: @escaping @Sendable () -> Bool

@@ -9,22 +9,22 @@ import Workload
 /// A system whose nodes exchange messages, as the harness uses it.
 ///
 /// The initialiser is the one place where the system's concrete type is known: every closure that starts its nodes or
-/// drives a load on it is formed there, so that all below is specialised for the system and nothing on a hot path is
-/// dynamic.
+/// drives a load on it is formed there, so that everything it calls is specialised for the system and nothing on a hot
+/// path is dynamic.
 public struct ClusterEntry: Sendable {
     package let descriptor: SystemDescriptor
     package let service: ServiceFacts
     /// Whether the nodes take the service's own commands.
     package let takesServiceCommands: Bool
-    /// The specified cost of each kind of operation with these options and so many nodes.
+    /// The specified cost of each kind of operation for the given options and cluster size.
     package let costs: @Sendable (VariantOptions, Int) throws(OptionError) -> [OperationCost]
     /// The promise to clients with these options.
     package let promise: @Sendable (VariantOptions) throws(OptionError) -> any ServicePromise
-    /// The failures that so many nodes tolerate with these options.
+    /// The failures tolerated with the given options and cluster size.
     package let faultModel: @Sendable (VariantOptions, Int) throws(OptionError) -> FaultModel
     /// Whether Redis servers can take its nodes' place.
     package let runsOnRedis: Bool
-    /// The part that each of so many nodes plays with these options.
+    /// Each node's role for the given options and cluster size.
     let roles: @Sendable (VariantOptions, Int) throws(OptionError) -> [String?]
     /// Options that make rare paths common, drawn from a seed.
     package let rareOptions: @Sendable (UInt64) -> VariantOptions
@@ -33,7 +33,7 @@ public struct ClusterEntry: Sendable {
     package let simulated: SimulatedSystem
     /// Checks options and the name of a planted fault.
     package let checkOptions: @Sendable (VariantOptions, String?) throws(OptionError) -> Void
-    /// Checks that options go with a number of nodes.
+    /// Checks that options are valid for a number of nodes.
     package let checkNodes: @Sendable (VariantOptions, Int) throws(OptionError) -> Void
     /// Makes the clients and the load of a trial on it.
     let makeSession:
@@ -107,9 +107,9 @@ public struct ClusterEntry: Sendable {
     /// Runs a whole cluster until a stop is asked for.
     ///
     /// - Parameters:
-    ///   - announce: is told the nodes once they serve.
-    ///   - warn: is told of every node that ends, and why.
-    /// - Throws: what keeps the cluster from starting, and `RuntimeError.allNodesEnded` once no node is left.
+    ///   - announce: called with the nodes once they serve.
+    ///   - warn: called with the reason whenever a node exits.
+    /// - Throws: any error that keeps the cluster from starting, and `RuntimeError.allNodesEnded` once no node is left.
     package func serve(
         _ request: ServeRequest, _ interruption: Interruption, announce: ([ServedNode]) -> Void,
         warn: (String) -> Void
@@ -121,7 +121,7 @@ public struct ClusterEntry: Sendable {
             defer { cluster.stop() }
             try serve(cluster, interruption, announce, warn)
         } catch {
-            // An end on request is no failure.
+            // A requested stop isn't a failure.
             guard interruption.isRequested else { throw error }
         }
     }
@@ -147,7 +147,7 @@ public struct ClusterEntry: Sendable {
         }
     }
 
-    /// Starts the cluster on what its folder holds.
+    /// Starts the cluster from the state in its folder.
     private func start(_ request: ServeRequest, _ interruption: Interruption) throws -> any RunningCluster {
         guard request.durability != .memory else {
             return try start(request, interruption, number: MonotonicClock.wall())

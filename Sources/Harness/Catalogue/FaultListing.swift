@@ -2,13 +2,13 @@ import LoopbackRuntime
 import ProtocolKit
 import Records
 
-/// All faults that runs and simulations can suffer, as `coordbench list faults` shows them.
+/// All faults that runs and simulations can inject, as `coordbench list faults` shows them.
 package struct FaultListing: Codable, Sendable {
     package struct Entry: Codable, Sendable {
         /// An example, as flags and scenarios take it.
         package var fault: String
         package var meaning: String
-        /// Whether real nodes can suffer it; simulated ones can suffer all.
+        /// Whether real runs support the fault. Simulations support all faults.
         package var isForRuns: Bool
     }
 

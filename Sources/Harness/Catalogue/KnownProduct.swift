@@ -1,4 +1,4 @@
-/// Names that people type for what coordbench doesn't run, and where these lead.
+/// Products that users may ask for but coordbench doesn't run, with the closest system for each.
 enum KnownProduct {
     private static let pointers: [(names: [String], advice: String)] = [
         (
@@ -22,7 +22,7 @@ enum KnownProduct {
         (["memcached"], "doesn't speak the Redis protocol; how its clients place keys is here as 'ring'"),
     ]
 
-    /// The end of a sentence about a name that is no system's; nil for one that isn't known either.
+    /// The hint to append to an unknown-system error; nil if the name isn't a known product.
     static func pointer(from name: String) -> String? {
         pointers.first { $0.names.contains(name.lowercased()) }.map { "; \(name.lowercased()) \($0.advice)." }
     }

@@ -6,8 +6,8 @@ import Workload
 
 /// Simulates the known failure cases of locks with leases.
 ///
-/// Three clients contend for one lock. The load is the same in all cases, and nothing else goes wrong. Half of the holds end
-/// with a write to the guarded resource, where the locks have tokens.
+/// Three clients contend for one lock. The load is the same in all cases, and nothing else goes wrong. Half of the
+/// holds end with a write to the guarded resource, if the locks have tokens.
 enum LockFailureCases {
     private static let seeds: ClosedRange<UInt64> = 1...5
     private static let lease = UInt64.milliseconds(100)
@@ -43,7 +43,7 @@ enum LockFailureCases {
         return options
     }
 
-    /// Strikes ten times.
+    /// A script that injects the failure ten times.
     private static func script(_ failure: LockFailureRecord.Case) -> [ScheduledFault] {
         (0..<10).flatMap { strike -> [ScheduledFault] in
             let start = UInt64.milliseconds(70) + UInt64(strike) * 4 * lease
@@ -86,7 +86,7 @@ extension LockFailureRecord {
 
 extension SystemCatalogue {
     /// The results of a variant in the known failure cases of locks. Empty for other systems, and for locks whose
-    /// clients sit at the nodes.
+    /// clients are co-located with the nodes.
     ///
     /// - Throws: ``CatalogueError`` for a system without nodes, `OptionError` for options that it doesn't have.
     package func lockFailures(_ variant: Variant) throws -> [LockFailureRecord] {

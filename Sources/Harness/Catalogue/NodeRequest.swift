@@ -16,13 +16,13 @@ package struct NodeRequest: Sendable {
     }
 }
 
-/// The settings of a cluster to play with (`coordbench serve`).
+/// The settings of a cluster for interactive use (`coordbench serve`).
 package struct ServeRequest: Sendable, Hashable {
     package var options: VariantOptions
     package var nodes: Int
     package var durability: Durability
     package var isolation: PlannedTrial.Isolation
-    /// The first node's client port, the others' follow; 0 takes free ones.
+    /// The first node's client port, followed consecutively by the others; 0 picks free ports.
     package var clientPort: UInt16
     package var host: String
     package var dataFolder: String

@@ -91,7 +91,7 @@ enum PlacementRun {
         record.setExtra("keys_moved_in_vain", Double(strays) / Double(result.keys))
     }
 
-    /// The abilities of the function, so that a report made from the record alone can say which one fits.
+    /// The capabilities of the function, so that a report made from the record alone can say which one fits.
     private static func note(_ facts: PlacementFacts, in record: inout TrialRecord) {
         record.setExtra("removes_any_node", facts.removal == .anyNode ? 1 : 0)
         record.setExtra("takes_weights", facts.takesWeights ? 1 : 0)

@@ -18,7 +18,7 @@ package final class ServedFolder {
     ///
     /// - Parameters:
     ///   - named: the folder that the user names, or nil.
-    ///   - system: what the cluster runs, for a process that wants the same folder.
+    ///   - system: the system's name, shown to other processes that find the folder locked.
     /// - Throws: `RuntimeError.inUse` where another process serves from it, `RecordError` where it can't be made.
     package init(_ named: String?, serving system: String) throws {
         isTemporary = named == nil
@@ -35,12 +35,12 @@ package final class ServedFolder {
         Self.awaitNodes(in: path, nanoseconds: 10_000_000_000)
     }
 
-    /// How many nodes the cluster has that was served from here before; nil for a new folder.
+    /// The size of the cluster previously served from this folder; nil for a new folder.
     package var servedNodes: Int? {
         get throws { try ClusterRecord.read(folder: path)?.nodes }
     }
 
-    /// Lets others have the folder, and removes it if it is temporary.
+    /// Unlocks the folder, and removes it if it is temporary.
     package func release() {
         if isTemporary { FileTree.remove(path) }
         lock.release()

@@ -17,14 +17,14 @@ extension CostAuditRecord {
 }
 
 extension SystemCatalogue {
-    /// Audits a variant of a cluster system with 3, 5 and 7 nodes, those that it and its options take; with the fewest
-    /// that they take where they take none of these.
+    /// Audits a variant of a cluster system with 3, 5 and 7 nodes, skipping unsupported sizes. If it supports none of
+    /// them, its smallest size is used.
     ///
     /// - Throws: ``CatalogueError`` for a system without nodes, `OptionError` for options that it doesn't have.
     ///
     /// - Parameters:
-    ///   - nodes: other numbers of nodes than these; each must go with the system and its options.
-    ///   - allocatedBytes: reads the allocator, where its bytes are to be counted.
+    ///   - nodes: the cluster sizes to use instead; each must be valid for the system and its options.
+    ///   - allocatedBytes: reads the allocator, if its bytes are to be counted.
     package func audit(
         _ variant: Variant, nodes: [Int] = [], allocatedBytes: AllocatedBytes? = nil
     ) throws -> [CostAuditRecord] {
@@ -32,7 +32,7 @@ extension SystemCatalogue {
         var counts = nodes
         if counts.isEmpty {
             let fitting = entry.descriptor.nodeRange.filter { (try? entry.checkNodes(variant.options, $0)) != nil }
-            // Options that go with no number of nodes at all are refused with the rule that they break.
+            // If the options are invalid for every cluster size, report the rule that they break.
             if fitting.isEmpty { try entry.checkNodes(variant.options, entry.descriptor.defaultNodes) }
             counts = CostAuditRecord.nodeCounts.filter(fitting.contains)
             if counts.isEmpty { counts = Array(fitting.prefix(1)) }

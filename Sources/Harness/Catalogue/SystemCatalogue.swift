@@ -61,7 +61,7 @@ package enum CatalogueError: Error, Hashable, Sendable, CustomStringConvertible 
     case unknownSystem(String, valid: [String])
     /// The system has no nodes that exchange messages.
     case noCluster(String, valid: [String])
-    /// The system has nothing that runs it in this build.
+    /// This build can't run the system.
     case cannotRun(String)
 
     package var description: String {

@@ -70,7 +70,7 @@ private struct SystemPage {
         return tables.filter { !$0.rows.isEmpty }
     }
 
-    /// Kinds of the same cost share a row. A column that says nothing is left out.
+    /// Kinds of the same cost share a row. Uninformative columns are omitted.
     private var costs: Table {
         var rows: [(kinds: [String], cost: OperationCost)] = []
         for cost in system.costs {

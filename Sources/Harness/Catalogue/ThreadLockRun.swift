@@ -16,7 +16,7 @@ extension CatalogueEntry {
 
 /// Runs a planned trial of a lock among threads, and makes its record.
 enum ThreadLockRun {
-    /// A thread's intervals, in a histogram for each sort.
+    /// A thread's intervals, in a histogram for each kind.
     struct HistogramSink: LatencySink {
         var histograms = [LatencyHistogram](repeating: LatencyHistogram(), count: ThreadLockInterval.allCases.count)
 
@@ -115,7 +115,7 @@ enum ThreadLockRun {
             "threads_per_1000_acquisitions", WaiterFairness.meanWorkingSet(clientsInGrantOrder: order, window: 1_000))
     }
 
-    /// Warns where threads share processors.
+    /// Warns if threads share processors.
     static func warnOfCrowding(_ record: inout TrialRecord) {
         guard let processors = record.host?.processorCount, record.plan.clients > processors else { return }
         record.warnings.append(

@@ -5,15 +5,15 @@ import Records
 ///
 /// Every block runs every cell once, with A, B and the control A'. Their clusters run at the same time and are loaded
 /// in turns of a fraction of a second (``TurnTaking``), so that disturbances of the machine affect all of them equally.
-/// Trials that can't take turns run one after the other. Each block starts new clusters, so that the luck of a process
-/// (its place in memory, its neighbours in a cache) is drawn again. Orders are drawn by the seed (``BlockOrder``). The
-/// control is A again: where it differs from A, the machine can't be trusted with a comparison.
+/// Trials that can't take turns run one after the other. Each block starts new clusters, so that per-process effects
+/// (memory layout, cache neighbours) are randomised again. Orders are drawn by the seed (``BlockOrder``). The control
+/// is A again: if it differs from A, the machine can't be trusted with a comparison.
 package struct PairedDesign: Sendable, Codable {
     package struct Side: Sendable, Hashable, Codable {
         /// The side in words: a variant, or a build.
         package var label: String
         package var executable: String
-        /// More arguments for its nodes, as a planted slowdown.
+        /// Extra arguments for its nodes, such as a planted slowdown.
         package var nodeArguments: [String]
 
         package init(label: String, executable: String, nodeArguments: [String] = []) {
@@ -31,9 +31,9 @@ package struct PairedDesign: Sendable, Codable {
     }
 
     package enum Length: Sendable, Hashable, Codable {
-        /// So many blocks, besides the one that warms up.
+        /// A fixed number of blocks, excluding the warm-up block.
         case blocks(Int)
-        /// As many blocks as end in this time, nanoseconds, by the length that blocks turn out to have.
+        /// As many blocks as fit into this time, based on their measured duration.
         case time(nanoseconds: UInt64)
     }
 
@@ -42,12 +42,12 @@ package struct PairedDesign: Sendable, Codable {
     package var b: Side
     package var cells: [Cell]
     package var length: Length
-    /// So many blocks are run at least, where a time says how long it goes on.
+    /// The minimum number of blocks when the length is given as a time.
     package var fewestBlocks = 1
     package var seed: UInt64
-    /// Whether A and B are two programs, or may be: then each arm's nodes run from a copy of their own.
+    /// Whether A and B may be different programs. If so, each arm's nodes run from a separate copy.
     package var comparesBuilds: Bool
-    /// How long a turn is about, where trials are measured in turns; nanoseconds.
+    /// The approximate length of a turn, for trials that are measured in turns.
     package var turnNanoseconds = TurnTaking.usualTurnNanoseconds
     /// Whether a block before the first is run and left out of the analysis.
     package var hasWarmUpBlock = true
@@ -59,7 +59,7 @@ package struct PairedDesign: Sendable, Codable {
 
     /// A design that compares the trials of two plans, the first of one with the first of the other, and so on.
     ///
-    /// - Parameter comparesBuilds: whether A and B are two programs; nil where that follows from the sides.
+    /// - Parameter comparesBuilds: whether A and B are two programs; nil to infer it from the sides.
     /// - Throws: ``PairedDesignError`` where the plans can't be compared.
     package init(
         a: Side, _ first: [PlannedTrial], b: Side, _ second: [PlannedTrial], length: Length, seed: UInt64,
@@ -93,7 +93,7 @@ package struct PairedDesign: Sendable, Codable {
         for (index, cell) in cells.enumerated() {
             // Each cell is balanced by itself.
             let order = BlockOrder(of: arms.count, seed: seed &+ UInt64(index) &* 0x9E37_79B9_7F4A_7C15)
-            // The block that warms up is none of the balanced ones.
+            // The warm-up block doesn't count towards the balance.
             for turn in order.order(ofBlock: max(0, block - 1)) {
                 let arm = arms[turn]
                 var trial = arm == .b ? cell.b : cell.a

@@ -3,10 +3,10 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// Told of the progress of a paired comparison.
+/// An observer of a paired comparison's progress.
 package protocol PairedProgress {
     func began(_ design: PairedDesign)
-    /// A trial of a block begins; about so many blocks there are, and so much time is left.
+    /// Called when a trial begins, with estimates of the number of blocks and the remaining time.
     func began(_ trial: PlannedTrial, ofBlocks blocks: Int, leftNanoseconds: UInt64)
     func ended(_ trial: PlannedTrial, _ record: TrialRecord)
     func ended()
@@ -91,7 +91,7 @@ package struct PairedRun {
     }
 }
 
-/// The order of things in a paired run, apart from clusters and files, so that it can be tested without them.
+/// The scheduling logic of a paired run, separated from clusters and files for testing.
 struct BlockLoop<Result> {
     struct Outcome {
         /// How many trials it would have been without an interruption.
@@ -101,7 +101,7 @@ struct BlockLoop<Result> {
     }
 
     let design: PairedDesign
-    /// Nanoseconds that never go back.
+    /// A monotonic clock in nanoseconds.
     let now: () -> UInt64
     /// Runs a cell's trials in turns; nil for those that were stopped before they had measured.
     let together: ([PlannedTrial]) throws(TurnTaking.Failure) -> [Result?]
@@ -109,7 +109,7 @@ struct BlockLoop<Result> {
     let perform: (PlannedTrial) throws -> Result?
     let save: (PlannedTrial, Result) throws -> Void
 
-    /// Runs the blocks. `began` is told each trial, how many blocks there are about, and the time left about.
+    /// Runs the blocks. `began` receives each trial with estimates of the number of blocks and the remaining time.
     func run(
         _ interruption: Interruption, began: (PlannedTrial, Int, UInt64) -> Void
     ) throws -> Outcome {
@@ -138,7 +138,7 @@ struct BlockLoop<Result> {
             }
             block += 1
         }
-        // Asked for within the last trial: that one was cut short.
+        // A stop requested during the last trial has cut that trial short.
         outcome.isInterrupted = interruption.isRequested
         return outcome
     }
@@ -154,7 +154,7 @@ struct BlockLoop<Result> {
         }
     }
 
-    /// The trials that run at one time: a cell's trials together where they can take turns, else each by itself.
+    /// Groups the trials into steps: a cell's trials run together if they can take turns, otherwise one by one.
     private func steps(_ trials: [PlannedTrial]) -> [[PlannedTrial]] {
         var steps: [[PlannedTrial]] = []
         for cell in 1...design.cells.count {
@@ -164,7 +164,7 @@ struct BlockLoop<Result> {
         return steps
     }
 
-    /// Runs and keeps what runs at one time.
+    /// Runs the trials of one step and saves their results.
     ///
     /// - Returns: whether there is more to come.
     private func take(_ step: [PlannedTrial], _ outcome: inout Outcome) throws -> Bool {

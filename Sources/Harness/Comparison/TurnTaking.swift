@@ -5,7 +5,7 @@ import Synchronization
 
 /// Trials that are measured at the same time, turn by turn: all their clusters are up, and the load moves from one to
 /// the next every fraction of a second. So disturbances of the machine affect all of them equally, and differences
-/// between their figures are their own.
+/// between their figures come from the systems themselves.
 package struct TurnTaking: Sendable {
     package struct Member: Sendable {
         package var plan: PlannedTrial
@@ -24,17 +24,17 @@ package struct TurnTaking: Sendable {
 
     /// The systems that the plans' names stand for.
     package var catalogue: SystemCatalogue
-    /// How long a turn's window is about, nanoseconds; the members' whole windows are divided into equal ones.
+    /// The approximate length of a turn's window. Each member's total window is divided into equal turns.
     package var turnNanoseconds: UInt64
     package var seed: UInt64
-    /// Told of each round that is over, from 1.
+    /// Called after each round with its number, from 1.
     var onRound: (@Sendable (Int) -> Void)?
 
-    /// How long a turn is where nothing is said.
+    /// The default length of a turn.
     package static let usualTurnNanoseconds: UInt64 = 50_000_000
 
-    /// The load starts before a turn's window, so that it is at its full rate there: by this share of the turn, at most
-    /// ``longestRunUp``.
+    /// The ramp-up before a turn's window is the turn's length divided by this, at most ``longestRunUp``. It lets the
+    /// load reach its full rate.
     private static let runUpShare: UInt64 = 5
     private static let longestRunUp: UInt64 = 20_000_000
 
@@ -45,7 +45,7 @@ package struct TurnTaking: Sendable {
         self.seed = seed
     }
 
-    /// Whether a trial can be measured in turns: servers under a load that is the same all the time.
+    /// Whether a trial can be measured in turns: it needs servers and a steady load.
     package static func canTake(_ trial: PlannedTrial) -> Bool {
         (trial.subject == .cluster || trial.subject == .external) && trial.canRest
     }
@@ -55,8 +55,8 @@ package struct TurnTaking: Sendable {
         max(1, Int((Double(trial.windowNanoseconds) / Double(turnNanoseconds)).rounded()))
     }
 
-    /// Runs the trials, the load from the calling thread; clusters are started and ended at the same time. The first turn
-    /// of each is the warm-up, the others come in rounds whose orders are drawn (``BlockOrder``).
+    /// Runs the trials, driving the load from the calling thread. The clusters start and stop concurrently. Each
+    /// trial's first turn is its warm-up; the others run in rounds of randomised order (``BlockOrder``).
     ///
     /// - Returns: a record for each, or nil for those that were stopped before they had measured anything.
     package func run(_ members: [Member], interruption: Interruption) throws -> [TrialRecord?] {
@@ -75,7 +75,7 @@ package struct TurnTaking: Sendable {
         do throws(Failure) {
             held = try atOnce(members.count) { place in try hold(members[place], turns: turns) }
         } catch {
-            // An end on request is no failure.
+            // A requested stop isn't a failure.
             if interruption.isRequested { return members.map { _ in nil } }
             throw error
         }
@@ -134,7 +134,7 @@ package struct TurnTaking: Sendable {
     }
 }
 
-/// Does something for each of so many places, on threads at the same time.
+/// Runs `work` concurrently for each index below `count`.
 private func atOnce<Result: Sendable>(_ count: Int, _ work: @Sendable (Int) -> Result) -> [Result] {
     let results = Mutex<[Result?]>(Array(repeating: nil, count: count))
     DispatchQueue.concurrentPerform(iterations: count) { place in
@@ -144,9 +144,9 @@ private func atOnce<Result: Sendable>(_ count: Int, _ work: @Sendable (Int) -> R
     return results.withLock { $0.compactMap { $0 } }
 }
 
-/// Does something that may fail for each of so many places, on threads at the same time.
+/// Runs throwing `work` concurrently for each index below `count`.
 ///
-/// - Throws: the first place's failure; the results of the others are dropped.
+/// - Throws: the failure with the lowest index; the results of the others are dropped.
 private func atOnce<Result: Sendable>(
     _ count: Int, _ work: @Sendable (Int) throws -> Result
 ) throws(TurnTaking.Failure) -> [Result] {

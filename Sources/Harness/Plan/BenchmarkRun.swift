@@ -3,7 +3,7 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// Runs a plan into a results folder: the machine is looked at first, then every trial's record is saved as soon as the
+/// Runs a plan into a results folder: the machine is measured first, then every trial's record is saved as soon as the
 /// trial has ended.
 package struct BenchmarkRun {
     package var plan: Plan
@@ -19,9 +19,9 @@ package struct BenchmarkRun {
     /// The path of this program, for nodes in processes of their own.
     package var executable: String
     package var passwords = ServerPasswords()
-    /// Lets others see how far the trial under way is.
+    /// Publishes the progress of the running trial.
     package var live: LiveTrial?
-    /// The results of an earlier run of this plan that was broken off. Its complete trials are taken as they are.
+    /// The results of an earlier, interrupted run of this plan. Its complete trials are reused.
     package var earlier: LoadedResults?
     /// Shows the user a warning that belongs to no record.
     package var note: @Sendable (String) -> Void = { _ in }
@@ -75,7 +75,7 @@ package struct BenchmarkRun {
         let outcome = try trials.run(plan, interruption: interruption, progress: progress)
         let isCut = outcome.isInterrupted || outcome.failure != nil
         if plan.trials.contains(where: { $0.search != nil }) {
-            // How many trials a search takes is known only now; one that was broken off lacks one at least.
+            // The number of trials in a search is known only now. An interrupted search lacks at least one.
             results.setPlannedTrials(max(plan.trials.count, outcome.results.count + (isCut ? 1 : 0)))
         }
         let variants = isCut ? [] : try clusterVariants
@@ -89,7 +89,7 @@ package struct BenchmarkRun {
 }
 
 extension BenchmarkRun {
-    /// The results folder: a new one, or that of the run that goes on.
+    /// The results folder: a new one, or that of the resumed run.
     private func results(in place: RunPlace) throws(RecordError) -> ResultsFolder {
         guard var run = earlier?.run else {
             return try ResultsFolder.reserve(
@@ -102,8 +102,7 @@ extension BenchmarkRun {
         return try ResultsFolder.resume(place, run: run)
     }
 
-    /// Every variant of the plan that has nodes, once: simulations show what its operations cost, and what locks do when
-    /// something fails.
+    /// The plan's distinct cluster variants, whose operation costs and lock failure cases are simulated.
     private var clusterVariants: [Variant] {
         get throws {
             var variants: [String] = []
@@ -141,7 +140,7 @@ package enum RunJudgement: Sendable, Hashable {
         _ records: [TrialRecord], audits: [CostAuditRecord] = [], thresholds: [ThresholdResult], isInterrupted: Bool
     ) {
         let searches = SaturationOutcome.all(in: records)
-        // A search drives a system past what it can do: only the trial that its answer rests on must be sound.
+        // A search deliberately overloads the system, so only the trial behind its result must be valid.
         let relied = records.filter { $0.plan.search == nil } + searches.compactMap(\.best)
         if records.contains(where: { $0.verdict.isViolated }) || audits.contains(where: { !$0.isEqual }) {
             self = .violated

@@ -42,7 +42,7 @@ package final class Interruption: Sendable {
     /// How long each wait may still take after a stop was asked for, in nanoseconds.
     static let graceNanoseconds: UInt64 = 200_000_000
 
-    /// Waits so long at most. A request to stop ends the wait; after one there is only ``graceNanoseconds``.
+    /// Returns a timeout that a stop request cancels. After a stop request it is at most ``graceNanoseconds``.
     func patience(nanoseconds: UInt64) -> Patience {
         isRequested
             ? Patience(nanoseconds: min(nanoseconds, Self.graceNanoseconds))

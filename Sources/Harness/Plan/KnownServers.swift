@@ -11,13 +11,13 @@ package struct ServerIdentity: Sendable, Hashable {
     /// How durable its answers are; nil where it doesn't say.
     package var durability: Durability?
 
-    /// Servers that say that they are Redis, for their clients' sake, and name themselves beside it.
+    /// Servers that identify as Redis for compatibility and also report their own name.
     private static let relatives = ["valkey", "dragonfly", "keydb", "kvrocks"]
 
     /// All names that such a server may have.
     package static let names = ["redis"] + relatives
 
-    /// Reads the answer to `INFO`; nil where it doesn't tell.
+    /// Parses the response to `INFO`; nil if it doesn't identify the server.
     init?(facts: [String: String]) {
         if let system = facts["system"], facts["coordbench_wire_version"] != nil {
             self.system = system
@@ -28,7 +28,7 @@ package struct ServerIdentity: Sendable, Hashable {
         guard relative != nil || facts["redis_version"] != nil else { return nil }
         system = relative ?? "redis"
         version = facts["\(system)_version"] ?? facts["redis_version"]
-        // Whether a log is synced before the answer, only the configuration tells.
+        // Only the configuration shows whether the log is synced before a response.
         durability = facts["aof_enabled"].map { $0 == "1" ? .buffered : .memory }
     }
 
@@ -41,24 +41,24 @@ package struct ServerIdentity: Sendable, Hashable {
 package struct KnownServers: Sendable {
     private var identities: [String: ServerIdentity] = [:]
 
-    /// Nothing is known, as where nothing is run.
+    /// No known servers, for plans that aren't run.
     package static let none = KnownServers()
 
     private init() {}
 
-    /// Servers of which this is known, by address.
+    /// Creates a set of known identities, keyed by address.
     init(_ identities: [String: ServerIdentity]) { self.identities = identities }
 
     /// Asks all servers that scenarios name.
     ///
-    /// - Throws: ``TrialError`` where one doesn't answer or refuses the login, `RuntimeError` for what is no address.
+    /// - Throws: ``TrialError`` where one doesn't answer or refuses the login, `RuntimeError` for an invalid address.
     package init(of scenarios: [Scenario], passwords: ServerPasswords) throws {
         for address in scenarios.flatMap(\.matrices).flatMap(\.connect).map(\.value) where identities[address] == nil {
             identities[address] = try Self.ask(address, passwords)
         }
     }
 
-    /// The identity of the server at an address; nil where it doesn't tell.
+    /// The identity of the server at an address; nil if unknown.
     package subscript(address: String) -> ServerIdentity? { identities[address] }
 
     private static func ask(_ text: String, _ passwords: ServerPasswords) throws -> ServerIdentity? {

@@ -38,7 +38,7 @@ extension MatrixExpansion {
         try setSearch(of: &trial)
     }
 
-    /// A search takes many trials, and what it has to know of each is one figure.
+    /// Shortens the default window, because a search runs many trials and needs only one figure from each.
     private func setShortWindow(of trial: inout PlannedTrial, _ one: TrialMatrix) {
         if one.duration.isEmpty { trial.windowNanoseconds = SaturationRequest.usualWindowNanoseconds }
         if one.warmUp.isEmpty { trial.warmUpNanoseconds = SaturationRequest.usualWarmUpNanoseconds }
@@ -71,7 +71,7 @@ extension MatrixExpansion {
         throw ScenarioError("think time belongs to a closed loop; leave it or rate out", at: think.place)
     }
 
-    /// The window is the trace's own length where none was asked for, and no longer than that where one was.
+    /// Sets a trace as the arrival process. The window defaults to the trace's length and can't exceed it.
     private func setTrace(
         _ path: String, rate: Double?, at place: ScenarioPlace, of trial: inout PlannedTrial, _ one: TrialMatrix
     ) throws(ScenarioError) {
@@ -94,7 +94,7 @@ extension MatrixExpansion {
         }
     }
 
-    /// As of a duration that is asked for.
+    /// The same minimum as for an explicit duration.
     private static var shortestWindow: UInt64 { 10_000_000 }
 
     private func setShape(
@@ -114,7 +114,7 @@ extension MatrixExpansion {
 
     // MARK: Searches
 
-    /// The rate that a search begins with where none is given; nil without a search.
+    /// The starting rate of a search; nil without a search.
     private func searchedRate(
         _ trial: PlannedTrial, _ one: TrialMatrix
     ) throws(ScenarioError) -> Placed<Double>? {

@@ -4,7 +4,7 @@ import Workload
 
 /// Makes the trials of one matrix: for every combination of settings a cell with one trial for each system.
 ///
-/// A combination is a matrix of one value a setting.
+/// A combination is a matrix with one value per setting.
 struct MatrixExpansion {
     let matrix: TrialMatrix
     private let group: String
@@ -18,7 +18,7 @@ struct MatrixExpansion {
         self.servers = servers
     }
 
-    /// The cells in the order that ``Plan`` states. Settings that mean nothing to a system (the durability of a lock
+    /// The cells in the order that ``Plan`` states. Settings that don't apply to a system (the durability of a lock
     /// among threads) don't multiply its trials.
     func cells() throws(ScenarioError) -> [[PlannedTrial]] {
         var systems: [(name: Placed<Variant>, entry: CatalogueEntry)] = []
@@ -63,7 +63,7 @@ struct MatrixExpansion {
         return systems
     }
 
-    /// A server is measured as what it is, or by a system whose clients need no more than Redis.
+    /// Checks that the named system matches the server, or that its clients need only Redis commands.
     private func check(
         _ name: Placed<Variant>, _ identity: ServerIdentity?, at address: String
     ) throws(ScenarioError) {
@@ -139,7 +139,7 @@ struct MatrixExpansion {
         for fault in faults {
             func refuse(_ reason: String) -> ScenarioError { ScenarioError(reason, at: fault.place) }
             do throws(FaultTextError) {
-                // The leader isn't known yet: it is none of the nodes that a text can name.
+                // The leader isn't known yet, so use an ID that differs from every real node's.
                 try fault.value.fault(leader: NodeID(.max), in: &sequence).check(against: points)
             } catch {
                 throw refuse("\(error)")
@@ -163,7 +163,7 @@ struct MatrixExpansion {
         return faults.map(\.value)
     }
 
-    /// Sets what means nothing to the trial's subject to one value, so that it can't be taken for a choice.
+    /// Resets the settings that don't apply to the trial's subject, so that they don't look like choices.
     private func normalise(
         _ trial: inout PlannedTrial, _ one: TrialMatrix, _ entry: CatalogueEntry
     ) throws(ScenarioError) {
@@ -172,7 +172,7 @@ struct MatrixExpansion {
         case .external:
             trial.isolation = .processes
             trial.nodes = trial.connect.count
-            // Elsewhere one address may stand for a whole cluster.
+            // For other systems, one address may stand for a whole cluster.
             if entry.client?.runsOnRedis == true, let address = matrix.connect.first {
                 try check(Placed(trial.nodes, at: address.place), entry.descriptor)
             }
@@ -188,7 +188,7 @@ struct MatrixExpansion {
         }
     }
 
-    /// The durability of a server that runs elsewhere is what the server says.
+    /// Sets the durability that an external server reports.
     private func setDurability(of trial: inout PlannedTrial, _ one: TrialMatrix) throws(ScenarioError) {
         guard let address = trial.connect.first, let identity = servers[address], let real = identity.durability else {
             return

@@ -22,9 +22,9 @@ package struct Plan: Sendable, Codable {
 
     /// Makes the plan of some scenarios, one after the other.
     ///
-    /// - Parameter servers: what servers that already run say of themselves.
-    /// - Throws: ``ScenarioError`` at the setting that the named system can't serve, at a flag without any effect, or where the
-    ///   plan is too large.
+    /// - Parameter servers: the identities of external servers.
+    /// - Throws: ``ScenarioError`` at the setting that the named system can't serve, at a flag without any effect, or
+    ///   if the plan is too large.
     package init(
         _ scenarios: [Scenario], catalogue: SystemCatalogue, servers: KnownServers = .none
     ) throws(ScenarioError) {
@@ -105,7 +105,7 @@ package struct Plan: Sendable, Codable {
 }
 
 extension PlannedTrial {
-    /// Trials that a search takes as a rule.
+    /// The typical number of trials in a search.
     private static var usualSearchSteps: Int { 18 }
 
     /// About how long the trial takes, in nanoseconds.

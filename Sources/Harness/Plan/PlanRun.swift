@@ -1,9 +1,9 @@
 import Records
 
-/// Runs a plan, trial by trial, and keeps each result as soon as it is there.
+/// Runs a plan, trial by trial, and saves each result immediately.
 ///
-/// Generic over the result, so that the order of things (save before the next trial starts, stop when asked, lose
-/// nothing that was measured) is tested without a cluster.
+/// Generic over the result, so that the sequencing (save before the next trial starts, stop when asked, lose nothing
+/// that was measured) is tested without a cluster.
 package struct PlanRun<Result: Sendable> {
     package struct Outcome {
         package var results: [Result]
@@ -22,8 +22,8 @@ package struct PlanRun<Result: Sendable> {
     /// - Parameters:
     ///   - perform: runs one trial, to its end or until interrupted; nil if it was stopped before it had measured.
     ///   - save: keeps a result; called before the next trial starts.
-    ///   - follow: the trial that follows from the results of a planned one, as the next step of a search does; nil for
-    ///     the plan's next.
+    ///   - follow: derives a further trial from a planned trial's results, such as a search's next step; nil continues
+    ///     with the plan.
     package init(
         perform: @escaping (PlannedTrial) throws -> Result?, save: @escaping (Result) throws -> Void,
         follow: @escaping (PlannedTrial, [Result]) -> PlannedTrial? = { _, _ in nil }
@@ -69,7 +69,7 @@ package struct PlanRun<Result: Sendable> {
     }
 }
 
-/// Told of the progress of a plan.
+/// An observer of a plan's progress.
 package protocol PlanProgress<Result> {
     associatedtype Result: Sendable
     func began(_ plan: Plan)

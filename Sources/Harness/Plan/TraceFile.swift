@@ -17,8 +17,8 @@ enum TraceFile {
         return try ArrivalTrace(parsing: try AtomicFile.read(path), name: path)
     }
 
-    /// A plan's reference to a trace, with the trace's length when replayed: from the first arrival to the last, and a
-    /// mean gap more.
+    /// A plan's reference to a trace, with the trace's length when replayed: from the first arrival to the last, plus
+    /// one mean gap.
     ///
     /// - Parameter rate: the mean rate to replay it at; nil for the recorded one.
     static func reference(
@@ -35,7 +35,7 @@ enum TraceFile {
 
     /// The trace that a trial replays, scaled; nil where it replays none.
     ///
-    /// - Throws: `TrialError.traceChanged` where the file is another than at the time of planning.
+    /// - Throws: `TrialError.traceChanged` if the file has changed since planning.
     static func trace(of plan: PlannedTrial) throws -> ArrivalTrace? {
         guard case .trace(let reference) = plan.arrival else { return nil }
         let trace = try read(reference.path)

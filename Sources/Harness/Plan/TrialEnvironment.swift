@@ -4,7 +4,7 @@ import Records
 /// The surroundings of a trial: everything that it needs beyond its plan.
 package struct TrialEnvironment: Sendable {
     package var host: HostFacts
-    /// The least that this machine takes for the steps algorithms are made of.
+    /// This machine's lower bounds for the basic steps of algorithms.
     package var floor: MachineFloor
     package var allocations: AllocationCounter
     /// A folder for logs, on the file system that the floor was measured on; a trial removes what it makes there.
@@ -12,16 +12,16 @@ package struct TrialEnvironment: Sendable {
     /// The path of this program, for nodes in processes of their own.
     package var executable: String
     package var passwords = ServerPasswords()
-    /// Lets others see how far the trial under way is.
+    /// Publishes the progress of the running trial.
     package var live: LiveTrial?
-    /// More arguments for nodes in processes of their own, as a planted slowdown.
+    /// Extra arguments for node processes, such as a planted slowdown.
     package var nodeArguments: [String] = []
     package var interruption: Interruption
     /// Shows the user a warning that belongs to no record.
     package var note: @Sendable (String) -> Void = { _ in }
-    /// Records of a history after which the load rests so that the judge can settle.
+    /// The number of history records after which the load pauses so that the judge can settle.
     var pieceRecords = HistoryBound.usualPiece
-    /// Records of a history that are held at most; nil for as many as memory has room for.
+    /// The maximum number of history records in memory; nil for as many as fit.
     var mostRecords: Int?
 
     package init(

@@ -2,9 +2,9 @@ import ProtocolKit
 import Records
 import Workload
 
-/// Reads the values of one field; what it refuses, it refuses with the bounds and an example.
+/// Parses the values of one field. Its errors give the valid range and an example.
 struct FieldReader {
-    /// Why a text was refused, without its place.
+    /// Why a text was refused, without its source location.
     struct Refusal: Error {
         let reason: String
         init(_ reason: String) { self.reason = reason }
@@ -64,7 +64,7 @@ struct FieldReader {
         return value
     }
 
-    /// A law of arrival: a word, the size of a burst, or a trace's file.
+    /// An arrival process: a word, the size of a burst, or a trace's file.
     func arrival(_ text: String) throws(Refusal) -> TrialMatrix.ArrivalLaw {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         switch (parts[0], parts.count) {
@@ -146,7 +146,7 @@ struct FieldReader {
         }
     }
 
-    /// Only the form; which names there are depends on the system.
+    /// Checks only the syntax, since the valid names depend on the system.
     func mix(_ text: String) throws(Refusal) -> String {
         _ = try workload { text throws(WorkloadError) in try OperationMix(parsing: text) }(text)
         return text
@@ -174,7 +174,7 @@ struct FieldReader {
         }
     }
 
-    /// A time after the window's start and a fault that real nodes can suffer.
+    /// A time after the window's start and a fault that real runs support.
     func fault(_ text: String) throws(Refusal) -> TimedFault {
         let fault: TimedFault
         do throws(FaultTextError) {
@@ -191,7 +191,7 @@ struct FieldReader {
         return fault
     }
 
-    /// The beginning of keys' names: plain characters, so that any shell and any client takes them.
+    /// A key prefix, restricted to characters that are safe in any shell and client.
     func keyPrefix(_ text: String) throws(Refusal) -> String {
         let isPlain = text.utf8.allSatisfy { byte in
             let character = Character(Unicode.Scalar(byte))
@@ -203,8 +203,8 @@ struct FieldReader {
         return text
     }
 
-    /// `host:port` or `redis://host:port/2`; an IPv6 host stands in brackets. The text that was read is written to
-    /// disk.
+    /// `host:port` or `redis://host:port/2`; an IPv6 host goes in brackets. Passwords are rejected, because the result
+    /// is written to disk.
     func address(_ text: String) throws(Refusal) -> String {
         let address: ServerAddress
         do throws(ServerAddress.Refusal) {

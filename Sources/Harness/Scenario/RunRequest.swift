@@ -9,7 +9,7 @@ package struct RunRequest: Sendable {
     ///
     /// - Parameters:
     ///   - arguments: names of systems, or paths of scenario files (`.yaml`, `.yml`); not both.
-    ///   - flags: the texts given for each field; they beat what a file says.
+    ///   - flags: the texts given for each field; they override a file's values.
     /// - Throws: ``ScenarioError``.
     package init(
         arguments: [String], flags: [(field: TrialSetting, values: [String])]
@@ -61,7 +61,7 @@ extension ScenarioFile {
         try parse(try text(of: path), path: path)
     }
 
-    /// A file's text, no more than ``largestBytes`` and one.
+    /// Reads a file's text, up to one byte more than ``largestBytes``.
     package static func text(of path: String) throws(ScenarioError) -> String {
         let place = ScenarioPlace.file(path: path, line: 1, column: 1)
         guard let file = fopen(path, "r") else {

@@ -7,7 +7,7 @@ package struct Scenario: Sendable {
     package var summary: String
     /// The trials asked for, each a matrix of settings.
     package var matrices: [TrialMatrix]
-    /// The settings that flags have laid over it.
+    /// The settings that flags have overridden.
     private(set) var flags: [Placed<TrialSetting>] = []
 
     /// The name of a scenario that flags make.
@@ -27,7 +27,7 @@ package struct Scenario: Sendable {
         try override(with: flags)
     }
 
-    /// Puts flags over every matrix: what the command line says beats the file.
+    /// Applies flags to every matrix, overriding the file's values.
     ///
     /// - Throws: ``ScenarioError`` naming the flag that can't be read.
     package mutating func override(
@@ -44,7 +44,7 @@ package struct Scenario: Sendable {
         }
     }
 
-    /// Sets what holds where neither file nor flag says anything.
+    /// Sets defaults for the settings that neither the file nor a flag gives.
     ///
     /// - Throws: ``ScenarioError`` at a value that can't be read.
     package mutating func setUnlessGiven(_ usual: [(setting: TrialSetting, value: String)]) throws(ScenarioError) {
@@ -75,7 +75,7 @@ package struct Scenario: Sendable {
     }
 }
 
-/// Caps for a run that shows that everything works, rather than figures.
+/// Limits for a smoke test, whose figures don't matter.
 package struct QuickLimits: Sendable {
     package var windowNanoseconds: UInt64 = 300_000_000
     package var warmUpNanoseconds: UInt64 = 100_000_000

@@ -25,7 +25,7 @@ package struct Placed<Value: Sendable>: Sendable {
         self.place = place
     }
 
-    /// The value made into another, at the same place.
+    /// Transforms the value and keeps its source location.
     func map<Other: Sendable, Failure: Error>(
         _ transform: (Value) throws(Failure) -> Other
     ) throws(Failure) -> Placed<Other> {

@@ -100,7 +100,7 @@ package struct ScenarioFile {
             name: try word(top, "name") ?? stem, summary: try word(top, "description") ?? "", matrices: matrices)
     }
 
-    /// The file's name without folders and ending.
+    /// The file's name without folders and extension.
     package var stem: String {
         let name = path.split(separator: "/").last.map(String.init) ?? path
         return name.split(separator: ".").first.map(String.init) ?? name

@@ -1,8 +1,8 @@
 import LoopbackRuntime
 
-/// Where a server is that already runs: `host:port`, or `redis://user:password@host:port/2` as Redis's own tools take it.
+/// The address of an external server: `host:port`, or `redis://user:password@host:port/2` as in Redis's tools.
 package struct ServerAddress: Sendable, Hashable {
-    /// Why a text is none, without the text.
+    /// The reason why a text isn't an address. It doesn't quote the text.
     struct Refusal: Error {
         let reason: String
     }
@@ -55,7 +55,7 @@ package struct ServerAddress: Sendable, Hashable {
         throw Refusal(reason: "host:port is needed, the port from 1 to 65535")
     }
 
-    /// A text in which characters that mean something in an address stand as `%3A`.
+    /// Decodes percent escapes such as `%3A`.
     private static func decoded(_ text: Substring) -> String {
         var bytes: [UInt8] = []
         var rest = text.utf8[...]
@@ -77,7 +77,7 @@ package struct ServerAddress: Sendable, Hashable {
         return address
     }
 
-    /// The arguments that let `redis-cli` find it; a password stands in `REDISCLI_AUTH`.
+    /// The connection arguments for `redis-cli`, which reads the password from `REDISCLI_AUTH`.
     var clientArguments: String {
         "-h \(host.filter { $0 != "[" && $0 != "]" }) -p \(port)" + (user.map { " --user \($0)" } ?? "")
             + (database == 0 ? "" : " -n \(database)")
@@ -85,26 +85,26 @@ package struct ServerAddress: Sendable, Hashable {
 }
 
 extension ServerAddress: CustomStringConvertible {
-    /// The address without its password, so that it may stand in plans and records.
+    /// The address without its password, safe to store in plans and records.
     package var description: String {
         guard user != nil || database != 0 else { return "\(host):\(port)" }
         return "redis://" + (user.map { "\($0):@" } ?? "") + "\(host):\(port)" + (database == 0 ? "" : "/\(database)")
     }
 }
 
-/// Passwords of servers that already run. They stand apart, since plans and records are written to disk.
+/// The passwords of external servers, kept out of plans and records because those are written to disk.
 package struct ServerPasswords: Sendable {
     private var byAddress: [String: String] = [:]
-    /// The password for all others.
+    /// The password for addresses that have none of their own.
     private let usual: String?
 
-    /// Passwords, so far one for all servers or none.
+    /// Creates a store with an optional default password.
     package init(usual: String? = nil) { self.usual = usual }
 
     /// The password for an address without one.
     subscript(address: String) -> String? { byAddress[address] ?? usual }
 
-    /// Takes the password out of an address as a person writes it, and keeps it. Other text stays as it is.
+    /// Strips the password from an address and stores it. Any other text is returned unchanged.
     package mutating func takePassword(from text: String) -> String {
         guard let address = try? ServerAddress(parsing: text), let password = address.password else { return text }
         byAddress[address.description] = password

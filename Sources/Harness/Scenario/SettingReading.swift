@@ -5,9 +5,10 @@ import Workload
 /// How a setting's values get from texts into a matrix, and from there into a trial.
 struct SettingReading {
     let read: (inout TrialMatrix, [Placed<String>]) throws(ScenarioError) -> Void
-    /// Matrices that have one of a matrix's values each; empty where it has none.
+    /// Splits a matrix into one matrix per value of the setting; empty if it has no value.
     let split: (TrialMatrix) -> [TrialMatrix]
-    /// Puts a matrix's value into a trial. Of settings that depend on each other or on the system, ``MatrixExpansion`` does it.
+    /// Puts a matrix's value into a trial. ``MatrixExpansion`` does this instead for settings that depend on each other
+    /// or on the system.
     let apply: (TrialMatrix, inout PlannedTrial) -> Void
 
     /// A setting whose values make a trial each.
@@ -47,7 +48,7 @@ struct SettingReading {
 }
 
 extension TrialSetting {
-    /// How its values are read: the half of the settings' table that Records can't have.
+    /// How the setting's values are parsed. This part of the settings table can't live in Records.
     var reading: SettingReading {
         let read = FieldReader(field: self)
         return switch self {

@@ -3,6 +3,6 @@ import ProtocolKit
 import Records
 
 extension TimedFault {
-    /// Whether real nodes on real sockets can suffer it.
+    /// Whether real runs support the fault.
     var isForRealNodes: Bool { (try? fault(leader: NodeID(0)))?.isForRealNodes ?? false }
 }

@@ -2,7 +2,8 @@ import ProtocolKit
 import Records
 import Workload
 
-/// Settings of which every combination is a trial: one entry of a scenario's `trials`, or the flags of a command line.
+/// Lists of settings that yield one trial per combination: one entry of a scenario's `trials`, or the flags of a
+/// command line.
 ///
 /// An empty list stands for the default, which may differ from system to system. How each setting gets in here, and from here
 /// into a trial, is the table in ``SettingReading``.
@@ -15,11 +16,11 @@ package struct TrialMatrix: Sendable {
     package var durability: [Placed<Durability>] = []
     package var isolation: [Placed<PlannedTrial.Isolation>] = []
     package var connect: [Placed<String>] = []
-    /// The prefix of all keys there; nil for the usual one.
+    /// The prefix of all keys on external servers; nil for the default.
     package var keyPrefix: Placed<String>?
     package var clients: [Placed<Int>] = []
     package var inFlight: [Placed<Int>] = []
-    /// Operations offered a second; empty for a closed loop.
+    /// Operations offered per second; empty for a closed loop.
     package var rate: [Placed<Double>] = []
     package var arrival: [Placed<ArrivalLaw>] = []
     /// How an open loop's rate moves over the window.
@@ -36,7 +37,7 @@ package struct TrialMatrix: Sendable {
     package var lease: [Placed<UInt64>] = []
     /// The measured window in nanoseconds.
     package var duration: [Placed<UInt64>] = []
-    /// The excluded time before it in nanoseconds.
+    /// The unmeasured warm-up time in nanoseconds.
     package var warmUp: [Placed<UInt64>] = []
     package var requests: Placed<Int>?
     /// Nanoseconds after which an operation counts as timed out.
@@ -45,13 +46,13 @@ package struct TrialMatrix: Sendable {
     package var faults: [Placed<TimedFault>] = []
     /// Groups of clients that do different things; empty where all are alike.
     package var population: [Placed<UserGroup>] = []
-    /// Conditions of which the highest rate that meets all is searched for; empty for no search.
+    /// The objectives of a search for the highest rate that meets them all; empty for no search.
     package var findMax: [Placed<SaturationObjective>] = []
-    /// How close that search comes, as a share of the rate.
+    /// The search's tolerance, as a fraction of the rate.
     package var findMaxTolerance: Placed<Double>?
     /// The most trials of such a search; nil for the usual bound.
     var mostSearchSteps: Int?
-    /// How often every trial is run, where that is said.
+    /// The number of repetitions of each trial, if given.
     var givenRepetitions: Placed<Int>?
     package var judge: [Placed<Bool>] = []
     package var seed: [Placed<UInt64>] = []
@@ -61,7 +62,7 @@ package struct TrialMatrix: Sendable {
         case closed
         case constant
         case poisson
-        /// So many at once, evenly spaced.
+        /// Evenly spaced bursts of this many operations.
         case burst(Int)
         case trace(String)
     }
@@ -75,7 +76,7 @@ package struct TrialMatrix: Sendable {
 }
 
 extension TrialMatrix {
-    /// Sets a field to these values, in place of what it was.
+    /// Replaces a field's values.
     ///
     /// - Throws: ``ScenarioError`` at the value that can't be read or is out of bounds.
     package mutating func set(_ setting: TrialSetting, to texts: [Placed<String>]) throws(ScenarioError) {
@@ -91,17 +92,17 @@ extension TrialMatrix {
         try setting.reading.read(&self, texts)
     }
 
-    /// Sets a field where it has no value yet, as what holds unless a person says otherwise.
+    /// Sets a field to a default if it has no value yet.
     mutating func setUnlessGiven(_ setting: TrialSetting, to text: String) throws(ScenarioError) {
         guard setting.reading.split(self).isEmpty else { return }
         try set(setting, to: [Placed(text, at: .builtIn)])
     }
 
-    /// The matrices with one value a setting: all combinations.
+    /// All combinations, as matrices with one value per setting.
     ///
     /// - Throws: ``ScenarioError`` where there are more than a plan may have.
     func combinations() throws(ScenarioError) -> [TrialMatrix] {
-        // Neighbours in time differ in how much is going on at once.
+        // Concurrency varies fastest, so consecutive trials differ in it.
         let fastest: [TrialSetting] = [.clients, .inFlight]
         let order = TrialSetting.allCases.filter { $0 != .systems && !fastest.contains($0) } + fastest
         var all = [self]

@@ -1,7 +1,7 @@
 import ProtocolKit
 import Records
 
-/// Counts what clients on either side of a partition get, between one fault and the next.
+/// Counts the outcomes for clients on each side of a partition, between one fault and the next.
 struct AvailabilityLedger {
     private struct Cell {
         var kinds: [KindAvailability]
@@ -12,7 +12,7 @@ struct AvailabilityLedger {
         var lastSlot = UInt64.max
     }
 
-    /// The grain of ``AvailabilityRecord/servedShare``.
+    /// The resolution of ``AvailabilityRecord/servedShare``.
     static let slotNanoseconds: UInt64 = 20_000_000
 
     private struct Period {
@@ -25,7 +25,7 @@ struct AvailabilityLedger {
     /// The side of each client: 0 for those that a partition names, 1 for the rest.
     private let sideOfClient: [Int]
     private let nodes: Int
-    /// Nodes on the named side; nil before a partition has said so.
+    /// The number of nodes on the named side; nil before the first partition.
     private var nodesOnNamedSide: Int?
     private var windowStart: UInt64 = 0
     private var periods: [Period] = []

@@ -27,7 +27,7 @@ extension ClusterTrial {
         }
     }
 
-    /// Has the judge settle; not if a stop is asked for meanwhile.
+    /// Lets the judge settle, unless a stop is requested meanwhile.
     private func settle() {
         let isRead = DispatchSemaphore(value: 0)
         session.readPins { isRead.signal() }
@@ -38,7 +38,7 @@ extension ClusterTrial {
         _ = StoppableWork.result(environment.interruption) { [session] in session.settle(budgetNanoseconds: budget) }
     }
 
-    /// The verdict on a history that was given up after so many operations.
+    /// The verdict on a history that was discarded after `operations` operations.
     static func lost(after operations: Int) -> JudgedProperty {
         unjudged("after \(operations) operations the history was longer than memory has room for")
     }

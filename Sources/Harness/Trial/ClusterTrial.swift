@@ -28,10 +28,10 @@ final class ClusterTrial {
     private var isStopped = false
     private var hasRemovedWrites = false
 
-    /// Starts the cluster and does what comes before the load.
+    /// Starts the cluster and the prologue.
     init(_ entry: ClusterEntry, _ planned: PlannedTrial, _ environment: TrialEnvironment) throws {
         var plan = planned
-        // The record keeps the plan as it was made: another run of it has another prefix.
+        // The record keeps the original plan, because each run draws a new prefix.
         if plan.subject == .external { plan.workload.keyPrefix = NamePrefix.drawn(behind: planned.workload.keyPrefix) }
         self.plan = plan
         self.environment = environment
@@ -39,7 +39,8 @@ final class ClusterTrial {
         let canSettle = try entry.canSettle(plan)
         let trace = try TraceFile.trace(of: plan)
         var record = environment.record(of: planned)
-        // The costs of operations elsewhere aren't known: an address may be one of many nodes, or of another system.
+        // The costs of operations on external servers aren't known: an address may be one of many nodes, or of another
+        // system.
         if plan.subject == .cluster { record.costs = try entry.costs(variant.options, plan.nodes) }
         record.promise = try entry.promise(variant.options).name
         self.record = record
@@ -79,12 +80,12 @@ final class ClusterTrial {
         environment.interruption.onRequest { [handle] in handle.interrupt() }
         environment.live?.begin { [session] in session.progress() }
         session.begin()
-        // Preparation goes on by itself; a turn waits for it.
+        // The prologue runs asynchronously. `take` blocks until it has ended.
     }
 
     deinit { stop() }
 
-    /// Runs it whole on the calling thread; nil if it was stopped before anything was measured.
+    /// Runs a whole trial on the calling thread; nil if it was stopped before anything was measured.
     static func run(
         _ entry: ClusterEntry, _ plan: PlannedTrial, _ environment: TrialEnvironment
     ) throws -> TrialRecord? {
@@ -92,7 +93,7 @@ final class ClusterTrial {
         do {
             trial = try ClusterTrial(entry, plan, environment)
         } catch {
-            // An end on request is no failure.
+            // A requested stop isn't a failure.
             guard environment.interruption.isRequested else { throw error }
             return nil
         }
@@ -116,8 +117,8 @@ final class ClusterTrial {
         return try entry.start(launch, variant.options, plan.isolation, environment.interruption)
     }
 
-    /// The servers under `--connect`. A single one that sends writers on to another (`MOVED`, as in Redis Cluster) gives
-    /// way to that one.
+    /// The servers under `--connect`. If a single server redirects writes (`MOVED`, as in Redis Cluster), the
+    /// redirect's target is used instead.
     private static func reachable(
         _ plan: PlannedTrial, _ passwords: ServerPasswords, _ warnings: inout [String]
     ) throws -> [SocketAddress] {
@@ -146,7 +147,7 @@ final class ClusterTrial {
             // A write that changes nothing: no key has this load's prefix yet.
             answer = try connection.ask(["DEL", "\(prefix)none"])
         } catch RuntimeError.noAnswer {
-            // A cluster without a majority is an example: the load will show how its operations end.
+            // The cluster may lack a majority, for example. The load will show how its operations end.
             return nil
         }
         guard case .error(let line) = answer else { return nil }
@@ -155,7 +156,7 @@ final class ClusterTrial {
         return try SocketAddress(parsing: String(words[2]))
     }
 
-    /// How long removing the load's keys may take, how long after a request to stop, and how long without an answer.
+    /// The time limits for removing the load's keys: normally, after a stop request, and without any response.
     private static var removalNanoseconds: (usually: UInt64, whenStopped: UInt64, silent: UInt64) {
         (.seconds(10), .seconds(1), .seconds(1))
     }
@@ -183,8 +184,8 @@ final class ClusterTrial {
             + "this removes them: " + left.map { "\($0) | \(client) > /dev/null" }.joined(separator: "; ")
     }
 
-    /// How long judging may take; past it the verdict is unknown. It shares one time-out with what came between it and the
-    /// window, and has more only where the window was long.
+    /// The time budget for judging, after which the verdict is unknown. Judging shares one operation timeout with the
+    /// drain and the epilogue, and gets more only after a long window.
     private func judgingNanoseconds(_ recorder: LoadRecorder) -> UInt64 {
         let end = recorder.windowEnd + plan.timeoutNanoseconds
         let left = end - min(end, MonotonicClock.now())
@@ -195,7 +196,7 @@ final class ClusterTrial {
         switch session.loop.queue.sync(execute: { session.takeJudge() }) {
         case .tooLong(let operations): record.verdicts = [Self.lost(after: operations)]
         case .none:
-            // A stop that was asked for while the judge settled leaves none either.
+            // A stop request while the judge was settling also leaves no history.
             record.verdicts = [Self.unjudged(plan.isJudged ? Self.stoppedReason : "judging was switched off")]
         case .kept(let verdicts, let consistency, let figures):
             for (name, value) in figures() { record.setExtra(name, value) }
@@ -214,7 +215,7 @@ final class ClusterTrial {
     }
 }
 
-// One thread at a time uses it, as the protocol asks.
+// One thread at a time uses it, as the protocol requires.
 extension ClusterTrial: @unchecked Sendable {}
 
 extension ClusterTrial: HeldTrial {
@@ -283,7 +284,7 @@ extension ClusterTrial: HeldTrial {
     }
 }
 
-/// A session as long as its trial runs: a request to stop may come later.
+/// Holds a session only while its trial runs, since a stop request may arrive later.
 private final class SessionHandle: Sendable {
     private let session: Mutex<LoadSession?>
 
@@ -300,11 +301,11 @@ private final class SessionHandle: Sendable {
     }
 }
 
-/// Waits on a thread of its own for phases that a loop enters.
+/// Lets another thread wait for the phases that the load's loop enters.
 final class PhaseSignal: Sendable {
     private struct Reached {
         var phase = LoadPhase.prologue
-        /// The turn that is under way or, at rest, comes next; from 0, before which the prologue is.
+        /// The current turn, or the next one while at rest. Turn 0 follows the prologue.
         var turn = 0
 
         func has(_ wanted: LoadPhase, _ wantedTurn: Int) -> Bool {

@@ -3,19 +3,19 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// Strikes a running cluster with a trial's faults, each at its time.
+/// Injects a trial's faults into a running cluster at their scheduled times.
 struct FaultSchedule {
     let faults: [TimedFault]
     let cluster: any RunningCluster
     let leader: NodeID
 
-    /// Waits for each fault's time and strikes, until the window ends. Then heals cuts and resumes paused nodes, so
-    /// that the judge can read at the end.
+    /// Injects each fault at its time, until the window ends. Then heals cuts and resumes paused nodes, so that the
+    /// judge can read at the end.
     ///
     /// - Parameters:
     ///   - start: the window's start.
-    ///   - isOver: waits until a time at most, and says whether the window has ended.
-    ///   - strike: does the clients' part of a fault.
+    ///   - isOver: waits at most until the given time, and returns whether the window has ended.
+    ///   - strike: applies a fault to the clients.
     func run(
         start: UInt64, isOver: (_ until: UInt64) -> Bool, strike: (Fault) -> Void
     ) -> [FaultRecord] {

@@ -3,11 +3,11 @@ import Records
 
 /// How long a trial's history may get in memory, and what happens then.
 struct HistoryBound {
-    /// Records that a piece has; `.max` where the history can't be judged in pieces.
+    /// The number of records per piece; `.max` if the history can't be judged in pieces.
     private let piece: Int
-    /// Records held at which the load rests and the judge settles.
+    /// The number of records at which the load pauses and the judge settles.
     private(set) var settling: Int
-    /// Records that memory has room for. Past it the history is given up, and the verdict is unknown.
+    /// The number of records that fit into memory. Beyond it the history is discarded and the verdict is unknown.
     let most: Int
 
     /// A bound for pieces of this length; they are shorter if memory has no room for them.
@@ -17,18 +17,18 @@ struct HistoryBound {
         settling = self.piece
     }
 
-    /// Sets where the next piece ends, when so many records are held.
+    /// Sets the end of the next piece, given the number of records now in memory.
     mutating func beginPiece(holding records: Int) {
         settling = piece == .max ? .max : records + max(piece, records)
     }
 
-    /// Records of a piece, where nothing else is said: some seconds at full rate.
+    /// The default number of records per piece: a few seconds at full rate.
     static let usualPiece = 4_000_000
 
-    /// Memory that a record takes, with the copy that judging makes, bytes.
+    /// The bytes per record, including the copy made for judging.
     private static let bytesOfRecord: UInt64 = 128
 
-    /// The share of free memory that histories may take: less where several trials are held at once.
+    /// The share of free memory that histories may take: less if several trials are held at once.
     private static func share(_ plan: PlannedTrial) -> Double { plan.pairing == nil ? 0.7 : 0.2 }
 
     /// How many records of a trial fit into the memory that is free now.
@@ -45,7 +45,7 @@ extension PlannedTrial {
 }
 
 extension Plan {
-    /// How long the trials can be judged whose histories grow with every operation, where they may outlast the memory.
+    /// Returns a warning for each trial whose history may outgrow the memory, saying how long it can be judged.
     ///
     /// - Parameter room: how many operations of a trial memory has room for.
     package func judgingLimits(
@@ -63,7 +63,7 @@ extension Plan {
 }
 
 extension PlannedTrial {
-    /// The rate that is taken for a closed loop's highest, operations a second.
+    /// The assumed maximum rate of a closed loop, in operations per second.
     private static let highestRate = 1_000_000.0
 
     /// A sentence on how long the trial can be judged; nil where that is longer than its window.

@@ -19,7 +19,7 @@ package struct TrialProgress: Sendable, Hashable {
     package var elapsedNanoseconds: UInt64 = 0
     package var completed: UInt64 = 0
     package var errors: UInt64 = 0
-    /// Successes a second, over the last second; nil before there is a figure.
+    /// Successes per second, over the last second; nil before there is a figure.
     package var perSecond: Double?
     /// Median latency of the last second, in nanoseconds.
     package var p50Nanoseconds: UInt64?
@@ -53,7 +53,8 @@ package final class LiveTrial: Sendable {
         state.withLock { $0 = State() }
     }
 
-    /// How far the trial under way is; nil where there is none, or one that doesn't tell. Waits for the load's event loop.
+    /// The running trial's progress; nil if no trial is running or it doesn't report progress. Waits for the load's
+    /// event loop.
     package func progress() -> TrialProgress? {
         let state = state.withLock { $0 }
         var progress = state.read?()

@@ -21,7 +21,7 @@ extension Completion {
     }
 }
 
-/// Takes a trial's figures down while it runs: nothing here allocates once it is warm.
+/// Records a trial's figures while it runs, without allocating once it is warm.
 struct LoadRecorder {
     struct Kind {
         var completed: UInt64 = 0
@@ -44,18 +44,18 @@ struct LoadRecorder {
     var completedPerClient: [UInt64]
     var wakeLateness = LatencyHistogram()
     var backPressureWait = LatencyHistogram()
-    /// Operations that users of a closed loop didn't start while they waited in vain.
+    /// Operations that users of a closed loop didn't start while they waited for operations that were never served.
     var missing = MissingOperations()
-    /// Successes inside the windows of the turns before.
+    /// Successes inside the windows of earlier turns.
     private var servedBefore: UInt64 = 0
-    /// Availability between faults; nil in a trial without.
+    /// Availability between faults; nil in a trial without faults.
     var availability: AvailabilityLedger?
     var windowStart = UInt64.max
     var windowEnd = UInt64.max
-    /// Whether operations that end now belong to the current turn. None does once the unfinished ones have been counted
-    /// as such.
+    /// Whether operations that end now belong to the current turn. False once the turn's unfinished operations have
+    /// been counted.
     private var isOpen = true
-    /// The windows of the turns before, together, in nanoseconds.
+    /// The total length of earlier turns' windows.
     private var nanosecondsBefore: UInt64 = 0
 
     /// The windows of all turns together, in nanoseconds.
@@ -90,7 +90,7 @@ struct LoadRecorder {
         kinds = ContiguousArray(repeating: Kind(), count: names.count)
     }
 
-    /// The time in the window at a moment within it, without what lies between turns.
+    /// The measured time elapsed at `time`, excluding the gaps between turns.
     func sinceStart(_ time: UInt64) -> UInt64 { nanosecondsBefore &+ (time &- windowStart) }
 
     /// Whether an intended start lies in the window.
@@ -144,7 +144,7 @@ struct LoadRecorder {
         notServed(kind: kind, intended: intended, at: now)
     }
 
-    /// An operation that was begun before the window kept its user from offering anything in it.
+    /// Records that an operation started before the window blocked its user during the window.
     private mutating func waited(kind: Int, since intended: UInt64, until end: UInt64) {
         guard isOpen, intended < windowStart else { return }
         missing.add(kind: kind, from: windowStart, to: min(end, windowEnd), isCounted: false)
@@ -156,7 +156,7 @@ struct LoadRecorder {
         missing.add(kind: kind, from: intended, to: min(now, windowEnd), isCounted: true)
     }
 
-    /// The figures by kind; kinds that never came are left out.
+    /// The figures by kind; kinds that never occurred are left out.
     func operationRecords() -> [OperationRecord] {
         zip(names, kinds).compactMap { name, kind in
             let errors =

@@ -2,7 +2,7 @@ import Measurement
 import ProtocolKit
 
 extension LoadSession {
-    /// Does a fault's part that concerns clients, and begins a new period of the ledger.
+    /// Applies a fault to the clients, and begins a new period of the ledger.
     func strike(_ fault: Fault) {
         loop.perform { [self] in
             switch fault {

@@ -4,15 +4,15 @@ import ProtocolKit
 
 /// The deletion of all that a load has written to servers that belong to others.
 struct Removal {
-    /// Operations have numbers from here on, above those of users and scripts.
+    /// The first operation ID for deletions, above those of users and scripts.
     static var firstID: UInt64 { 1 << 48 }
     private static var depth: Int { 512 }
-    /// After so many failures the servers are taken not to allow it.
+    /// The number of failures after which the servers are assumed to forbid deletion.
     private static var mostFailures: Int { 1_000 }
 
     private let count: Int
     private let clients: Int
-    /// The place to hand out next: the clients' first keys, then all keys.
+    /// The index of the next deletion: first one key per client, then all keys.
     private var next = 0
     private var again: [Int] = []
     private var underWay: [UInt64: Int] = [:]
@@ -34,8 +34,8 @@ struct Removal {
 
     /// The next deletion and the client to send it; nil while enough are under way.
     ///
-    /// Every client deletes one key first. A server answers a connection's commands in their order, so what a client wrote
-    /// and had no answer to has happened by then, and can't come after the other deletions.
+    /// Every client deletes one key first. A server answers a connection's commands in their order, so by then the
+    /// client's unanswered writes have been applied and can't follow the other deletions.
     mutating func start() -> (client: Int, id: OperationID, place: Int)? {
         guard !isOver, underWay.count < Self.depth else { return nil }
         guard let place = again.popLast() ?? (next < clients || unheard == 0 ? take() : nil) else { return nil }
@@ -66,8 +66,9 @@ extension LoadSession {
     /// Removes what the load has written to servers that belong to others. The load is over then, whatever state it was in.
     /// Waits on the calling thread.
     ///
-    /// - Parameter isLate: whether it takes too long: the nanoseconds that have passed, and those without any answer.
-    /// - Returns: shell commands that print the deletions left over, for `redis-cli`; empty where all is gone.
+    /// - Parameter isLate: decides whether to give up, given the nanoseconds elapsed in total and since the last
+    ///   response.
+    /// - Returns: shell commands that print the deletions left over, for `redis-cli`; empty if none remain.
     func removeWrites(isLate: (_ nanoseconds: UInt64, _ silence: UInt64) -> Bool) -> [String] {
         guard plan.subject == .external else { return [] }
         let (count, shellCommands) = prepareRemoval()
@@ -91,7 +92,7 @@ extension LoadSession {
         return isDone ? [] : shellCommands
     }
 
-    /// Makes no more load and prepares nothing more.
+    /// Stops the load and any running script.
     private func abandon() {
         end(MonotonicClock.now())
         script = nil

@@ -6,7 +6,7 @@ struct OperationScript {
     enum Part {
         /// Accounts are opened, values loaded.
         case prologue
-        /// The judge settles.
+        /// The reads that the judge needs to settle.
         case pins
         /// The judge sees the final state.
         case epilogue
@@ -39,10 +39,10 @@ struct OperationScript {
 }
 
 extension LoadSession {
-    /// Servers that answer nothing for one time-out, and for so long, won't prepare a load.
+    /// The minimum silence after which the prologue fails, even if the operation timeout is shorter.
     private static var shortestPatience: UInt64 { .seconds(2) }
 
-    /// Starts what there is room for; when all is done, the next phase.
+    /// Starts as many scripted operations as the depth allows, and enters the next phase when all are done.
     func advanceScript() {
         let now = MonotonicClock.now()
         while let current = script, current.underWay.count < current.depth,
@@ -69,9 +69,9 @@ extension LoadSession {
         }
     }
 
-    /// Takes an operation of the script for ended, and starts others.
+    /// Completes a scripted operation and starts further ones.
     ///
-    /// - Parameter record: tells the judge, by the operation's place in the script and when it was sent.
+    /// - Parameter record: reports the operation to the judge, given its index in the script and its send time.
     func scriptEnded(
         _ id: OperationID, _ ending: Ending, at received: UInt64, record: (_ place: Int, _ sent: UInt64) -> Void
     ) {

@@ -1,10 +1,10 @@
 import ProtocolKit
 
 extension LoadSession {
-    /// How often the length of the history is looked at in the window, in nanoseconds: too seldom to cost anything.
+    /// The interval between checks of the history's length, long enough to cost nothing.
     private static var lookNanoseconds: UInt64 { 20_000_000 }
 
-    /// Ends the stretch when the judge has to settle, and gives the history up when memory has no room for more.
+    /// Ends the stretch when the judge has to settle, and discards the history when memory runs out.
     func lookAtHistory(_ now: UInt64) {
         nextLook = now + Self.lookNanoseconds
         guard let held = heldRecords else { return }
@@ -34,7 +34,7 @@ extension LoadSession {
             pinScripts += 1
             onPinned = done
             script = OperationScript(count: prepare(.pins), mustSucceed: false)
-            // Numbers of their own: reads that are given up may end during a later script.
+            // Use separate IDs, because abandoned reads may complete during a later script.
             script?.nextID = 1 << 41 + pinScripts << 24
             advanceScript()
         }

@@ -36,7 +36,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
     private(set) var nanosecondsLeft: UInt64 = 0
     var historyBound = HistoryBound()
-    /// When the length of the history is looked at next.
+    /// When the length of the history is checked next.
     var nextLook: UInt64 = 0
     /// Called on the loop when the judge's reads for settling have ended.
     var onPinned: (@Sendable () -> Void)?
@@ -67,9 +67,9 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     var failure: TrialError?
     /// Deletes the load's keys, once the load is over.
     var removal: Removal?
-    /// Told on the loop when no more is deleted.
+    /// Called on the loop when the deletion ends.
     var onRemoval: () -> Void = {}
-    /// Told on the loop whenever a phase begins, with the time.
+    /// Called on the loop whenever a phase begins, with the time.
     var onPhase: @Sendable (LoadPhase, UInt64) -> Void = { _, _ in }
 
     init(plan: PlannedTrial, kinds: [String], loop: EventLoop, trace: ArrivalTrace?) {
@@ -94,7 +94,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         idleUsers = IdleUsers(all: userCount)
     }
 
-    // MARK: What the service does
+    // MARK: Service-specific hooks
 
     // Calls for every operation are closures, formed where the service's types are known. A generic class's method that
     // is called through its base class is never specialised, and takes five times as long.
@@ -106,14 +106,14 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// Draws the kind of an operation that is never sent, so that each counts under its kind.
     var drawKind: () -> Int = { isMissing() }
 
-    /// Takes out the operations of a script and returns their number.
+    /// Prepares the operations of a script and returns their number.
     func prepare(_ part: OperationScript.Part) -> Int { isMissing() }
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) { isMissing() }
-    /// Tells the judge of the operations that are still under way.
+    /// Reports the operations still in flight to the judge.
     func giveUpOperations(at now: UInt64) { isMissing() }
     /// Records that the judge holds; nil where nothing is judged.
     var heldRecords: Int? { isMissing() }
-    /// Lets go of the history, which can't be judged any more.
+    /// Discards the history, which can't be judged any more.
     func giveUpHistory() { isMissing() }
     /// Lets the judge settle on the calling thread, while the load rests.
     func settle(budgetNanoseconds: UInt64) { isMissing() }
@@ -125,7 +125,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     func cut(_ client: Int, from servers: [Int]) { isMissing() }
     func stopClients() { isMissing() }
 
-    // MARK: The load's course
+    // MARK: Controlling the load
 
     /// Begins with the prologue; then the load rests.
     func begin() {
@@ -135,8 +135,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         }
     }
 
-    /// Makes load: before the window for some time, then measured, until all that is under way has ended. Only called
-    /// while the load rests, which it does again afterwards.
+    /// Runs one turn: warm-up, measured window and drain. The load must be at rest, and is at rest again afterwards.
     func take(_ turn: LoadTurn) {
         loop.perform { [self] in
             guard phase == .rest else { return }
@@ -145,12 +144,12 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
             self.turn.windowNanoseconds = turn.windowNanoseconds
             self.turn.seed = turn.seed
             beginLoad()
-            // Asked for just before: this turn ends at once.
+            // If a stop was requested just before, end this turn immediately.
             if isInterrupted { cutShort() }
         }
     }
 
-    /// Clients look for operations past their time some twenty times a time-out.
+    /// The drain time, which allows for clients checking their deadlines only about twenty times per timeout.
     private static func drainNanoseconds(timeout: UInt64) -> UInt64 { timeout + timeout / 16 }
 
     /// Reads the final state for the judge and ends. Only called while the load rests.
@@ -274,7 +273,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         while let arrival = backlog.popFirst() { drop(arrival, at: now) }
         backlog = Backlog()
         recorder.closeAccounts()
-        // Operations that didn't end in time once aren't waited for as long after every other turn.
+        // After one drain has timed out, wait less after later turns.
         if now >= deadline { drainNanoseconds = min(drainNanoseconds, max(turn.windowNanoseconds, .milliseconds(50))) }
         enter(.rest, now)
     }
@@ -286,7 +285,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     func end(_ now: UInt64) {
         guard phase != .ended else { return }
-        // Each may have had its effect, or have it yet.
+        // Each may have taken effect, or may still do so.
         giveUpOperations(at: now)
         for user in users.indices { users[user].isBusy = false }
         enter(.ended, now)
@@ -294,7 +293,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     // MARK: Operations
 
-    /// Starts a user's next operation of its own, unless the load has had all it should.
+    /// Starts a user's next operation, unless the request limit has been reached.
     private func issueNext(_ user: Int, intended: UInt64, at now: UInt64) {
         if let limit = plan.requests, issued >= limit {
             if busyUsers == 0, phase <= .window {
@@ -339,7 +338,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         return true
     }
 
-    /// A user has nothing under way.
+    /// Handles a user that has become idle.
     func freed(_ user: Int, at now: UInt64) {
         switch (plan.arrival, phase) {
         case (.closed, .warmUp), (.closed, .window):
@@ -368,7 +367,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         startNext(user, intended, now)
     }
 
-    /// Lets a user's next operation wait for its time.
+    /// Schedules a user's next operation for a later time.
     func wait(_ user: Int, isFollowUp: Bool, until due: UInt64) {
         busyUsers += 1
         delayed.append(Delayed(due: due, user: user, isFollowUp: isFollowUp))
@@ -408,7 +407,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         return next
     }
 
-    /// Takes the arrivals that are due by the schedule: each gets a free user or waits for one.
+    /// Admits the arrivals that are due by the schedule: each gets a free user or waits for one.
     private func admitArrivals(dueBy time: UInt64, _ now: UInt64) {
         while let arrival = arrivals?.popDue(time) {
             if let limit = plan.requests, issued >= limit {

@@ -9,13 +9,13 @@ struct LoadTurn {
     var seed: UInt64
 }
 
-/// A trial whose cluster is up and whose load waits: measured turn by turn, until it is finished or let go.
+/// A trial whose cluster is up and whose load waits: measured turn by turn, until it is finished or stopped.
 ///
 /// One thread at a time may use it.
 protocol HeldTrial: Sendable {
     /// Makes load on the calling thread.
     ///
-    /// - Returns: whether anything has been measured so far; false after a request to stop that came before.
+    /// - Returns: whether anything has been measured so far; false if a stop was requested first.
     func take(_ turn: LoadTurn) throws -> Bool
     /// Reads the final state and judges; nothing more can be measured.
     func finish() -> TrialRecord

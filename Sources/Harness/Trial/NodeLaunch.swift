@@ -12,7 +12,7 @@ package struct NodeLaunch: Sendable {
     package var cluster: UInt64
     package var seed: UInt64
     package var host = "127.0.0.1"
-    /// The first node's client port, the others' follow; 0 for free ones.
+    /// The first node's client port, followed consecutively by the others; 0 picks free ports.
     package var clientPort: UInt16 = 0
     /// Bytes of a log segment; nil for the usual size.
     package var segmentBytes: Int?
@@ -20,9 +20,9 @@ package struct NodeLaunch: Sendable {
     package var skipsSync = false
     /// A planted fault of the protocol, for tests.
     package var mutation: String?
-    /// The nodes whose first start is one as a replacement.
+    /// The nodes that first start as replacements.
     package var replaced: [Int] = []
-    /// More arguments, as a planted slowdown.
+    /// Extra arguments, such as a planted slowdown.
     package var moreArguments: [String] = []
 
     package init(

@@ -1,9 +1,9 @@
 import Records
 import Workload
 
-/// Intended starts, fixed beforehand, one after the other.
+/// The predetermined start times of an open loop's operations.
 struct OpenArrivals {
-    /// One law or one trace, from a time on.
+    /// One arrival process or trace, with its start time.
     private struct Stage {
         var law: ArrivalSchedule.Iterator?
         var trace: [UInt64] = []
@@ -55,7 +55,7 @@ struct OpenArrivals {
         next = stage.next() ?? .max
     }
 
-    /// The next intended start if it has come.
+    /// The next intended start if it is due.
     mutating func popDue(_ now: UInt64) -> UInt64? {
         guard next <= now else { return nil }
         defer { advance() }
@@ -64,8 +64,8 @@ struct OpenArrivals {
 }
 
 extension OpenArrivals {
-    /// The arrivals of a trial whose load begins at `start`: one law over warm-up and window where the rate is steady,
-    /// else the warm-up at the rate with which the window begins, and then the window. A trace begins with the window.
+    /// The arrivals of a trial whose load begins at `start`. With a steady rate, one process covers warm-up and window.
+    /// Otherwise the warm-up runs at the window's initial rate. A trace begins with the window.
     ///
     /// - Parameter trace: the trace that the plan names, read and scaled.
     /// - Returns: nil for a closed loop.
@@ -137,7 +137,7 @@ struct IdleUsers {
         return ring[first]
     }
 
-    /// Takes back a user that was taken out.
+    /// Returns a user to the queue.
     mutating func append(_ user: Int) {
         assert(count < ring.count, "a user is idle once")
         let place = first + count

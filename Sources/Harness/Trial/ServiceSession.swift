@@ -5,7 +5,7 @@ import Records
 import Verification
 import Workload
 
-/// A load's own part for one system: its clients, the operations that its users draw, and the judge of the history.
+/// The system-specific part of a load: its clients, the operations that its users draw, and the judge of the history.
 final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Sendable {
     private typealias ProvidedService = System.ProvidedService
 
@@ -107,7 +107,7 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
         }
     }
 
-    /// An operation that is no user's has ended.
+    /// Handles the completion of a scripted operation or a deletion.
     private func otherEnded(_ id: OperationID, _ completion: Completion<ProvidedService.Result>, at received: UInt64) {
         if id.rawValue >= Removal.firstID { return removalEnded(id, completion.ending) }
         scriptEnded(id, completion.ending, at: received) { place, sent in
@@ -201,11 +201,12 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
 
 /// The history of a load that has ended, for judging.
 enum FinishedHistory: Sendable {
-    /// Nothing was judged, or not any more after a request to stop.
+    /// Judging was off, or was abandoned after a stop request.
     case none
-    /// It was longer than memory has room for, after so many operations.
+    /// The history outgrew the memory after this many operations.
     case tooLong(operations: Int)
-    /// The verdicts, within nanoseconds; the consistency that clients saw, whatever was promised; and other evidence.
+    /// Closures that compute the verdicts and the observed consistency within a budget in nanoseconds, and other
+    /// figures.
     case kept(
         verdicts: @Sendable (UInt64) -> [JudgedProperty],
         consistency: @Sendable ([JudgedProperty], UInt64) -> ConsistencyEvidence?,

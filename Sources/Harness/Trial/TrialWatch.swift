@@ -4,7 +4,7 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// Reads what servers, generator and machine have used, where the window begins and where it ends.
+/// Samples the resource usage of servers, generator and machine at the start and end of each window.
 final class TrialWatch {
     private struct Reading {
         var time: UInt64
@@ -15,7 +15,7 @@ final class TrialWatch {
         var stops: Stops
     }
 
-    /// For how long processes have stood still so far though no fault did it, in nanoseconds.
+    /// The total time for which processes were stopped other than by injected faults, in nanoseconds.
     private struct Stops {
         /// The generator; nil where that isn't known.
         var generator: UInt64?
@@ -29,21 +29,21 @@ final class TrialWatch {
     /// The cluster that the servers belong to; nil where they run elsewhere.
     private let cluster: (any RunningCluster)?
     private let standstill: StandstillWatch?
-    /// Servers that run elsewhere and were found to be gone or others.
+    /// External servers that were found to have exited or restarted.
     private var lost: [IncidentRecord] = []
     private var connections: [ControlConnection?]
-    /// When a turn began, before its end is read.
+    /// The reading at the start of the current turn.
     private var begun: Reading?
     private var turns: [(first: Reading, last: Reading)] = []
 
-    /// How long servers may take to say how they are, all together.
+    /// The total time that servers may take to answer `INFO`.
     private static let answerNanoseconds: UInt64 = 2_000_000_000
 
     init(
         addresses: [SocketAddress], isShared: Bool, cluster: (any RunningCluster)?, interruption: Interruption
     ) {
         self.cluster = cluster
-        // A node is looked at often, so that it shows for how long it was stopped.
+        // Poll the nodes often, to measure how long they were stopped.
         standstill = try? StandstillWatch { _ = cluster?.incidents() }
         self.interruption = interruption
         self.addresses = addresses
@@ -53,7 +53,7 @@ final class TrialWatch {
     }
 
     func begin(_ loop: EventLoop) {
-        // Before the servers are asked, which takes long where one stands still.
+        // Read this before querying the servers, which takes long if one is stopped.
         let stops = stops()
         begun = read(loop)
         begun?.stops = stops
@@ -70,7 +70,7 @@ final class TrialWatch {
         turns.append((first, last))
     }
 
-    /// Finds servers that run elsewhere and have ended or were started anew since a reading.
+    /// Finds external servers that have exited or restarted between two readings.
     private func lookForOthers(_ first: Reading, _ last: Reading) {
         for (place, before) in first.nodes.enumerated() {
             guard let before, !interruption.isRequested else { continue }
@@ -78,7 +78,7 @@ final class TrialWatch {
                 if Self.identity(now) != Self.identity(before) { lose(place, "it was started anew") }
                 continue
             }
-            // The connection is gone, or the server is slow to answer, which is no reason.
+            // Either the connection is gone, or the server is merely slow, which isn't an incident.
             do throws(RuntimeError) {
                 let patience = interruption.patience(nanoseconds: Self.answerNanoseconds)
                 let now = try ControlConnection(to: addresses[place], patience: patience).info(patience: patience)
@@ -100,14 +100,14 @@ final class TrialWatch {
         let time = MonotonicClock.now()
         let nodes = ControlConnection.infos(
             of: connections, patience: interruption.patience(nanoseconds: Self.answerNanoseconds))
-        // An answer that comes too late would be taken for the next one.
+        // An answer that comes too late would be mistaken for the next one.
         for place in nodes.indices where nodes[place] == nil { connections[place] = nil }
         return Reading(
             time: time, nodes: withRestarted(nodes), own: ResourceUsage.ofThisProcess(), loop: loop.ask { loop.usage },
             host: try? HostActivity.now(), stops: stops())
     }
 
-    /// The answers with those of nodes that a fault has killed and that run again.
+    /// Adds the responses of nodes that were killed by a fault and have restarted.
     private func withRestarted(_ answers: [[String: String]?]) -> [[String: String]?] {
         guard let cluster, answers.contains(where: { $0 == nil }) else { return answers }
         let processes = cluster.processes
@@ -141,7 +141,7 @@ final class TrialWatch {
         return incidents
     }
 
-    /// Puts the differences into the record, scaled to nothing: they are over the times between the readings.
+    /// Stores the differences between the readings in the record, without scaling them to the window.
     func fill(_ record: inout TrialRecord) {
         guard let last = turns.last?.last else { return }
         let elapsed = turns.reduce(0) { $0 + Double($1.last.time &- $1.first.time) }
@@ -199,7 +199,7 @@ final class TrialWatch {
         }
     }
 
-    /// Redis tells its processor time in seconds, of user and kernel apart.
+    /// Redis reports user and system processor time separately, in seconds.
     private var redisProcessorNanoseconds: UInt64? {
         var seconds = 0.0
         for name in ["used_cpu_user", "used_cpu_sys"] {
@@ -233,7 +233,7 @@ final class TrialWatch {
         return cost
     }
 
-    /// Of nodes in this process only what their loops used is known apart; the logs' threads are left out.
+    /// The processor time of nodes in this process: the process's total minus that of the generator's loop.
     private func sharedServer(_ own: ProcessCost?, _ generator: UInt64) -> ProcessCost {
         var cost = ProcessCost()
         cost.processorNanoseconds = own?.processorNanoseconds.map { $0 &- min(generator, $0) }
@@ -249,7 +249,7 @@ final class TrialWatch {
 }
 
 extension Array {
-    /// All elements put together, the first being added to; nil where there is none.
+    /// Folds all elements into the first; nil if the array is empty.
     fileprivate func joined(_ add: (inout Element, Element) -> Void) -> Element? {
         guard let first else { return nil }
         return dropFirst().reduce(into: first, add)

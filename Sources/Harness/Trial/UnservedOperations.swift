@@ -1,10 +1,10 @@
 import Measurement
 
-/// The least waiting times of operations of one kind that were offered in the window and never served.
+/// Lower bounds on the latencies of operations of one kind that were offered in the window and never served.
 ///
 /// Such an operation counts from its intended start to the end of the window, or to the moment at which it was given up
-/// where that is later. A window may end earlier than planned. So an operation that is given up before the end is kept
-/// by its start, in one of 4,096 slots of the window, until the window is over.
+/// if that is later. A window may end earlier than planned. So an operation that is given up before the end is stored
+/// by its start time, in one of 4,096 slots of the window, until the window is over.
 struct UnservedOperations {
     private static let slotCount: UInt64 = 4096
 
@@ -32,7 +32,7 @@ struct UnservedOperations {
     /// The window has ended, and was this long.
     mutating func endWindow(after length: UInt64) {
         for (slot, count) in slots.enumerated() where count > 0 {
-            // Of a slot's operations the last is sure to have waited for the shortest time.
+            // Assume the slot's latest start, which gives a lower bound for all its operations.
             let latest = min(length, (UInt64(slot) + 1) * slotNanoseconds)
             latency.record(length - latest, count: count)
         }
@@ -58,10 +58,10 @@ struct MissingOperations {
     /// Shorter waits are ignored: they come from operations that were refused at once, and the user goes on.
     private static let shortestWait: UInt64 = 5_000_000
     private static let mostWaits = 1 << 18
-    /// The most places at which the operations of one wait are put.
+    /// The maximum number of start times over which the operations of one wait are spread.
     private static let mostSteps: UInt64 = 1024
 
-    /// The users of a closed loop; 0 where it is open.
+    /// The number of users in a closed loop; 0 for an open loop.
     var users = 0
     private var waits: ContiguousArray<Wait> = []
     private var waited: UInt64 = 0

@@ -4,7 +4,8 @@ import RESP
 
 /// Runs protocol clients on a loop: each with a connection of its own to every server that it asks.
 ///
-/// Only what steps clients, writes their requests and reads their answers is here, since it is compiled for each system.
+/// This type is compiled for each system, so it holds only the code that steps clients, writes requests and reads
+/// responses.
 ///
 /// Everything is confined to the loop's queue.
 public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  // confined to the loop
@@ -17,7 +18,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
     private let limits = RESPLimits()
     private var clients: ContiguousArray<Client> = []
     private var effects = ClientEffects<Client>()
-    /// How far the wall clock is ahead of the monotonic one, and when that was last looked at.
+    /// How far the wall clock is ahead of the monotonic one, and when that was last sampled.
     private var wallAhead: UInt64 = 0
     private var wallSampled: UInt64 = 0
     private static var wallSamplingNanoseconds: UInt64 { .milliseconds(1) }
@@ -27,7 +28,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
         links = ClientLinks(loop: loop, addresses: addresses, takesNotices: Client.takesNotices)
     }
 
-    /// Takes part in the loop's turns. Only on its queue.
+    /// Registers the host with the loop. Call only on the loop's queue.
     public func activate() {
         links.onEvent = { [unowned self] place, event, now in
             switch event {
@@ -41,7 +42,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
         links.activate()
     }
 
-    /// Adds a client and returns its place.
+    /// Adds a client and returns its index.
     public func add(_ client: Client, seed: UInt64) -> Int {
         clients.append(client)
         links.addSeat()

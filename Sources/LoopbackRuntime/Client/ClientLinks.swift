@@ -28,7 +28,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
     }
     private static var connectTimeout: UInt64 { .milliseconds(50) }
 
-    /// Told what happens to the client in a place, and when.
+    /// Called with a client's index, an event and its time.
     var onEvent: (_ place: Int, Event, _ now: UInt64) -> Void = { _, _, _ in }
     /// Reads a server's answers; a malformed one ends the connection.
     var onAnswers: (_ place: Int, ServerConnection, NodeID) throws -> Void = { _, _, _ in }
@@ -99,8 +99,8 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
 
     // MARK: Connections
 
-    /// A client's connection to a server, made if needed; nil where it can't be. Bytes written to it leave at the end
-    /// of the turn.
+    /// Returns a client's connection to a server, connecting if needed; nil on failure. Output is flushed at the end of
+    /// the pass.
     func connection(_ place: Int, to server: NodeID) -> ServerConnection? {
         let server = Int(server.rawValue)
         guard server < addresses.count, !isStopped else { return nil }
@@ -138,7 +138,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
             channel.onClosed = { [unowned self, unowned connection] in lose(connection, place, server) }
             return connection
         } catch {
-            // Told later, so that a client isn't stepped from within its own step.
+            // Reported later, so that a client isn't stepped from within its own step.
             loop.perform { [self] in
                 if !isStopped { onEvent(place, .unreachable(node), MonotonicClock.now()) }
             }

@@ -3,7 +3,7 @@ import Glibc
 import Measurement
 import RESP
 
-/// A blocking connection to a client port, for asking a node how it is. Never used on a loop.
+/// A blocking connection to a client port, for querying a node's status. Never used on a loop.
 public final class ControlConnection {
     private let fd: Int32
     private var inbound = ByteWriter(capacity: 16 << 10)
@@ -11,14 +11,14 @@ public final class ControlConnection {
     /// How long a connection or an answer may take unless the caller says otherwise.
     public static let usualNanoseconds: UInt64 = 2_000_000_000
 
-    /// Connects within a time.
+    /// Connects with a timeout.
     public convenience init(
         to address: SocketAddress, timeoutNanoseconds: UInt64 = ControlConnection.usualNanoseconds
     ) throws(RuntimeError) {
         try self.init(to: address, patience: Patience(nanoseconds: timeoutNanoseconds))
     }
 
-    /// Connects while patience lasts.
+    /// Connects, giving up when `patience` expires or is cancelled.
     public init(to address: SocketAddress, patience: Patience) throws(RuntimeError) {
         fd = try Socket.connect(to: address)
         // From here on a throw runs `deinit`, which closes the socket.
@@ -29,7 +29,7 @@ public final class ControlConnection {
         }
         for command in address.login?.commands ?? [] {
             try send(command, patience)
-            // One that is refused shows in the answers to what follows.
+            // A refused login shows up in the responses to later commands.
             _ = try receive(patience)
         }
     }
@@ -40,7 +40,7 @@ public final class ControlConnection {
 
     private func wait(for events: Int16, _ patience: Patience, what: String) throws(RuntimeError) {
         while true {
-            // Output that is there already is read, however late it is.
+            // Read data that has already arrived, even after the deadline.
             var descriptor = pollfd(fd: fd, events: events, revents: 0)
             let ready = poll(&descriptor, 1, patience.isOver ? 0 : patience.pollMilliseconds)
             if ready > 0 { return }
@@ -65,8 +65,8 @@ public final class ControlConnection {
         try send(&writer, patience)
     }
 
-    /// Sends bytes as they are. Answers that arrive meanwhile are kept, so that a server which waits for its answers to
-    /// be read can go on; unless `isReading` is false, for tests of such servers.
+    /// Sends raw bytes. Responses that arrive meanwhile are buffered, so that a server applying back-pressure can
+    /// continue. Tests of back-pressure turn this off with `isReading`.
     package func send(
         _ writer: inout ByteWriter, until deadline: UInt64, isReading: Bool = true
     ) throws(RuntimeError) {

@@ -8,7 +8,7 @@ final class ServerConnection {
     private var awaiting = RequestQueue()
     var isDirty = false
     var isUp = false
-    /// Answers still to come to the commands before the first request.
+    /// The number of handshake responses still expected.
     private var greetings = 0
 
     /// - Parameters:

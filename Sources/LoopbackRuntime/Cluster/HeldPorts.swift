@@ -1,13 +1,13 @@
 import Glibc
 
-/// Keeps the ports of a member that is down from others, until it is started again.
+/// Reserves the ports of a member that is down until it restarts.
 ///
-/// The ports are bound, and nothing listens there. The member can listen beside that, since it asks for its own ports. A
+/// The ports are bound, but not listening. The member can still listen on them, since it requests them explicitly. A
 /// search for a free port finds them taken (``Socket/listen(on:)``).
 final class HeldPorts: Sendable {
     private let sockets: [Int32]
 
-    /// Holds both ports of a member; one that something else has taken already isn't held.
+    /// Reserves both ports of a member, skipping any that is already taken.
     init(of member: MemberAddress) {
         sockets = [member.peer, member.client].compactMap(Socket.hold)
     }

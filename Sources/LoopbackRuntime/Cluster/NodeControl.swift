@@ -1,12 +1,13 @@
 import Glibc
 import ProtocolKit
 
-/// The child's side of a node process: says where it is, learns where the others are, and lives until its input ends.
+/// The child's side of a node process: reports its addresses, receives those of its peers, and runs until its input
+/// ends.
 public enum NodeControl {
     /// Runs a node until standard input ends (or says `stop`), on a thread of the caller's own.
     ///
     /// - Returns: why the node halted, nil when it was told to stop.
-    /// - Throws: ``RuntimeError`` where the node can't start, or its machine has failed it.
+    /// - Throws: ``RuntimeError`` where the node can't start, or halts because of a system error.
     @inlinable
     public static func run<System: ClusterSystem>(
         _ system: System, configuration: NodeConfiguration

@@ -2,7 +2,7 @@
 public struct NodeIncident: Sendable, Equatable {
     /// Which member.
     public var node: Int
-    /// How it ended; nil where it still runs.
+    /// How the process ended; nil if it is still running.
     public var end: String?
     /// How long its process was stopped from running, in nanoseconds.
     public var stoppedNanoseconds: UInt64 = 0

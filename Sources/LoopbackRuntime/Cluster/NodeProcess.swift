@@ -4,9 +4,9 @@ import ProtocolKit
 
 /// A node in a process of its own, from its parent's side.
 ///
-/// The child says `ready <peer address> <client address>` on its standard output and is told `members <address>,<address>
-/// ...` on its standard input, again whenever a member has moved. The end of its input tells it to stop, so a child never
-/// outlives its parent.
+/// The child prints `ready <peer address> <client address>` on its standard output and receives
+/// `members <address>,<address> ...` on its standard input, again whenever a member has moved. The end of its input
+/// tells it to stop, so a child never outlives its parent.
 final class NodeProcess: @unchecked Sendable {  // confined to the thread that runs the cluster
     let node: Int
     let process: pid_t
@@ -19,13 +19,13 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
     private var isToCrash = false
     /// Whether a fault has paused it.
     private var isPaused = false
-    /// Since when it is stopped though no fault has paused it.
+    /// When the process was stopped by something other than an injected fault.
     private var stoppedSince: UInt64?
     private var stoppedNanoseconds: UInt64 = 0
-    /// How it ended though nothing ended it.
+    /// How the process ended, if it ended unexpectedly.
     private var end: String?
 
-    /// How long a node may take to recover what its folder holds.
+    /// How long a node may take to recover from its folder.
     static let startNanoseconds: UInt64 = 30_000_000_000
 
     /// - Parameter messages: the file to which the node's standard error is appended; nil for the parent's own.
@@ -33,7 +33,8 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         node: Int, executable: String, arguments: [String], messages: String?, patience: Patience
     ) throws(RuntimeError) {
         self.node = node
-        // A child that another thread starts meanwhile must not inherit the ends: this one would never see its input end.
+        // A child spawned concurrently by another thread must not inherit these sockets, or this child would never see
+        // the end of its input.
         var ends: [Int32] = [0, 0]
         let kind = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         guard socketpair(AF_UNIX, kind, 0, &ends) == 0 else {
@@ -63,7 +64,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
 
     /// Reaps a process that didn't get ready, ending it if it doesn't end by itself within a second.
     ///
-    /// - Returns: how it ended by itself, as `waitpid` says it, or nil.
+    /// - Returns: the `waitpid` status if the process exited by itself, otherwise nil.
     private static func end(_ process: pid_t, waiting: Bool) -> Int32? {
         var status: Int32 = 0
         for _ in 0..<(waiting ? 500 : 0) {
@@ -198,7 +199,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         shutdown(control, Int32(SHUT_WR))
     }
 
-    /// Waits until the process has ended, and ends it at once if it hasn't by then.
+    /// Waits for the process to exit, and kills it at the deadline.
     func awaitEnd(by deadline: UInt64) {
         guard isRunning else { return }
         while waitpid(process, nil, WNOHANG) == 0 {

@@ -1,6 +1,6 @@
 import Glibc
 
-/// Waiting on a thread of one's own, between two looks at a condition.
+/// Blocking sleeps for polling loops on a dedicated thread.
 public enum Pause {
     /// Sleeps; signals don't end it early.
     public static func milliseconds(_ count: Int) {

@@ -8,15 +8,15 @@ public final class ProcessCluster: RunningCluster {
     public struct Launch: Sendable {
         /// The program.
         public var executable: String
-        /// The arguments of one node: which it is, where it was, and how often it was started before.
+        /// Returns a node's arguments, given its number, its previous addresses and its number of earlier starts.
         public var arguments: @Sendable (_ node: Int, _ former: MemberAddress?, _ earlierStarts: Int) -> [String]
-        /// Whether the program was asked to stop: a node that isn't ready then is given up.
+        /// Whether the program was asked to stop, which ends the wait for a starting node.
         public var isCancelled: @Sendable () -> Bool = { false }
 
         /// The file to which the nodes' messages are appended; nil for this process's standard error.
         package var messages: String?
 
-        /// A launch of its parts.
+        /// Creates a launch configuration.
         public init(executable: String, arguments: @escaping @Sendable (Int, MemberAddress?, Int) -> [String]) {
             self.executable = executable
             self.arguments = arguments
@@ -35,7 +35,7 @@ public final class ProcessCluster: RunningCluster {
         var addresses: [MemberAddress]
         var starts: [Int]
         var held: [Int: HeldPorts] = [:]
-        /// Of processes that others have replaced.
+        /// The incidents of processes that have been replaced.
         var incidents: [NodeIncident] = []
 
         /// Forgets a member's process, and keeps its incident.
@@ -99,7 +99,7 @@ public final class ProcessCluster: RunningCluster {
         members.withLock { $0.running[node]?.kill(at: point) }
     }
 
-    /// Starts a member anew on what its folder holds, at its former addresses.
+    /// Restarts a member from its folder, at its previous addresses.
     public func restart(_ node: Int) throws(RuntimeError) {
         let (former, starts) = try members.withLock { (members) throws(RuntimeError) in
             members.dropIfEnded(node)
@@ -134,7 +134,7 @@ public final class ProcessCluster: RunningCluster {
         }
     }
 
-    /// Ends all members in good order, and at once those that take longer than this.
+    /// Stops all members gracefully, and kills those that exceed the time limit.
     public func stop(withinNanoseconds limit: UInt64) {
         members.withLock { members in
             for process in members.running { process?.askToStop() }

@@ -5,13 +5,13 @@ import ProtocolKit
 public protocol RunningCluster: AnyObject, Sendable {
     /// Where the members are.
     var addresses: [MemberAddress] { get }
-    /// The processes of the members; the own one where they share it.
+    /// The members' process IDs; the current process's ID for members that run in it.
     var processes: [Int32] { get }
     /// Ends a member at once, as SIGKILL does.
     func kill(_ node: Int) throws(RuntimeError)
     /// Ends a member when it next reaches a named point of its algorithm, as SIGKILL does; nil calls it off.
     func kill(_ node: Int, at point: String?) throws(RuntimeError)
-    /// Starts a member that was ended, on what its folder holds.
+    /// Restarts a killed member from its folder.
     func restart(_ node: Int) throws(RuntimeError)
     /// Cuts a member off from others, in place of an earlier cut.
     func cut(_ node: Int, _ cut: PeerCut) throws(RuntimeError)
@@ -19,18 +19,18 @@ public protocol RunningCluster: AnyObject, Sendable {
     func setPaused(_ node: Int, _ isPaused: Bool) throws(RuntimeError)
     /// Unplanned events of members since the cluster began.
     func incidents() -> [NodeIncident]
-    /// Ends all members in good order, and at once those that take longer than this.
+    /// Stops all members gracefully, and kills those that exceed the time limit.
     func stop(withinNanoseconds limit: UInt64)
 }
 
 extension RunningCluster {
-    /// Ends all members in good order, and kills those that take longer than a second: logs may be cut off at any
-    /// moment.
+    /// Stops all members gracefully, and kills those that take over a second. This is safe because logs tolerate a
+    /// crash at any time.
     public func stop() { stop(withinNanoseconds: 1_000_000_000) }
 }
 
 extension Fault {
-    /// Whether real nodes on real sockets can suffer it; the others are the simulator's.
+    /// Whether the fault can be injected into real nodes, not only into simulated ones.
     public var isForRealNodes: Bool {
         switch self {
         case .kill, .killAt, .restart, .pause, .resume, .partition, .oneWay, .heal: true
@@ -40,7 +40,7 @@ extension Fault {
 }
 
 extension RunningCluster {
-    /// Does a fault's part that concerns nodes; which clients a partition cuts off is the load's business.
+    /// Applies a fault to the nodes. The load generator handles the clients that a partition cuts off.
     ///
     /// - Throws: ``RuntimeError/unsupportedFault(fault:reason:)`` for what only the simulator can do, and the failures
     ///   of starting a node.
@@ -85,7 +85,7 @@ extension RunningCluster {
 }
 
 extension RunningCluster {
-    /// Asks a member how it is.
+    /// Queries a member's `INFO`.
     public func info(
         of node: Int, patience: Patience = Patience(nanoseconds: ControlConnection.usualNanoseconds)
     ) throws(RuntimeError) -> [String: String] {
@@ -95,7 +95,7 @@ extension RunningCluster {
     /// Waits until a member leads and all members that are up know each other.
     ///
     /// - Returns: the leader.
-    /// - Throws: ``RuntimeError/nodeFailed(node:reason:)`` where that doesn't come in time, and as soon as a member ends.
+    /// - Throws: ``RuntimeError/nodeFailed(node:reason:)`` on timeout, or as soon as a member exits.
     public func waitUntilReady(
         timeoutNanoseconds: UInt64 = 30_000_000_000, down: Set<Int> = [],
         isCancelled: @escaping @Sendable () -> Bool = { false }

@@ -20,7 +20,8 @@ public final class SharedCluster: RunningCluster {
     /// Starts all nodes.
     ///
     /// - Parameters:
-    ///   - configuration: of node 0; the others' follow from it, with the ports after its own where those are fixed.
+    ///   - configuration: node 0's configuration. The others are derived from it, with consecutive ports if its ports
+    ///     are fixed.
     ///   - dataFolder: the folder under which each node's folder lies; nil in memory.
     ///   - replacing: the nodes that start as replacements of themselves.
     @inlinable
@@ -58,10 +59,10 @@ public final class SharedCluster: RunningCluster {
     /// Where the members are.
     public var addresses: [MemberAddress] { members.withLock { $0.map(\.address) } }
 
-    /// The own process, for each member.
+    /// The current process's ID, once per member.
     public var processes: [Int32] { addresses.map { _ in getpid() } }
 
-    /// Ends a member: its sockets are closed without another word. Its thread's work under way is finished first.
+    /// Kills a member by closing its sockets without notice. Its thread first finishes the work in progress.
     public func kill(_ node: Int) throws(RuntimeError) {
         guard let host = members.withLock({ $0[node].host.take() }) else { return }
         host.stop()
@@ -75,7 +76,7 @@ public final class SharedCluster: RunningCluster {
 
     /// Starts a member anew at its former addresses.
     public func restart(_ node: Int) throws(RuntimeError) {
-        // One that has ended by itself still holds its folder.
+        // A member that halted by itself still holds its folder.
         if ended.contains(node) { try kill(node) }
         let (former, start) = try members.withLock { (members) throws(RuntimeError) in
             guard members[node].host == nil else { throw .stillRuns(node: node) }
@@ -97,7 +98,7 @@ public final class SharedCluster: RunningCluster {
         host.start(addresses: addresses)
     }
 
-    /// The members that have halted, as where a disk fails.
+    /// The members that have halted, for example after a disk failure.
     public func incidents() -> [NodeIncident] { ended.incidents }
 
     /// Cuts a member off from others, in place of an earlier cut.
@@ -105,7 +106,7 @@ public final class SharedCluster: RunningCluster {
         members.withLock { $0[node].host }?.cut(cut)
     }
 
-    /// Not possible where members share a process.
+    /// Not possible when members share a process.
     ///
     /// - Throws: ``RuntimeError/unsupportedFault(fault:reason:)``, always.
     public func setPaused(_ node: Int, _ isPaused: Bool) throws(RuntimeError) {
@@ -122,7 +123,7 @@ public final class SharedCluster: RunningCluster {
 
 /// The nodes of a process that have ended by themselves, and why.
 private final class EndedNodes: Sendable {
-    /// An incident has no end where a fault had asked for it.
+    /// An incident's `end` is nil if an injected fault caused it.
     private let all = Mutex<[NodeIncident]>([])
 
     var incidents: [NodeIncident] { all.withLock { $0.filter { $0.end != nil } } }
@@ -141,7 +142,7 @@ private final class EndedNodes: Sendable {
 }
 
 extension NodeConfiguration {
-    /// The configuration of a member beside this one, at its former addresses where it had some.
+    /// Derives another member's configuration, reusing its previous addresses if it has any.
     func ofMember(
         _ node: Int, at former: MemberAddress?, under dataFolder: String?
     ) throws(RuntimeError) -> NodeConfiguration {

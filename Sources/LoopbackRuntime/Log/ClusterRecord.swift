@@ -8,7 +8,7 @@ import ProtocolKit
 package struct ClusterRecord: Equatable, Sendable {
     package var system: String
     package var nodes: Int
-    /// The cluster's number, which its logs and nodes know it by.
+    /// The number that identifies the cluster in its logs and between its nodes.
     package var number: UInt64
     package var hasRun: Bool
 

@@ -2,7 +2,7 @@ import ByteCoding
 import Glibc
 import Measurement
 
-/// Keeps a folder for one process: two that write the same log would destroy it.
+/// Locks a folder for one process, since two writers would corrupt the log.
 ///
 /// The folder's file `lock` is locked with `flock` and names its holder. The kernel releases the lock when the process
 /// ends, however it ends, so a killed process never blocks the next. The file itself stays: removing it would let two
@@ -15,7 +15,7 @@ package final class FolderLock {
 
     /// Takes the lock.
     ///
-    /// - Parameter holder: what a process that comes second is told, without the process's number.
+    /// - Parameter holder: the description shown to a process that finds the lock taken, without the process ID.
     /// - Throws: ``RuntimeError/inUse(path:holder:)`` where another process, or another log of this one, holds it.
     package init(folder: String, holder: String) throws(RuntimeError) {
         path = Self.path(in: folder)

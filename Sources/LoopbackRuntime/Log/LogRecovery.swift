@@ -4,7 +4,7 @@ import ProtocolKit
 
 /// Reads a node's folder and checks that it is complete.
 ///
-/// Four things vouch for a log: checksums for the records, each segment's header for the segments before it, the file
+/// Four things validate a log: checksums for the records, each segment's header for the segments before it, the file
 /// `synced` for the end of the last one, and the log for its snapshot. Any mismatch is refused, because a node that has
 /// forgotten a promise breaks it.
 struct LogRecovery {
@@ -13,12 +13,12 @@ struct LogRecovery {
     private(set) var log = RecoveredLog()
     private(set) var snapshot: (mark: SnapshotMark, data: Bytes)?
     private(set) var snapshotNumber: UInt64 = 0
-    /// Up to where the log was known to be synced.
+    /// The position up to which the log is known to be synced.
     private var synced = SyncedMark.End.beginning
 
     /// Reads a node's folder.
     ///
-    /// - Throws: ``RuntimeError`` for what is damaged, missing or another node's.
+    /// - Throws: ``RuntimeError`` if data is damaged, missing or another node's.
     init(folder: String, identity: LogFormat.Identity, snapshots: SnapshotFile) throws(RuntimeError) {
         self.folder = folder
         self.identity = identity
@@ -71,7 +71,7 @@ struct LogRecovery {
         return scanner.log
     }
 
-    /// Holds the log against the ends that were published while it was written.
+    /// Checks the log against the end positions that were published while it was written.
     private mutating func checkEnd() throws(RuntimeError) {
         guard let mark = try SyncedMark.read(folder: folder) else {
             guard log.segments.allSatisfy({ $0.end == 0 }) else {
@@ -102,7 +102,7 @@ struct LogRecovery {
     ///
     /// Cuts off everything after the last record: the rest of a batch that was cut short, and the zeros, which would
     /// take up the disk. For a synced log, syncs data that a killed process may have left in memory: the next segment's
-    /// header vouches for it, and so will the node.
+    /// header relies on it, and so will the node.
     ///
     /// - Returns: the mark for the log from here on.
     func settle(isSynced: Bool) throws(RuntimeError) -> SyncedMark {

@@ -3,17 +3,17 @@ import Glibc
 import Measurement
 import ProtocolKit
 
-/// Lets a node begin anew as a replacement of itself: its old files are put aside, not removed.
+/// Restarts a node as its own replacement. Its old files are moved aside, not deleted.
 ///
-/// A file `replacing` marks the time between. A start that finds it goes on with the replacement, so that a crash in the
-/// middle can't leave an empty folder whose node takes itself for a new one.
+/// The file `replacing` marks a replacement in progress. A start that finds it resumes the replacement, so a crash
+/// can't leave an empty folder that looks like a new node's.
 enum LogReplacement {
     private static func marker(in folder: String) -> String { "\(folder)/replacing" }
 
-    /// Whether a start was cut off while it replaced the node.
+    /// Whether an earlier replacement was interrupted.
     static func isUnderWay(in folder: String) -> Bool { access(marker(in: folder), F_OK) == 0 }
 
-    /// Puts aside what the folder holds, if that is asked for or was begun by an earlier start.
+    /// Moves the folder's contents aside if a replacement is requested or was interrupted.
     ///
     /// - Returns: an incarnation that no earlier start of the node has exceeded; nil where nothing is replaced.
     static func begin(
@@ -44,14 +44,14 @@ enum LogReplacement {
         return highest
     }
 
-    /// The new log is there.
+    /// Finishes the replacement once the new log exists.
     static func end(folder: String) throws(RuntimeError) {
         unlink(marker(in: folder))
         try LogFolder.syncFolder(folder)
     }
 
-    /// A lost folder can't say how often its node was started. Nodes are started less than once a minute on average, so
-    /// the minutes are more. Protocols have room for 23 bits, which the minutes need from 2041 on.
+    /// An upper bound on the incarnation of a node whose folder is lost, assuming less than one start per minute on
+    /// average. Protocols have room for 23 bits, which this count needs from 2041 on.
     private static func minutesSince2026() -> UInt64 {
         let minutes = MonotonicClock.wall() / 60_000_000_000
         return minutes > 29_453_760 ? minutes - 29_453_760 : 0

@@ -49,7 +49,7 @@ final class LogWriter {
 
     private var sparePath: String { "\(folder)/spare" }
 
-    /// Carries a batch out in order; what it holds is durable afterwards.
+    /// Executes a batch's steps in order. Its contents are durable on return.
     func perform(_ batch: WriteAheadLog.Batch) throws(RuntimeError) {
         for step in batch.steps {
             switch step {
@@ -96,7 +96,7 @@ final class LogWriter {
         mark.publish(synced: SyncedMark.End(epoch: epoch, offset: end))
     }
 
-    /// Takes the file that was prepared ahead and gives it its name.
+    /// Renames the preallocated file to the new segment's name.
     private func beginSegment(_ epoch: UInt64) throws(RuntimeError) {
         if fd >= 0 {
             try sync()

@@ -7,11 +7,11 @@ import ProtocolKit
 /// SIGKILL loses nothing, since the page cache outlives the process. A power cut loses all unsynced data. The log
 /// publishes how far it has synced, and this deletes everything beyond.
 public enum PowerCut {
-    /// Takes away sectors of what wasn't synced.
+    /// Erases unsynced sectors.
     ///
     /// - Parameters:
     ///   - folder: the folder of a node that doesn't run.
-    ///   - survives: whether the next such sector reached the disk all the same. A disk writes them in any order.
+    ///   - survives: whether the next unsynced sector reached the disk all the same. A disk writes them in any order.
     /// - Returns: bytes that were lost.
     @discardableResult
     public static func strike(folder: String, survives: () -> Bool = { false }) throws(RuntimeError) -> Int {

@@ -16,17 +16,17 @@ public final class StandaloneLog {
             segmentBytes: segmentBytes)
     }
 
-    /// Gathers a record for the next write.
+    /// Buffers a record for the next write.
     public func append(_ record: LogRecord) {
         log.append(record)
     }
 
-    /// Gives up the records up to and including a position; segments that hold no others go with the next write.
+    /// Discards the records up to and including a position. The next write deletes segments that are no longer needed.
     public func discardPrefix(through index: LogIndex) {
         log.discardPrefix(through: index)
     }
 
-    /// Writes what is gathered, and syncs it where the durability is `synced`.
+    /// Writes the buffered records, and syncs them if the durability is `synced`.
     public func write() throws(RuntimeError) {
         if let error = log.write() { throw error }
     }

@@ -1,15 +1,17 @@
 import ByteCoding
 import Glibc
 
-/// How far a log goes at least, in the file `synced` beside it.
+/// A lower bound on a log's length, stored in the file `synced` beside it.
 ///
-/// Records vouch for those before them, so a log that lost its end looks like a shorter one. This file tells the two
-/// apart: a start refuses a log that ends before it. It holds two ends, each published by one store into a shared mapping:
+/// Checksums only validate earlier records, so a truncated log looks like a valid shorter one. This file detects that:
+/// recovery rejects a log that ends before the mark. It holds two end positions, each published by a single store to a
+/// shared mapping:
 ///
-/// - The synced end, after each sync. It holds after a power loss too. (The file itself is synced at a clean stop only.
-///   Until then the kernel writes it about twice a minute. The disk has an earlier end, which is a lower bound as well.)
-/// - The written end of a log that isn't synced, after each write. It holds while the machine runs, since the page cache
-///   outlives a killed process, and is void after a restart of the machine.
+/// - The synced end, after each sync. It is valid after a power loss too. (The file itself is synced at a clean stop
+///   only. Until then the kernel writes it about twice a minute. The disk has an earlier end, which is a lower bound as
+///   well.)
+/// - The written end of a log that isn't synced, after each write. It is valid while the machine runs, since the page
+///   cache outlives a killed process, and is void after a restart of the machine.
 ///
 /// Crash tests cut a log back to the synced end (``PowerCut``).
 final class SyncedMark {
@@ -30,7 +32,7 @@ final class SyncedMark {
 
     static func path(in folder: String) -> String { "\(folder)/synced" }
 
-    /// Replaces the mark of an earlier start, whole or not at all.
+    /// Atomically replaces the mark of an earlier start.
     init(folder: String, synced: End, written: End, isSynced: Bool) throws(RuntimeError) {
         let path = Self.path(in: folder)
         var writer = ByteWriter(capacity: Self.bytes)
@@ -62,10 +64,10 @@ final class SyncedMark {
         mapping.storeBytes(of: end.word.littleEndian, toByteOffset: Self.writtenOffset, as: UInt64.self)
     }
 
-    /// Puts the mark itself on disk. Where that fails, an earlier end stays there, which is a lower bound as well.
+    /// Syncs the mark itself. If that fails, an earlier end stays there, which is a lower bound as well.
     func sync() { msync(mapping, Self.bytes, MS_SYNC) }
 
-    /// The published ends that hold; nil where there is no file.
+    /// The published ends that are still valid; nil where there is no file.
     static func read(folder: String) throws(RuntimeError) -> (synced: End, written: End)? {
         let path = path(in: folder)
         guard access(path, F_OK) == 0 else { return nil }
@@ -83,7 +85,7 @@ final class SyncedMark {
         return (End(word: words[1]), isSameStart ? End(word: words[2]) : .beginning)
     }
 
-    /// A number for this start of the machine; 0 where it can't be told from others.
+    /// A hash of the machine's boot ID; 0 if it is unavailable.
     private static func systemStart() -> UInt64 {
         let fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC)
         guard fd >= 0 else { return 0 }

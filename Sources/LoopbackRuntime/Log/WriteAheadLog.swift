@@ -3,11 +3,12 @@ import Dispatch
 import Glibc
 import ProtocolKit
 
-/// A node's durable log: records gathered during a turn, then written and synced together while the next are gathered.
+/// A node's durable log with group commit: the records of a pass are written and synced together while the next batch
+/// is staged.
 ///
-/// Gathering happens on the node's loop; writing on a serial queue of the log's own, since a sync blocks.
+/// Staging happens on the node's loop; writing on a serial queue of the log's own, since a sync blocks.
 public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to the loop, `writer` to the log's queue
-    /// Bytes of a segment unless said otherwise.
+    /// The default segment size.
     public static let defaultSegmentBytes = 32 << 20
 
     private let segmentBytes: Int
@@ -20,9 +21,9 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
     private var chain: UInt32 = 0
     private var epoch: UInt64
     private var offset: Int
-    /// Where the gathered batch begins in the segment; 0 where nothing in the segment is synced before it.
+    /// The offset of the staged batch in the segment; 0 if nothing in the segment is synced before it.
     private var batchStart = 0
-    /// Whether each batch is synced before the next is written, and says so.
+    /// Whether each batch is synced before the next is written, and ends with a marker record.
     private let marksBatches: Bool
     private var hardState: Bytes?
     private var discardedThrough: LogIndex
@@ -62,7 +63,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
 
     /// Opens a node's folder, creating it where there is none, and counts the start as a new incarnation, durably.
     ///
-    /// - Parameter replaces: put aside what the folder holds, and begin as a replacement that remembers nothing.
+    /// - Parameter replaces: whether to move the folder's contents aside and start as an empty replacement.
     init(
         folder: String, identity: LogFormat.Identity, durability: Durability,
         segmentBytes: Int = WriteAheadLog.defaultSegmentBytes, faults: LogFaults = LogFaults(), replaces: Bool = false
@@ -86,7 +87,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
         incarnation = (formerIncarnation ?? recovered.incarnation) + 1
         isReplacement =
             formerIncarnation != nil || (recovered.isReplacement && recovered.isEmpty && snapshotNumber == 0)
-        // A last segment that never got its header is made anew under its number.
+        // A last segment that never got its header is recreated under its number.
         let segments = recovered.segments.filter { $0.end > 0 }
         closedSegments = segments.map { ($0.epoch, $0.highestIndex) }
         epoch = segments.last?.epoch ?? (recovered.segments.first?.epoch ?? 1) - 1
@@ -143,7 +144,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
         chain = LogFormat.end(start, in: &staged.buffer, chain: chain)
     }
 
-    /// Lets the step that is being gathered reach to the end of the buffer.
+    /// Extends the current write step to the end of the buffer.
     private func extendStep(from start: Int) {
         let end = staged.buffer.count
         if case .records(let from, let to, let at)? = staged.steps.last, to == start {
@@ -154,7 +155,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
         offset += end - start
     }
 
-    /// Ends the batch that is gathered. The next one is written once this one is synced.
+    /// Ends the staged batch. The next one is written once this one is synced.
     private func endBatch() {
         guard marksBatches, staged.buffer.count > 0 else { return }
         if batchStart > 0 {
@@ -220,7 +221,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
 
     func writeSnapshot(_ data: Bytes) { staged.steps.append(.writeSnapshot(data)) }
 
-    /// Stores the begun snapshot; the log says afterwards that it must be there.
+    /// Commits the snapshot in progress, then logs that it must exist.
     func commitSnapshot() {
         guard begunSnapshot > snapshotNumber else { return }
         staged.steps.append(.commitSnapshot)
@@ -231,7 +232,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
         extendStep(from: start)
     }
 
-    /// Writes the gathered records, and syncs them where the durability says so.
+    /// Writes the staged records, and syncs them if the durability requires it.
     ///
     /// - Parameter completion: called on the log's queue.
     func submit(completion: @escaping @Sendable (RuntimeError?) -> Void) {
@@ -248,7 +249,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
 
     private var inFlight: Batch?
 
-    /// The batch that was submitted is done with.
+    /// Recycles the submitted batch after it has completed.
     func reclaim() {
         inFlight?.removeAll()
         spare = inFlight
@@ -285,7 +286,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
         }
     }
 
-    /// Tells a process that wants the same folder which node holds it, beside the number of this process.
+    /// Sets the description that other processes see, next to this process's ID, when they find the folder locked.
     func describeHolder(_ holder: String) throws(RuntimeError) { try lock.describe(holder) }
 
     /// Waits for the running batch, closes the files and releases the folder.
@@ -307,11 +308,12 @@ public struct LogCounters: Sendable, Hashable {
 
 /// Planted faults of the log layer, for tests of the crash checks.
 public struct LogFaults: Sendable, Hashable {
-    /// Say that batches are synced without syncing them.
+    /// Whether to report batches as synced without syncing them.
     public var skipsSync = false
-    /// After so many writes the disk is full: of the next one only the first sectors reach it. Nil for a disk with room.
+    /// The number of writes after which the disk is full; nil for no limit. Only the first sectors of the next write
+    /// reach the disk.
     public var writesUntilFull: UInt64?
-    /// After so many syncs the next one fails. Nil for a sound disk.
+    /// The number of syncs that succeed before one fails; nil for a healthy disk.
     public var syncsUntilFailure: UInt64?
     /// No faults.
     public init(skipsSync: Bool = false, writesUntilFull: UInt64? = nil, syncsUntilFailure: UInt64? = nil) {

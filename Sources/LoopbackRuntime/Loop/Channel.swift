@@ -2,9 +2,9 @@ import ByteCoding
 import CLinux
 import Glibc
 
-/// A connected socket on a loop: reads all there is, and writes the gathered bytes once a turn.
+/// A connected socket on a loop that reads all available input and flushes its output once per pass.
 final class Channel {
-    /// Most bytes that may wait for a slow peer before the connection is given up.
+    /// The maximum number of bytes queued for a slow peer before the connection is closed.
     static let writeBound = 256 << 20
     private static let keptBytes = 4 << 20
     private static let readRoom = 64 << 10
@@ -23,9 +23,9 @@ final class Channel {
     /// Bytes to be written. It refers to long byte strings and doesn't copy them.
     var outbound = ByteWriter(capacity: 16 << 10)
     var onReadable: () -> Void = {}
-    /// Runs when the socket has taken bytes that had waited for it.
+    /// Called when the socket has accepted queued output.
     var onWritten: () -> Void = {}
-    /// Runs once when the connection is up (only for those that began to connect).
+    /// Called once when an outgoing connection is established.
     var onConnected: () -> Void = {}
     /// Runs once when the connection has ended, for whatever reason but ``close()``.
     var onClosed: () -> Void = {}
@@ -42,7 +42,7 @@ final class Channel {
         do {
             slot = try loop.watch(fd, interest: interest) { [unowned self] in ready($0, $1, $2) }
         } catch {
-            // `deinit` runs after this throw, and must not close the descriptor, by then perhaps another's, again.
+            // `deinit` runs after this throw and must not close the descriptor again: its number may have been reused.
             isOpen = false
             Glibc.close(fd)
             throw error
@@ -53,7 +53,7 @@ final class Channel {
         if isOpen { close() }
     }
 
-    /// Ends the connection without telling ``onClosed``.
+    /// Ends the connection without calling ``onClosed``.
     func close() {
         guard isOpen else { return }
         isOpen = false
@@ -90,7 +90,7 @@ final class Channel {
         var total = 0
         var hasEnded = false
         while total < readBound.bytes {
-            // The rest of the buffer, where that is enough: the end of a request doesn't double it.
+            // Use the buffer's free space if there is enough, so that the tail of a request doesn't double the buffer.
             let free = inbound.freeBytes
             let room = min(free >= Self.readRoom / 2 ? free : Self.readRoom / 2, Self.readRoom, readBound.bytes)
             let count = inbound.fill(room) { read(fd, $0, room) }
@@ -124,7 +124,7 @@ final class Channel {
         loop.change(fd, slot: slot, interest: interest)
     }
 
-    /// Writes gathered bytes as far as the socket takes them.
+    /// Writes as much buffered output as the socket accepts.
     func flush() {
         guard isOpen, !isConnecting else { return }
         while hasOutput {
@@ -144,7 +144,7 @@ final class Channel {
         outbound.shrink(to: Self.keptBytes)
     }
 
-    /// Has the loop tell when the socket takes more, if something waits for it.
+    /// Watches the socket for writability while output is pending.
     func watchForRoom() {
         let wanted = hasOutput ? interest | CLINUX_WRITABLE : interest & ~CLINUX_WRITABLE
         guard wanted != interest, isOpen, !isConnecting else { return }
@@ -152,14 +152,14 @@ final class Channel {
         loop.change(fd, slot: slot, interest: interest)
     }
 
-    /// Gives back the memory of empty buffers but for `limit` bytes each.
+    /// Shrinks each empty buffer to `limit` bytes.
     func shrinkBuffers(to limit: Int) {
         inbound.shrink(to: limit)
         outbound.shrink(to: limit)
     }
 }
 
-/// Most bytes that a channel reads before others on the loop get their turn; channels can share one bound.
+/// The maximum number of bytes that a channel reads before it yields to others on the loop. Channels can share a bound.
 final class ReadBound {
     static let usualBytes = 1 << 20
     var bytes = ReadBound.usualBytes

@@ -4,23 +4,23 @@ import Glibc
 import Measurement
 import Synchronization
 
-/// One serial queue and the descriptors it watches: a Dispatch read source over an epoll set wakes it, and it then takes
-/// everything that is ready, without waiting, until nothing is.
+/// A serial queue and the descriptors that it watches. A Dispatch read source on an epoll set wakes the loop, which
+/// then handles ready descriptors until none are left.
 ///
 /// Once awake, the loop lingers for up to a millisecond in the epoll set itself before it leaves the waiting to the
 /// source again: while there is traffic, a message costs one thread's wake-up, not the source's and then the queue's.
 ///
-/// One source over an epoll set carries half as many requests again as a source for each connection, since a wake-up of
-/// the source costs more than the read it announces.
+/// One source over an epoll set handles 50% more requests than a source for each connection, since a wake-up of the
+/// source costs more than the read it announces.
 ///
-/// A pass over the ready descriptors is a turn: after each, the turn handlers run, which step the protocols' `passEnded`,
-/// hand batches to the log and flush the sockets.
+/// After each pass over the ready descriptors, the pass handlers step the protocols' `passEnded`, hand batches to the
+/// log and flush the sockets.
 public final class EventLoop: @unchecked Sendable {  // everything mutable is confined to `queue`
     /// The queue that everything on this loop runs on.
     public let queue: DispatchQueue
     private let epoll: Int32
     private let timer: Int32
-    /// Wakes the loop for what ``perform(_:)`` has put into its mailbox.
+    /// Wakes the loop when ``perform(_:)`` adds to its mailbox.
     let event: Int32
     private let mailbox = Mutex(Mailbox())
     private var source: (any DispatchSourceRead)?
@@ -51,8 +51,9 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
     private static let timerToken = UInt64.max
     private static let eventToken = UInt64.max - 1
     private static let lingerMilliseconds: Int32 = 1
-    /// How long the loop keeps its queue at least while there is traffic, in nanoseconds: to be woken by the source again
-    /// costs the next message some tens of microseconds, and so rarely doesn't show at the 99th percentile.
+    /// The minimum time for which the loop occupies its queue while there is traffic. A new wake-up by the source
+    /// delays the next message by tens of microseconds, which at this interval is too rare to affect the 99th
+    /// percentile.
     private static let stayNanoseconds: UInt64 = 20_000_000
 
     /// A loop with a queue of its own.
@@ -83,7 +84,7 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
         source?.cancel()
     }
 
-    /// Stops watching. Descriptors that were added stay their owners'.
+    /// Stops the loop. The owners of watched descriptors must still close them.
     public func stop() {
         dispatchPrecondition(condition: .onQueue(queue))
         guard !isStopped else { return }
@@ -97,7 +98,7 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
         deadlineSources.removeAll()
     }
 
-    /// Runs a closure on the loop, in one of its turns; after ``stop()`` it is dropped. From any thread.
+    /// Runs a closure on the loop, in one of its passes; after ``stop()`` it is dropped. Callable from any thread.
     public func perform(_ body: @escaping @Sendable () -> Void) {
         mailbox.withLock { mailbox in
             guard !mailbox.isClosed else { return }
@@ -109,19 +110,19 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
         }
     }
 
-    /// Runs a closure on the loop in its next turn and waits for what it returns: while there is traffic that comes sooner
-    /// than the queue's turn. From any thread but the loop's own.
+    /// Runs a closure in the loop's next pass and waits for its result. Under traffic this is faster than waiting for
+    /// the queue. Callable from any thread except the loop's.
     public func ask<Answer: Sendable>(_ body: @escaping @Sendable () -> Answer) -> Answer {
         let answer = LoopAnswer<Answer>()
         perform { answer.give(body()) }
         while !answer.isGiven(within: .milliseconds(100)) {
-            // Of a loop that is stopped nothing comes; its queue still serves.
+            // A stopped loop never answers, but its queue still runs.
             if mailbox.withLock({ $0.isClosed }) { return queue.sync { body() } }
         }
         return answer.value ?? queue.sync { body() }
     }
 
-    /// Processor time of this loop's turns until now. Only on the loop.
+    /// Processor time of this loop's passes until now. Only on the loop.
     public var usage: LoopUsage {
         var usage = usageBefore
         if let wakeStart { usage.add(since: wakeStart) }
@@ -143,7 +144,7 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
         let start = MonotonicClock.threadCPU()
         wakeStart = start
         let end = MonotonicClock.now() &+ Self.stayNanoseconds
-        // Bounded, so that others on the queue get their turn too; the source fires again while descriptors are ready.
+        // Bounded, so that other work on the queue can run too; the source fires again while descriptors are ready.
         var pass = 0
         while pass < 64 || MonotonicClock.now() < end {
             let patience = pass == 0 ? 0 : Self.lingerMilliseconds
@@ -221,33 +222,33 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
         UInt64(generations[slot]) << 32 | UInt64(slot)
     }
 
-    /// Adds what runs at the end of every turn.
+    /// Adds a handler that runs at the end of every pass.
     public func onPassEnd(_ handler: @escaping () -> Void) {
         passHandlers.append(handler)
     }
 
-    /// Adds a source of deadlines and what runs when the earliest has come; a deadline of `.max` means none.
+    /// Adds a source of deadlines and a handler that runs when the earliest is due; a deadline of `.max` means none.
     public func onTimer(next: @escaping () -> UInt64, _ handler: @escaping (_ now: UInt64) -> Void) {
         deadlineSources.append(next)
         timerHandlers.append(handler)
     }
 }
 
-/// The time that a loop's turns have used.
+/// The time that a loop's passes have used.
 public struct LoopUsage: Sendable {
     /// Processor time in nanoseconds.
     public private(set) var processorNanoseconds: UInt64 = 0
     /// Times the loop was woken.
     public private(set) var wakes: UInt64 = 0
 
-    /// Adds a turn that began when the thread had used `processor` nanoseconds.
+    /// Adds a wake-up that began when the thread had used `processor` nanoseconds.
     mutating func add(since processor: UInt64) {
         processorNanoseconds &+= MonotonicClock.threadCPU() &- processor
         wakes += 1
     }
 }
 
-/// The answer of a loop to a question from another thread, once it is known.
+/// The result of a closure that another thread has submitted to a loop.
 private final class LoopAnswer<Answer: Sendable>: Sendable {
     private let given = Mutex<Answer?>(nil)
     private let arrived = DispatchSemaphore(value: 0)

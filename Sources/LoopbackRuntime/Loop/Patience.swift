@@ -2,13 +2,13 @@ import Measurement
 
 /// How long a blocking call waits: until a time, or until the program is asked to stop.
 public struct Patience: Sendable {
-    /// When it ends at the latest, on the monotonic clock.
+    /// The deadline on the monotonic clock.
     public let deadline: UInt64
     private let isCancelled: @Sendable () -> Bool
     /// How often a waiting call asks whether it is cancelled.
     private static let look: UInt64 = 50_000_000
 
-    /// Waits so long from now at most.
+    /// Waits at most `nanoseconds` from now.
     public init(nanoseconds: UInt64, isCancelled: @escaping @Sendable () -> Bool = { false }) {
         let (sum, isTooFar) = MonotonicClock.now().addingReportingOverflow(nanoseconds)
         deadline = isTooFar ? .max : sum
@@ -24,7 +24,7 @@ public struct Patience: Sendable {
     /// Whether a call should give up.
     public var isOver: Bool { MonotonicClock.now() >= deadline || isCancelled() }
 
-    /// The time to wait before the next look at ``isOver``, in milliseconds for `poll`.
+    /// The time to wait before the next check of ``isOver``, in milliseconds for `poll`.
     var pollMilliseconds: Int32 {
         let now = MonotonicClock.now()
         return Int32(min(deadline - min(deadline, now), Self.look) / 1_000_000) + 1

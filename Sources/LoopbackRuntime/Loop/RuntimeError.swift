@@ -1,4 +1,4 @@
-/// Errors between a runtime and its machine; each says how to resolve it.
+/// A system error in the runtime, with advice on how to resolve it.
 public enum RuntimeError: Error, Sendable, Equatable {
     /// A port is in use or can't be bound.
     case cannotListen(address: String, reason: String)
@@ -14,7 +14,7 @@ public enum RuntimeError: Error, Sendable, Equatable {
     case cannotRead(path: String, reason: String)
     /// Another process uses the folder.
     case inUse(path: String, holder: String)
-    /// A log or snapshot holds what can't have been written by a run cut short.
+    /// A log or snapshot has damage that a crash can't explain.
     case corrupt(path: String, offset: Int, reason: String)
     /// A log or snapshot lacks data that was written to it, though the rest is sound.
     case recordsLost(path: String, reason: String)
@@ -22,13 +22,13 @@ public enum RuntimeError: Error, Sendable, Equatable {
     case foreignData(path: String, reason: String)
     /// An address isn't `host:port`.
     case invalidAddress(String)
-    /// A node process can't be started, or answered nonsense, or halted.
+    /// A node process failed to start, sent an invalid line, or halted.
     case nodeFailed(node: UInt32, reason: String)
     /// No node of a cluster is left.
     case allNodesEnded(reasons: String)
-    /// A node process ended before it was ready, with this exit code. It said why.
+    /// A node process ended before it was ready, with this exit code. It has printed the reason.
     case nodeEnded(node: UInt32, status: Int32)
-    /// A fault that this kind of cluster can't be made to suffer.
+    /// A fault that can't be injected into this kind of cluster.
     case unsupportedFault(fault: String, reason: String)
 }
 

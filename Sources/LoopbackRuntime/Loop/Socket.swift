@@ -30,7 +30,7 @@ public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     /// Any free port on the loopback interface.
     public static let anyLoopback = SocketAddress(host: "127.0.0.1", port: 0)
 
-    /// The address of the `place`-th node after one with this: the port that many higher, or any where this is any.
+    /// This address with its port increased by `place`. Port 0 (any free port) stays 0.
     func followed(by place: Int) throws(RuntimeError) -> SocketAddress {
         guard self.port != 0 else { return self }
         guard let port = UInt16(exactly: Int(self.port) + place) else {
@@ -68,8 +68,8 @@ package enum Socket {
 
     /// Listens at an address; port 0 for any free one.
     ///
-    /// Free ports are searched below those for outgoing connections (usually from 32768 on), and apart from held ones
-    /// (``HeldPorts``), so that a restarted node finds its former port free.
+    /// Free ports are chosen below the ephemeral range (usually 32768 and up), skipping reserved ones (``HeldPorts``),
+    /// so that a restarted node finds its previous port free.
     package static func listen(on address: SocketAddress) throws(RuntimeError) -> (fd: Int32, address: SocketAddress) {
         guard address.port == 0 else { return try listen(at: address, isOwn: true) }
         for _ in 0..<64 {
@@ -81,7 +81,8 @@ package enum Socket {
         return try listen(at: address, isOwn: false)
     }
 
-    /// - Parameter isOwn: whether the port may be held, and may have connections of a former owner that aren't forgotten yet.
+    /// - Parameter isOwn: whether to bind even if the port is reserved or has lingering connections of a previous
+    ///   owner.
     static func listen(
         at address: SocketAddress, isOwn: Bool
     ) throws(RuntimeError) -> (fd: Int32, address: SocketAddress) {
@@ -116,7 +117,7 @@ package enum Socket {
         setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
     }
 
-    /// Begins to connect; the descriptor turns writable (or broken) when it is decided.
+    /// Starts a non-blocking connect. The descriptor becomes writable (or broken) when the attempt ends.
     static func connect(to address: SocketAddress) throws(RuntimeError) -> Int32 {
         let fd = try make()
         setNoDelay(fd)

@@ -2,19 +2,19 @@ import ByteCoding
 import ProtocolKit
 
 enum ClientBounds {
-    /// Most requests that may wait for their answers before the connection isn't read any further.
+    /// The maximum number of unanswered requests before reading from the connection pauses.
     static let inFlight = 16_384
-    /// Most answer bytes that may wait for the client to read them before the connection isn't read any further.
+    /// The maximum number of unsent response bytes before reading from the connection pauses.
     static let owedBytes = 4 << 20
-    /// Answers are encoded until so many bytes wait for the socket; the others wait as responses, which share their values
-    /// with the store.
+    /// The maximum number of encoded bytes queued for the socket. Further responses stay unencoded and share their
+    /// values with the store.
     static let encodedBytes = 256 << 10
-    /// Takes the place of the two bounds above, and of the one for a read, while the node's memory for clients is short. Ten
-    /// thousand such parts must fit into it, or it stays short.
+    /// Replaces the two byte limits above and the read limit while client memory is scarce. Ten thousand times this
+    /// value must fit into client memory, or the shortage never ends.
     static let scarceBytes = 4 << 10
 }
 
-/// One client's connection to a node: answers leave in the order of the requests, whatever the order they come in.
+/// A client's connection to a node. Responses are sent in request order, regardless of when they complete.
 final class ClientConnection: @unchecked Sendable {  // confined to its node's loop
     enum Answer {
         case none
@@ -46,18 +46,17 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
     /// Whether the node stopped parsing at one of the connection's bounds: complete requests may wait in its buffer.
     var hasUnparsed = false
     var isClosing = false
-    /// Whether it ends without waiting for answers that are due.
+    /// Whether the connection closes without waiting for pending responses.
     var isDropped = false
-    /// Whether it speaks RESP3, and so can be told what it hasn't asked for.
+    /// Whether the client speaks RESP3 and can therefore receive notices.
     var takesNotices = false
     /// This connection's present share in ``ClientMemory``.
     var charge = ClientCharge()
-    /// Whether the client has made progress lately; followed while memory is short.
+    /// Whether the client has made progress lately; tracked while memory is short.
     var progress = ClientProgress()
     private(set) var nextRequest: UInt64 = 0
     private var nextAnswer: UInt64 = 0
-    /// Answers that can't be encoded yet, since others come before them or the socket takes no more, by sequence number
-    /// modulo the count.
+    /// Responses that wait for earlier responses or for socket space, indexed by sequence number modulo the count.
     private var waiting: ContiguousArray<Answer> = []
     private var waitingCount = 0
     /// The last request whose answer had to wait.
@@ -74,10 +73,10 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
 
     var inFlight: Int { Int(nextRequest - nextAnswer) }
 
-    /// Whether answers or notices wait that aren't encoded.
+    /// Whether any responses or notices are waiting to be encoded.
     var hasWaiting: Bool { waitingCount > 0 || !notices.isEmpty }
 
-    /// Bytes of the answers that the client hasn't taken.
+    /// Bytes of the answers that the client hasn't read.
     var owedBytes: Int { channel.outbound.totalCount + waitingBytes }
 
     /// The connection's share of the node's memory.
@@ -91,7 +90,7 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
 
     private static var smallBuffer: Int { 64 << 10 }
 
-    /// A small buffer counts with what it holds, since most connections leave theirs almost untouched.
+    /// A small buffer is charged for its contents, not its capacity, since most connections barely touch theirs.
     private static func memory(of buffer: borrowing ByteWriter) -> Int {
         buffer.capacityBytes > smallBuffer ? buffer.capacityBytes : buffer.count
     }
@@ -101,7 +100,7 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
         return nextRequest
     }
 
-    /// Counts an answer as given if it is the next and the socket isn't behind. The caller then encodes it.
+    /// Claims the right to encode a response directly, if it is next in order and the socket isn't backed up.
     ///
     /// - Parameter bound: encoded bytes after which no further answer is encoded.
     @inline(__always)
@@ -113,7 +112,7 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
         return true
     }
 
-    /// Takes an answer and encodes all that are due, until enough waits for the socket.
+    /// Queues a response and encodes those that are due, up to `bound` bytes.
     func answer(_ sequence: UInt64, _ answer: Answer, bound: Int = ClientBounds.encodedBytes) {
         if takeTurn(sequence, bound: bound) { return answer.write(to: &channel.outbound) }
         guard sequence >= nextAnswer, sequence < nextRequest else { return }
@@ -121,7 +120,7 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
         encodeDue(bound: bound)
     }
 
-    /// Takes a notice, which leaves after the answers that were given before it; false if too many wait.
+    /// Queues a notice behind the responses already given; returns false if the queue is full.
     func notify(_ notice: Answer, bound: Int = ClientBounds.encodedBytes) -> Bool {
         guard notices.count < ClientBounds.inFlight else { return false }
         waitingBytes += notice.valueBytes
@@ -153,8 +152,8 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
         waiting = larger
     }
 
-    /// Encodes the waiting answers and notices whose turn it is, until `bound` bytes wait for the socket. Returns whether
-    /// there was one.
+    /// Encodes queued responses and notices in order until `bound` bytes await the socket. Returns whether it encoded
+    /// any.
     @discardableResult
     func encodeDue(bound: Int) -> Bool {
         let before = channel.outbound.totalCount
@@ -178,7 +177,8 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
         return channel.outbound.totalCount != before
     }
 
-    /// Whether the node has waited for this client for a time: for it to take answers, or to complete a request.
+    /// Whether the client has stalled for `patience` nanoseconds, either in reading responses or in completing a
+    /// request.
     func hasStoodStill(for patience: UInt64, at now: UInt64) -> Bool {
         guard charge.total > ClientBounds.scarceBytes else { return false }
         let isSilent = inFlight == 0 && !channel.inbound.isEmpty && !(isPaused && channel.hasUnread)

@@ -2,13 +2,13 @@ import ProtocolKit
 
 /// Bounds of a node's memory for all its clients together.
 package struct ClientMemoryBounds: Sendable {
-    /// Most bytes of requests that aren't complete and of encoded answers. Past this, connections that hold more than a few
-    /// kilobytes aren't read. Only one at a time may go on with a long request, until 1.5 times the bound is reached.
+    /// The limit on bytes of incomplete requests and encoded responses. Above it, connections that hold more than a few
+    /// kilobytes aren't read. One at a time may continue a long request, up to 1.5 times the limit.
     package var bufferBytes = 256 << 20
     /// Most bytes of stored values that answers refer to. Values that haven't been overwritten count too, although they
     /// cost nothing, so this bound is the larger one.
     package var valueBytes = 1 << 30
-    /// How long a client may stand still past a bound before its connection is ended.
+    /// How long a client may stall while a limit is exceeded before it is disconnected.
     package var patienceNanoseconds: UInt64 = .seconds(10)
 }
 
@@ -21,29 +21,29 @@ struct ClientCharge: Equatable {
     var total: Int { buffers + values }
 }
 
-/// The memory of all clients of a node, and the bounds that follow for each.
+/// The memory used by all clients of a node, and the resulting per-client limits.
 struct ClientMemory {
     var bounds = ClientMemoryBounds()
     private(set) var charged = ClientCharge()
     let readBound = ReadBound()
-    /// Most answer bytes that a connection may owe and still be read.
+    /// The limit on a connection's unsent response bytes, above which it isn't read.
     private(set) var owedBound = ClientBounds.owedBytes
     /// Most encoded bytes of a connection before further answers wait.
     private(set) var encodedBound = ClientBounds.encodedBytes
     var nextLook = UInt64.max
     /// The one connection that may go on with a long request while memory is short.
     var admitted: ClientConnection?
-    /// Where the search for the next one begins.
+    /// The index at which the search for the next connection to admit starts.
     var nextAdmission = 0
     /// Connections that are read again: they may have requests in their buffers.
     var resumed: ContiguousArray<ClientConnection> = []
 
     var isScarce: Bool { charged.buffers > bounds.bufferBytes }
-    /// Whether long requests that were admitted take all that they may.
+    /// Whether admitted long requests have used up their allowance.
     var isFull: Bool { charged.buffers > bounds.bufferBytes / 2 * 3 }
     var isHalfTaken: Bool { charged.buffers > bounds.bufferBytes / 2 || charged.values > bounds.valueBytes / 2 }
     var isExceeded: Bool { isScarce || charged.values > bounds.valueBytes }
-    /// Whether buffers take so much that empty ones are given back at once.
+    /// Whether buffer use is so high that empty buffers are freed immediately.
     var isCrowded: Bool { charged.buffers > bounds.bufferBytes / 4 }
 
     /// Updates a connection's share of the memory.
@@ -56,19 +56,19 @@ struct ClientMemory {
     }
 }
 
-/// How a connection gets on, looked at several times a second while memory is short.
+/// A connection's progress, sampled several times a second while memory is scarce.
 struct ClientProgress {
     static var intervalNanoseconds: UInt64 { .milliseconds(250) }
-    /// Bytes by which it must have moved between two looks, or it stands still.
+    /// The bytes that a connection must transfer between two samples to count as making progress.
     private static var minimumBytes: UInt64 { 16 << 10 }
 
     private var moved: UInt64 = 0
     private var lookedAt: UInt64 = 0
     private var stillSince: UInt64 = 0
 
-    /// How long the connection has stood still.
+    /// How long the connection has been stalled.
     ///
-    /// - Parameter isAwaited: whether it is the client's turn to do something.
+    /// - Parameter isAwaited: whether the node is waiting for the client.
     mutating func stillNanoseconds(moved now: UInt64, isAwaited: Bool, at time: UInt64) -> UInt64 {
         let isFirstLook = time &- lookedAt > 4 * Self.intervalNanoseconds
         if isFirstLook || !isAwaited || now &- moved >= Self.minimumBytes { stillSince = time }

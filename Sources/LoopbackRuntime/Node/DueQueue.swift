@@ -1,12 +1,12 @@
 /// Elements that wait until a number is reached: effects for a ticket, notices for the answers before them.
 ///
-/// They leave in the order they came. One with a lower number behind one with a higher waits with it, which is later than it
-/// must but never too early.
+/// The queue is FIFO. An element behind one with a higher number waits for that one, so it may leave late but never
+/// early.
 struct DueQueue<Element> {
     private typealias Entries = [(element: Element, number: UInt64)]
 
     private var arrived: Entries = []
-    /// The first to leave, the very first at the end: taken from there, an element is moved and nothing is left to destroy.
+    /// The oldest elements in reverse order, so that removing one moves it out and leaves nothing to destroy.
     private var leaving: Entries = []
 
     var isEmpty: Bool { leaving.isEmpty && arrived.isEmpty }
@@ -17,7 +17,7 @@ struct DueQueue<Element> {
         arrived.append((element, number))
     }
 
-    /// Takes out the first element if it waits for `number` or a lower one.
+    /// Removes the first element if it waits for `number` or a lower one.
     mutating func popDue(_ number: UInt64) -> Element? {
         if leaving.isEmpty {
             swap(&leaving, &arrived)

@@ -20,13 +20,13 @@ enum NodeEvent {
 /// These are closures, formed where the node's type is known. A method of a generic class that is called through a base
 /// class or a protocol would never be specialised.
 struct NodeCalls {
-    /// Steps the node and carries out what it wants done.
+    /// Steps the node and executes its effects.
     let step: (NodeEvent, NodeHost) -> Void
     /// Steps the node with all complete requests of a client.
     let takeRequests: (ClientConnection, NodeHost) -> Void
     /// Steps the node with all complete messages of a peer.
     let takeMessages: (Channel, NodeID, NodeHost) throws(WireError) -> Void
-    /// Says whether a fault waits for the node at a named point.
+    /// Sets whether a fault is armed at one of the node's crash points.
     let awaitAtPoints: (Bool) -> Void
     let status: () -> NodeStatus
 }
@@ -104,7 +104,7 @@ final class HostedNode<Node: ProtocolNode> {
         guard !effects.list.isEmpty else { return }
         var list: [Effect<Node>] = []
         swap(&list, &effects.list)
-        // Moved out, not copied: copying and destroying a generic enum costs more than most of what it asks for.
+        // Moved out, not copied: copying and destroying a generic enum costs more than executing most effects.
         list.reverseByMoving()
         while !list.isEmpty { carryOut(list.removeLast(), host) }
         if effects.list.isEmpty { swap(&list, &effects.list) }
@@ -114,7 +114,7 @@ final class HostedNode<Node: ProtocolNode> {
 
     @inline(__always)
     private func carryOut(_ effect: consuming Effect<Node>, _ host: NodeHost) {
-        // Each is asked for its ticket where its parts are taken out anyway: before, the whole effect would be copied.
+        // Each case checks its own ticket. Checking it before the switch would copy the whole effect.
         switch consume effect {
         case .send(let message, let peer, let ticket):
             guard ticket <= host.durable else { return hold(.send(message, to: peer, after: ticket), ticket) }

@@ -25,7 +25,7 @@ public struct NodeConfiguration: Sendable {
     public var maximumClients: Int
     /// Bounds of the node's memory for all clients together.
     package var clientMemory = ClientMemoryBounds()
-    /// Most bytes that may wait in buffers for all peers together. Past this the link that most bytes wait for is ended.
+    /// The limit on bytes buffered for all peers together. Above it, the link with the largest backlog is closed.
     package var peerBufferBytes = 256 << 20
     /// Planted faults of the log, for tests of the crash checks.
     public var logFaults: LogFaults
@@ -34,7 +34,7 @@ public struct NodeConfiguration: Sendable {
     /// Start as a replacement of a node that has lost its data: the remaining files are put aside, and the node knows
     /// that it has forgotten its promises.
     public var isReplacement = false
-    /// Bytes of a log segment, which is filled with zeros ahead.
+    /// Bytes of a log segment, which is filled with zeros in advance.
     public var segmentBytes = WriteAheadLog.defaultSegmentBytes
     /// A planted slowdown, for tests of gates.
     public var plantedDelay: PlantedDelay?
@@ -74,7 +74,7 @@ struct NodeCounters {
     var messagesSent: UInt64 = 0
     var peerBytesSent: UInt64 = 0
     var requests: UInt64 = 0
-    /// Connections ended because their clients stood still while the memory for clients was short, or missed notices.
+    /// Connections closed because the client stalled while memory was scarce, or fell behind on notices.
     var clientsDropped: UInt64 = 0
     /// Protocol events by their raw values.
     var events = [UInt64](repeating: 0, count: ProtocolEvent.allCases.count)

@@ -1,11 +1,11 @@
 import Measurement
 import ProtocolKit
 
-// One client's connection keeps little, by the bounds in `ClientBounds`. This is about thousands of them: past a bound for
-// all together, connections that hold much aren't read, and those whose clients stand still are ended.
+// `ClientBounds` limits each connection; this extension limits their total. Above the total limit, connections that
+// hold much memory aren't read, and stalled clients are disconnected.
 
 extension NodeHost {
-    /// How many connections are looked at when one that is to go on is searched for: a search comes with each read.
+    /// The number of connections examined per admission search. It is small because every read triggers a search.
     private static var admissionSearch: Int { 64 }
 
     /// Updates a connection's share of the memory.
@@ -19,13 +19,13 @@ extension NodeHost {
         clientMemory.nextLook = MonotonicClock.now() &+ ClientProgress.intervalNanoseconds
     }
 
-    /// Notes what a connection has left in its buffer, and stops reading it if memory is short.
+    /// Accounts for a connection's buffered input, and stops reading it if memory is short.
     ///
-    /// - Parameter hasAdvanced: whether requests were complete.
+    /// - Parameter hasAdvanced: whether at least one request was parsed.
     func hold(_ client: ClientConnection, hasAdvanced: Bool) {
         settle(client)
         if clientMemory.admitted === client {
-            // A client that is slow to send lets others go on meanwhile, as long as there is room for all that have begun.
+            // A slow sender yields to others, as long as there is memory for all requests already started.
             let isSlow = !clientMemory.isFull && !client.channel.hasUnread
             if hasAdvanced || isSlow { clientMemory.admitted = nil }
         }
@@ -34,7 +34,7 @@ extension NodeHost {
         admitNext(among: Self.admissionSearch)
     }
 
-    /// Whether a connection that isn't read can be read again: half of each of its bounds is free.
+    /// Whether a paused connection can resume, which requires it to be below half of each limit.
     ///
     /// Requests that wait in its buffer are served even while memory is short. Its client may be waiting for their answers
     /// and send nothing more.
@@ -45,15 +45,15 @@ extension NodeHost {
         return !clientMemory.isScarce || client.hasUnparsed || client.charge.buffers <= ClientBounds.scarceBytes
     }
 
-    /// Reads a connection again, from the next turn on.
+    /// Reads a connection again, from the next pass on.
     func resume(_ client: ClientConnection) {
         client.isPaused = false
         client.channel.setReading(true)
         clientMemory.resumed.append(client)
     }
 
-    /// Takes the requests that resumed connections have in their buffers; in a turn of their own, so that what they bring
-    /// is flushed.
+    /// Handles the buffered requests of resumed connections. This runs in a separate pass so that their responses are
+    /// flushed.
     func readResumed() {
         let resumed = clientMemory.resumed
         clientMemory.resumed = []
@@ -78,7 +78,7 @@ extension NodeHost {
         }
     }
 
-    /// Ends connections whose clients have stood still, those that take most first, until half the memory is free.
+    /// Disconnects stalled clients, largest memory use first, until half the memory is free.
     func lookAtClients(_ now: UInt64) {
         guard clientMemory.nextLook <= now else { return }
         var still: [ClientConnection] = []

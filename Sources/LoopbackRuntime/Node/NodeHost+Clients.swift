@@ -58,7 +58,7 @@ extension NodeHost {
 
     /// The next complete request of a client. It stays in the connection's buffer until more is read.
     ///
-    /// - Returns: nil where there is none, or where the client must first take answers.
+    /// - Returns: nil if there is none, or if the client must read responses first.
     func nextCommand(of client: ClientConnection) -> RESPCommand? {
         while !client.channel.inbound.isEmpty, !client.isClosing {
             guard client.inFlight < ClientBounds.inFlight, client.owedBytes < clientMemory.owedBound else {
@@ -125,8 +125,8 @@ extension NodeHost {
         markDirty(client)
     }
 
-    /// Tells a client something that it hasn't asked for, if it speaks RESP3. One that lets too many notices wait loses its
-    /// connection: so it learns that it has missed some.
+    /// Sends a notice to a client that speaks RESP3. A client with too many unread notices is disconnected, so that it
+    /// knows it has missed some.
     func notify(_ notice: any ClientResponse, to connection: ConnectionID) {
         guard let client = client(connection), client.takesNotices, !client.isDropped else { return }
         if client.notify(waiting(notice), bound: clientMemory.encodedBound) { return markDirty(client) }
@@ -134,7 +134,7 @@ extension NodeHost {
         disconnect(connection)
     }
 
-    /// Has a client's answers written at the end of the turn.
+    /// Schedules a client's responses to be written at the end of the pass.
     @inline(__always)
     private func markDirty(_ client: ClientConnection) {
         guard !client.isDirty else { return }
@@ -142,7 +142,7 @@ extension NodeHost {
         dirtyClients.append(client)
     }
 
-    /// Writes the turn's output: one buffer for each peer and client.
+    /// Writes the pass's output: one buffer for each peer and client.
     func flush() {
         // A single waiting client is answered before messages go to the peers. Each write wakes its receiver, and these
         // would compete with the client for the processors.
@@ -150,12 +150,13 @@ extension NodeHost {
         flushPeers()
         if !dirtyClients.isEmpty { flushClients() }
         if !clientMemory.resumed.isEmpty { readResumed() }
-        // A connection that was lost meanwhile took a step. Its effects need a turn, even if nothing else happens.
+        // Losing a connection during the flush steps the node. Those effects need another pass, even if nothing else
+        // happens.
         if hasNewInput || !dirtyClients.isEmpty { loop.perform {} }
     }
 
     private func flushClients() {
-        // Forgetting a client takes a step, which may have answers for others: they are the next list.
+        // Removing a client steps the node, which may produce responses for others. These go into the next list.
         var list: ContiguousArray<ClientConnection> = []
         swap(&list, &dirtyClients)
         var gone: [ClientConnection] = []
@@ -178,7 +179,7 @@ extension NodeHost {
         if client.isPaused, mayRead(client) { resume(client) }
     }
 
-    /// Encodes waiting answers and writes them, until the socket takes no more or the others must have their turn.
+    /// Encodes waiting answers and writes them, until the socket is full or the connection must yield to others.
     private func encodeMore(_ client: ClientConnection) {
         let end = client.channel.bytesWritten &+ UInt64(ClientBounds.owedBytes)
         while client.channel.isOpen, client.encodeDue(bound: clientMemory.encodedBound) {
@@ -187,7 +188,7 @@ extension NodeHost {
         }
     }
 
-    /// Ends a connection at the node's wish, after what was answered has been written.
+    /// Closes a connection at the node's request, after flushing the responses already given.
     func disconnect(_ connection: ConnectionID) {
         guard let client = client(connection) else { return }
         client.isClosing = true

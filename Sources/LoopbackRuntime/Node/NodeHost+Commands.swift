@@ -5,7 +5,7 @@ import RESP
 // Commands that every node answers, whatever its service.
 
 extension NodeHost {
-    /// Answers a command that isn't one of the service's; with the error if no node knows it.
+    /// Answers a built-in command, or replies with `error` if the command isn't one.
     func answer(
         _ command: RESPCommand, of client: ClientConnection, _ sequence: UInt64, or error: CommandError
     ) {
@@ -25,7 +25,8 @@ extension NodeHost {
         answer(client, sequence, .raw(writer.bytes()))
     }
 
-    /// `HELLO [version [AUTH name password] [SETNAME name]]`, as Redis has it. There are no users, so any password is right.
+    /// `HELLO [version [AUTH name password] [SETNAME name]]`, as in Redis. There are no users, so any password is
+    /// accepted.
     private func greet(_ client: ClientConnection, _ command: RESPCommand) -> RESPValue {
         if command.count > 1 {
             guard let version = command.integer(1) else {

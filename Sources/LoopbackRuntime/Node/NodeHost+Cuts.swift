@@ -12,7 +12,7 @@ public struct PeerCut: Sendable, Hashable {
 }
 
 extension PeerCut {
-    /// The cut as a node's control line has it: `cut 1,2 0`, with `-` for none.
+    /// The cut as a control line for the node: `cut 1,2 0`, with `-` for none.
     var words: String {
         func list(_ nodes: [Int]) -> String {
             nodes.isEmpty ? "-" : nodes.map(String.init).joined(separator: ",")
@@ -33,8 +33,8 @@ extension PeerCut {
 }
 
 extension NodeHost {
-    /// Cuts the node off from peers, in place of an earlier cut. As with a cut wire, neither side is told. A link that
-    /// is no longer cut is made anew, so that its ends learn that messages may be lost.
+    /// Cuts the node off from peers, in place of an earlier cut. As with a cut wire, neither side is notified. A link
+    /// that is no longer cut is reconnected, so that its ends learn that messages may be lost.
     public func cut(_ cut: PeerCut) {
         loop.perform { [self] in
             for place in peers.indices {

@@ -3,7 +3,7 @@ import Measurement
 import ProtocolKit
 
 extension NodeHost {
-    /// The answer to `INFO`: sections of `name:value` lines, as Redis has it. Times are in nanoseconds.
+    /// The answer to `INFO`: sections of `name:value` lines, as in Redis. Times are in nanoseconds.
     func info() -> String {
         let status = status
         let log = log?.counters ?? LogCounters()

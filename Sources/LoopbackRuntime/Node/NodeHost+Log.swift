@@ -5,7 +5,7 @@ extension NodeHost {
     /// Batches up to this size are synced on the loop itself when an answer or acknowledgement waits for them.
     private static var promptSyncBytes: Int { 8 << 10 }
 
-    /// Writes the node's records to an unsynced log; without a log they count as kept.
+    /// Writes the node's records to an unsynced log; without a log they count as durable.
     func persistAtOnce() {
         let last = issued
         guard last > durable else { return }
@@ -13,7 +13,7 @@ extension NodeHost {
         persisted(through: last)
     }
 
-    /// Hands a batch to the log unless it still has one.
+    /// Submits a batch to the log unless one is already in flight.
     func submitToLog() {
         guard let log, !isLogBusy, log.hasStaged else { return }
         submitted = issued

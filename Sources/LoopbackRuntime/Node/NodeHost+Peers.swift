@@ -11,7 +11,7 @@ struct Peer {
     var redialAt: UInt64 = .max
     /// Whether messages to this peer are lost without notice, as on a cut wire.
     var isMute = false
-    /// Whether what comes from there is lost.
+    /// Whether messages from this peer are dropped.
     var isDeaf = false
     var isCut: Bool { isMute || isDeaf }
 }
@@ -26,7 +26,7 @@ extension NodeHost {
         configuration.id < peer
     }
 
-    /// Links to members that have moved are made anew.
+    /// Updates the members' addresses and reconnects to those that have moved.
     func learn(_ addresses: [MemberAddress]) {
         for address in addresses where Int(address.id.rawValue) < peers.count {
             let place = Int(address.id.rawValue)
@@ -88,7 +88,7 @@ extension NodeHost {
         return greeting
     }
 
-    /// The link to a peer is gone: the node is told, and the side that dials dials again.
+    /// Handles a lost link: notifies the node, and schedules a redial if this side dials.
     func loseLink(_ place: Int) {
         let wasUp = peers[place].isUp
         peers[place].channel?.close()
@@ -107,7 +107,7 @@ extension NodeHost {
         channel.onClosed = { [unowned self, unowned channel] in strangers.removeAll { $0 === channel } }
     }
 
-    /// An accepted connection identifies itself.
+    /// Reads an accepted connection's greeting to find out which peer it is.
     private func identify(_ channel: Channel) {
         do throws(WireError) {
             guard let greeting = try takeGreeting(on: channel) else { return }
@@ -177,8 +177,8 @@ extension NodeHost {
         if waiting > configuration.peerBufferBytes { endSlowestLink() }
     }
 
-    /// Ends the link that most bytes wait for: its peer is stopped, or much slower than the others. The protocol is told,
-    /// as of any link that is lost.
+    /// Closes the link with the largest backlog, whose peer is stopped or very slow. The protocol is notified as for
+    /// any lost link.
     private func endSlowestLink() {
         let slowest = peers.indices.max {
             (peers[$0].channel?.outbound.count ?? 0) < (peers[$1].channel?.outbound.count ?? 0)

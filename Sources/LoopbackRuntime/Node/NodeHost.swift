@@ -9,10 +9,11 @@ import RESP
 ///
 /// It is compiled once for all systems; only ``HostedNode`` knows the types of the node.
 ///
-/// Everything is confined to the loop's queue. A turn is: step all that the sockets have brought, `passEnded`, write one
-/// buffer to each peer and client, hand one batch to the log. While a batch is being synced the next collects.
+/// Everything is confined to the loop's queue. A pass steps the node with all socket input and then `passEnded`, writes
+/// one buffer to each peer and client, and submits one batch to the log. The next batch accumulates while one is being
+/// synced.
 public final class NodeHost: @unchecked Sendable {  // everything mutable is confined to the loop
-    /// How it runs.
+    /// The node's configuration.
     public let configuration: NodeConfiguration
     /// Where its peers reach it.
     public let peerAddress: SocketAddress
@@ -44,7 +45,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
     /// The named point at which a fault ends the node.
     private var crashPoint: String?
 
-    /// The error of the machine at which the node has halted. Read it once the node is stopped.
+    /// The system error that halted the node. Read it once the node is stopped.
     private(set) var failure: RuntimeError?
     let log: WriteAheadLog?
     let incarnation: UInt64
@@ -56,7 +57,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
     /// The last ticket of the batch that the log is writing.
     var submitted = Ticket.none
     var isLogBusy = false
-    /// Whether something that the node wants said waits for a ticket.
+    /// Whether a message, response or notice is waiting for a ticket.
     var isHolding = false
     private let peerListener: Int32
     private let clientListener: Int32
@@ -120,7 +121,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
         }
     }
 
-    /// Where the node is.
+    /// The node's addresses.
     public var memberAddress: MemberAddress {
         MemberAddress(id: configuration.id, peer: peerAddress, client: clientAddress)
     }
@@ -145,8 +146,8 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
             incarnation: incarnation, seed: configuration.seed &+ incarnation &* 0x9E37_79B9_7F4A_7C15,
             hardState: log?.recovered.hardState, snapshot: log?.recoveredSnapshot,
             log: log?.recovered.records ?? [])
-        // The former process's memory is gone. A node that is alone begins anew: no other one relies on its promises,
-        // and none could bring it up to date.
+        // The former process's memory is gone. A single-node cluster starts afresh: no other node relies on its
+        // promises, and none could bring it up to date.
         let hasForgotten = incarnation > 1 && configuration.members.count > 1
         recovery.isReplacement = log?.isReplacement ?? (configuration.isReplacement || hasForgotten)
         return recovery
@@ -171,7 +172,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
         loop.perform { [self] in learn(addresses) }
     }
 
-    // MARK: The end
+    // MARK: Shutdown
 
     /// Ends the node: sockets closed, log closed. Waits for a sync under way.
     public func stop() {
@@ -219,7 +220,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
 
     func reach(_ point: String) {
         guard point == crashPoint, !isStopped else { return }
-        // With a system call for each message, the earlier ones would have left by now.
+        // Flush messages sent before the crash point, as if each had been written with its own system call.
         for channel in peers.compactMap(\.channel) + dirtyClients.map(\.channel) {
             channel.onClosed = {}
             channel.flush()
@@ -228,13 +229,13 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
         shutDown()
     }
 
-    // MARK: Turns
+    // MARK: Passes
 
     var now: Now { Now(monotonic: MonotonicClock.now(), wall: MonotonicClock.wall()) }
 
     var status: NodeStatus { node.status() }
 
-    /// Steps the node and carries out what it wants done.
+    /// Steps the node and executes its effects.
     func step(_ event: NodeEvent) {
         guard !isStopped else { return }
         hasNewInput = true

@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-/// The first message between nodes on a connection, which tells peers from strangers.
+/// The first message between nodes on a connection, which identifies the peer.
 package struct PeerHello: WireCodable, Equatable {
     static let magic: UInt32 = 0x4842_4F43
     static let version: UInt32 = 1
@@ -38,7 +38,7 @@ package struct PeerHello: WireCodable, Equatable {
 package enum PeerFrame {
     package static let bound = 64 << 20
     package static let headerBytes = 4
-    /// The longest greeting, which bounds the memory that a stranger can take.
+    /// The longest greeting, which bounds the memory that an unidentified connection can use.
     static let greetingBound = 64
 
     @inline(__always)

@@ -6,7 +6,7 @@ import Measurement
 public struct PlantedDelay: Sendable, Hashable, CustomStringConvertible {
     /// Nanoseconds of delay.
     public var nanoseconds: UInt64
-    /// After how many requests it comes; 1 is spent as processor time, more as a pause.
+    /// The number of requests per delay. With 1 the node spins; with more it sleeps.
     public var every: UInt64
     private var pending: UInt64 = 0
 
@@ -16,7 +16,7 @@ public struct PlantedDelay: Sendable, Hashable, CustomStringConvertible {
         self.every = max(1, every)
     }
 
-    /// As it is read: `500ns`, `2000000ns/500`.
+    /// The parsable form: `500ns`, `2000000ns/500`.
     public var description: String { every == 1 ? "\(nanoseconds)ns" : "\(nanoseconds)ns/\(every)" }
 
     mutating func spend(requests: Int) {

@@ -1,5 +1,5 @@
-/// A client of any replicated service: finds the leader, follows redirects, and, with a session, sends a command again until
-/// it is answered once.
+/// A client of any replicated service that finds the leader and follows redirects. With a session, it retries a command
+/// until it gets a response.
 ///
 /// Without a session a command that may have arrived is never sent again: its outcome is reported as indeterminate.
 ///
@@ -8,7 +8,7 @@ public struct LeaderClient<Node: ProtocolNode>: RetryingClient
 where
     Node.Request: RequestEnvelope, Node.Request.Content: ServiceRequest, Node.Request.Content.Response == Node.Response
 {
-    /// What the service is asked.
+    /// The service's request type.
     public typealias Request = Node.Request.Content
     /// What users ask.
     public typealias Operation = Request.Operation
@@ -17,11 +17,11 @@ where
 
     /// The operations under way.
     public var requests: RequestTable<SessionCommand<Request>>
-    /// Opens a session; nil for a client that uses none.
+    /// The request that opens a session; nil if the client uses no session.
     private let openSession: Request?
     private var session = SessionID.none
     private var nextSequence: UInt64 = 1
-    /// The server that is asked for a session, and when the next one is asked.
+    /// The server that was asked for a session, and the deadline for trying the next server.
     private var sessionAsked: (server: NodeID, deadline: UInt64)?
 
     /// A client of `members` that asks `preferred` first and gives an operation `timeoutNanoseconds`.
@@ -35,12 +35,12 @@ where
         SessionCommand(request: Request(operation))
     }
 
-    /// Reads, and commands of a session.
+    /// Whether the command is a read or belongs to a session.
     public func isRepeatable(_ command: SessionCommand<Request>) -> Bool {
         command.request.isRead || command.sequence > 0
     }
 
-    /// Sends a request to the server that seems to lead. Where a session is used, it must be open first.
+    /// Sends a request to the presumed leader. If the client uses a session, the request waits until it is open.
     public mutating func send(_ slot: Int, _ now: Now, _ effects: inout ClientEffects<Self>) {
         guard openSession == nil || hasSession(slot, now, &effects) else { return }
         let server = requests.server
@@ -48,7 +48,7 @@ where
             Node.Request(carrying: requests[slot].request), id: requests.sent(slot, to: server), to: server)
     }
 
-    /// Ends the operation, or has its request sent again.
+    /// Completes the operation or retries its request.
     public mutating func receive(
         _ response: consuming Node.Response, to slot: Int, from server: NodeID, _ now: Now,
         _ effects: inout ClientEffects<Self>
@@ -64,7 +64,7 @@ where
         }
     }
 
-    /// Asks the next server, for a session too.
+    /// Switches to the next server, also for a pending session request.
     public mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now) {
         requests.turnAway(from: server)
         if sessionAsked?.server == server { sessionAsked = nil }
@@ -72,7 +72,8 @@ where
 
     // MARK: Sessions
 
-    /// Whether an operation can be sent. A write gets its place in the session; without a session, one is asked for.
+    /// Returns whether an operation can be sent. Stamps a write with its sequence number, and requests a session if
+    /// none is open.
     private mutating func hasSession(_ slot: Int, _ now: Now, _ effects: inout ClientEffects<Self>) -> Bool {
         let own = requests[slot].request.session
         if own != .none, own == session { return true }
@@ -100,8 +101,8 @@ where
         nextSequence += 1
     }
 
-    /// Asks for a session. A server that hasn't answered after a tenth of an operation's time may be paused or cut off, so
-    /// the next one is asked; the first session that is given counts.
+    /// Requests a session. A server that is silent for a tenth of the operation timeout may be paused or partitioned,
+    /// so the client tries the next one. It uses the first session granted.
     private mutating func askForSession(_ now: Now, _ effects: inout ClientEffects<Self>) {
         guard let openSession else { return }
         requests.setRetry(now, &effects)
@@ -116,7 +117,7 @@ where
         effects.request(Node.Request(carrying: openSession), id: .unlisted, to: server)
     }
 
-    /// Takes the answer to a request for a session.
+    /// Handles the response to a session request.
     public mutating func receiveUnlisted(
         _ response: Node.Response, from server: NodeID, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {
@@ -135,7 +136,7 @@ where
     }
 }
 
-/// A request, and its number in a session where it has one.
+/// A request and its sequence number in a session, if any.
 public struct SessionCommand<Request: ServiceRequest>: Sendable {
     var request: Request
     var sequence: UInt64 = 0

@@ -1,11 +1,11 @@
-/// The operations that a client has under way, and the server that it asks.
+/// A client's operations in flight, and its current server.
 ///
-/// An operation waits in a slot until its request is sent, and again where that surely had no effect. Slots are reused, so
-/// an operation costs no allocation. Two timers serve all operations: one ends those whose time is up, some twenty times
-/// within the time that each of them has, and one sends again those that wait.
+/// An operation waits in a slot until its request is sent, and waits again if the request definitely had no effect.
+/// Slots are reused, so an operation needs no allocation. Two timers serve all operations: the patrol timer ends
+/// overdue operations, about twenty times per timeout, and the retry timer resends waiting ones.
 public struct RequestTable<Content: Sendable>: Sendable {
     enum State: Hashable, Sendable {
-        /// No operation; `next` is the slot that is taken after this one.
+        /// An empty slot; `next` links the free list.
         case free(next: Int)
         case waiting
         case sent(to: NodeID)
@@ -15,10 +15,11 @@ public struct RequestTable<Content: Sendable>: Sendable {
         var operation: OperationID
         var content: Content
         var deadline: UInt64
-        /// The number of the last sending: answers to earlier ones, and to the slot's earlier operations, are ignored.
+        /// The number of the latest attempt. Responses to earlier attempts, and to the slot's earlier operations, are
+        /// ignored.
         var sending: UInt32
         var state = State.waiting
-        /// Whether an earlier sending without an answer may have had its effect.
+        /// Whether an earlier, unanswered attempt may have taken effect.
         var mayHaveHappened = false
 
         var isUnderWay: Bool {
@@ -34,15 +35,15 @@ public struct RequestTable<Content: Sendable>: Sendable {
 
     /// The servers that can be asked.
     public let members: [NodeID]
-    /// The server that is asked.
+    /// The server that requests currently go to.
     public private(set) var server: NodeID
-    /// The time that an operation has, in nanoseconds.
+    /// The timeout of an operation, in nanoseconds.
     public let timeout: UInt64
     /// How long an operation waits before it is sent again, in nanoseconds.
     static var retryDelay: UInt64 { .milliseconds(20) }
 
     var entries: ContiguousArray<Entry> = []
-    /// The slot for the next operation: the one that became free last, or a new one behind all others.
+    /// The slot for the next operation: the most recently freed one, or a new one at the end.
     private var nextSlot = 0
     private var isPatrolSet = false
     private var isRetrySet = false
@@ -55,7 +56,7 @@ public struct RequestTable<Content: Sendable>: Sendable {
         timeout = timeoutNanoseconds
     }
 
-    /// What is kept of the operation in a slot.
+    /// The content stored for the operation in a slot.
     public subscript(slot: Int) -> Content {
         _read { yield entries[slot].content }
         _modify { yield &entries[slot].content }
@@ -66,9 +67,9 @@ public struct RequestTable<Content: Sendable>: Sendable {
         if case .sent(let server) = entries[slot].state { server } else { nil }
     }
 
-    // MARK: An operation's way
+    // MARK: Life cycle of an operation
 
-    /// Takes in an operation, which waits in the slot that is returned.
+    /// Adds a waiting operation and returns its slot.
     mutating func add<Client>(
         _ operation: OperationID, _ content: consuming Content, _ now: Now, _ effects: inout ClientEffects<Client>
     ) -> Int {
@@ -86,13 +87,13 @@ public struct RequestTable<Content: Sendable>: Sendable {
         return slot
     }
 
-    /// Notes that an operation's request is sent, under the identifier that is returned.
+    /// Marks an operation's request as sent and returns the identifier to send it with.
     @inline(__always)
     public mutating func sent(_ slot: Int, to server: NodeID) -> RequestID {
         RequestID(UInt64(entries[slot].send(to: server)) << 32 | UInt64(slot))
     }
 
-    /// The slot of the operation whose request was answered, which waits again; nil where none waits for this answer.
+    /// Marks an answered request's operation as waiting and returns its slot; nil if the response is stale.
     @inline(__always)
     mutating func answered(_ request: RequestID) -> Int? {
         let slot = Int(request.rawValue & 0xFFFF_FFFF)
@@ -103,7 +104,7 @@ public struct RequestTable<Content: Sendable>: Sendable {
         return slot
     }
 
-    /// Lets an operation wait, to be sent again after a while.
+    /// Schedules an operation for a retry.
     public mutating func hold<Client>(_ slot: Int, _ now: Now, _ effects: inout ClientEffects<Client>) {
         entries[slot].state = .waiting
         setRetry(now, &effects)
@@ -139,7 +140,7 @@ public struct RequestTable<Content: Sendable>: Sendable {
         if entries.contains(where: \.isUnderWay) { setPatrol(now, &effects) }
     }
 
-    /// Lets those that wait be sent after a while.
+    /// Starts the timer that resends waiting operations.
     public mutating func setRetry<Client>(_ now: Now, _ effects: inout ClientEffects<Client>) {
         guard !isRetrySet else { return }
         isRetrySet = true
@@ -150,18 +151,18 @@ public struct RequestTable<Content: Sendable>: Sendable {
 
     // MARK: Servers
 
-    /// Asks the next server from now on, if this is the one that is asked.
+    /// Switches to the next server if `node` is the current one.
     public mutating func turnAway(from node: NodeID) {
         guard server == node, let place = members.firstIndex(of: node) else { return }
         server = members[(place + 1) % members.count]
     }
 
-    /// Asks a server from now on.
+    /// Makes `node` the current server.
     package mutating func turn(to node: NodeID) { server = node }
 
     /// Follows a redirect.
     ///
-    /// - Returns: whether another server than the one that sent it is asked now.
+    /// - Returns: whether the current server now differs from the sender of the redirect.
     package mutating func follow(_ leader: NodeID, from node: NodeID) -> Bool {
         guard members.contains(leader) else { return false }
         if server == node { server = leader }

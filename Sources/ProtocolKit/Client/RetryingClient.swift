@@ -1,14 +1,15 @@
-/// A client that sends one request for each operation, and sends it again where that can do no harm.
+/// A client that sends one request per operation and retries it when that is safe.
 ///
-/// - A request that was refused for the moment, or never sent because its server can't be reached, surely had no effect. It
-///   is sent again until the operation's time is up.
-/// - A request whose connection has ended may have had its effect. Only a repeatable one is sent again; of others the outcome
-///   is unknown.
-/// - A server that knows no leader, is silent or can't be reached is left for the next one. Redirects are followed.
+/// - A request that was refused temporarily, or never sent because its server can't be reached, surely had no effect.
+///   It is retried until the operation times out.
+/// - A request whose connection closed may have taken effect. It is retried only if it is repeatable; otherwise its
+///   outcome is indeterminate.
+/// - The client switches to the next server if the current one knows no leader, is silent or is unreachable. It follows
+///   redirects.
 ///
-/// A client that conforms codes operations, sends requests and understands answers; the rest is done here.
+/// A conforming type encodes operations, sends requests and interprets responses. This protocol does the rest.
 public protocol RetryingClient: ProtocolClient {
-    /// What is kept of an operation while it is under way: its request.
+    /// The state stored for an operation in flight, typically its request.
     associatedtype Content: Sendable
 
     /// The operations under way.
@@ -16,7 +17,7 @@ public protocol RetryingClient: ProtocolClient {
 
     /// Codes an operation.
     ///
-    /// - Throws: why it fails without being sent.
+    /// - Throws: the error with which the operation fails before it is sent.
     func content(for operation: Operation) throws(OperationError) -> Content
 
     /// Whether a request may be sent again although it may have had its effect.
@@ -25,12 +26,12 @@ public protocol RetryingClient: ProtocolClient {
     /// Sends a waiting operation's request, or leaves it waiting.
     mutating func send(_ slot: Int, _ now: Now, _ effects: inout ClientEffects<Self>)
 
-    /// Takes the answer to an operation's request.
+    /// Handles the answer to an operation's request.
     mutating func receive(
         _ response: consuming Node.Response, to slot: Int, from server: NodeID, _ now: Now,
         _ effects: inout ClientEffects<Self>)
 
-    /// Takes the answer to a request that was sent as ``RequestID/unlisted``.
+    /// Handles the answer to a request that was sent as ``RequestID/unlisted``.
     mutating func receiveUnlisted(
         _ response: Node.Response, from server: NodeID, _ now: Now, _ effects: inout ClientEffects<Self>)
 
@@ -38,23 +39,23 @@ public protocol RetryingClient: ProtocolClient {
     mutating func giveUp(
         _ slot: Int, _ error: OperationError, _ now: Now, _ effects: inout ClientEffects<Self>)
 
-    /// Hears that a request was never sent, since its server can't be reached. It is sent again after a short pause.
+    /// Called when a request wasn't sent because its server is unreachable. The request is retried after a short delay.
     mutating func noteUnsent(_ slot: Int)
 
-    /// Asks others instead of a server that couldn't serve a request.
+    /// Switches away from a server that couldn't serve a request.
     mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now)
 }
 
 extension RetryingClient {
-    /// By default no request is repeated that may have had its effect.
+    /// By default a request that may have taken effect is never repeated.
     public func isRepeatable(_ content: Content) -> Bool { false }
 
-    /// Ignores it.
+    /// Ignores the response.
     public mutating func receiveUnlisted(
         _ response: Node.Response, from server: NodeID, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {}
 
-    /// Nothing more: others may be reached.
+    /// Does nothing, since other servers may be reachable.
     public mutating func noteUnsent(_ slot: Int) {}
 
     /// Ends the operation as failed if it surely had no effect.
@@ -64,7 +65,7 @@ extension RetryingClient {
         requests.fail(slot, error, &effects)
     }
 
-    /// Asks the next one.
+    /// Switches to the next server.
     public mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now) {
         requests.turnAway(from: server)
     }
@@ -75,7 +76,8 @@ extension RetryingClient {
         serve(input, at: now, effects: &effects)
     }
 
-    /// Does what all such clients do with an input. A client with inputs of its own, as notices, hands on the others.
+    /// The default handling of an input. A client that handles some inputs itself, such as notices, forwards the rest
+    /// here.
     public mutating func serve(
         _ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>
     ) {
@@ -108,7 +110,7 @@ extension RetryingClient {
         }
     }
 
-    /// Deals with a refusal: the request is sent again, elsewhere or later, unless the refusal is for good.
+    /// Handles a refusal by retrying on another server or later, unless the refusal is final.
     public mutating func refused(
         _ refusal: Refusal, _ slot: Int, by server: NodeID, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {

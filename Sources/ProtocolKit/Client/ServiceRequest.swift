@@ -1,10 +1,10 @@
-/// A request to a replicated service: what ``LeaderClient`` makes of a user's operation.
+/// A request to a replicated service, which ``LeaderClient`` creates from a user's operation.
 ///
 /// Its binary form begins with a byte below 128, so that it can carry a ``SessionStamp`` (``StampedCommand``).
 public protocol ServiceRequest: ReplicatedRequest, RequestEnvelope where Content == Self {
     /// What users ask.
     associatedtype Operation: Sendable
-    /// What servers answer.
+    /// The type of the servers' responses.
     associatedtype Response: ClientResponse
     /// What users get.
     associatedtype Result: Sendable = Response
@@ -12,10 +12,10 @@ public protocol ServiceRequest: ReplicatedRequest, RequestEnvelope where Content
     /// Codes an operation.
     init(_ operation: Operation)
 
-    /// What the user gets of an answer that is no refusal; nil where it can't be the answer to this request.
+    /// Converts a response other than a refusal to the user's result; nil if it doesn't match this request.
     func result(of response: consuming Response) -> Result?
 
-    /// Opens a session; nil for services without sessions.
+    /// The request that opens a session; nil for services without sessions.
     static var openSession: Self? { get }
 
     /// The session that the answer to ``openSession`` names.
@@ -33,7 +33,7 @@ extension ServiceRequest {
         payload.withUnsafeBytes { StampedCommand($0)?.stamp?.session } ?? .none
     }
 
-    /// The same command with a place in a session, in place of the one that it may have had. Reads have none.
+    /// Returns the command with `stamp`, replacing any earlier stamp. Reads are never stamped.
     public func stamped(_ stamp: SessionStamp) -> Self {
         isRead ? self : Self(payload: payload.withUnsafeBytes { StampedCommand($0)?.coded(with: stamp) } ?? payload)
     }

@@ -1,6 +1,6 @@
 extension Array {
-    /// Reverses the order by moving elements. The library's `reverse()` copies them, and a copy of an effect, whose type is
-    /// generic, costs more than what it asks for.
+    /// Reverses the order by moving elements. The library's `reverse()` copies them, and copying a generic effect costs
+    /// more than executing it.
     @inlinable
     package mutating func reverseByMoving() {
         withUnsafeMutableBufferPointer { elements in

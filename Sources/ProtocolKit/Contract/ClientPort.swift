@@ -3,14 +3,14 @@ import RESP
 
 /// A request as it travels on the client port: one RESP command.
 public protocol ClientRequest: Sendable {
-    /// Reads a command; a refused one is answered with the error and the connection lives on.
+    /// Parses a command. If this throws, the client gets the error and the connection stays open.
     init(_ command: RESPCommand) throws(CommandError)
     /// Appends the command.
     func encode(into writer: inout ByteWriter)
 }
 
-/// A kind of request that carries a service's requests, perhaps beside some of its own: what a replica is asked, of
-/// which the state machine sees a part.
+/// A request type that wraps a service's requests and may add its own. The replica receives all of them; the state
+/// machine sees only the service's.
 public protocol RequestEnvelope: ClientRequest {
     /// The service's requests.
     associatedtype Content: ClientRequest
@@ -20,9 +20,9 @@ public protocol RequestEnvelope: ClientRequest {
 
 /// A response as it travels on the client port: one RESP value.
 public protocol ClientResponse: Sendable {
-    /// The answer that isn't one: the node can't serve the request, and why.
+    /// Creates a response that says why the node can't serve the request.
     static func refusal(_ refusal: Refusal) -> Self
-    /// The refusal, if it is one.
+    /// The refusal, or nil for a regular response.
     var refusal: Refusal? { get }
     /// Reads a value that is not one of ``Refusal``'s errors; nil when it can't be this service's answer.
     init?(_ value: RESPValue)
@@ -38,17 +38,17 @@ extension ClientResponse {
     public var valueBytes: Int { 0 }
 }
 
-/// Why a node didn't serve a request. None of them has had an effect.
+/// The reason why a node didn't serve a request. A refused request has no effect.
 public enum Refusal: Hashable, Sendable {
     /// Ask this node instead.
     case redirect(NodeID)
     /// The node knows no leader at the moment.
     case noLeader
-    /// Too much is under way; try later.
+    /// Too many requests are in flight; try again later.
     case overloaded
     /// The client's session has expired.
     case sessionExpired
-    /// The request makes no sense here; the text says why.
+    /// The request is invalid for the given reason.
     case rejected(String)
 }
 
@@ -89,8 +89,8 @@ extension Refusal {
         }
     }
 
-    /// A line's first word and what comes after the space; of bytes, since splitting text takes a refused client longer
-    /// than all else.
+    /// Splits a line at its first space. Works on bytes, because splitting a string would dominate the cost of a
+    /// refusal.
     private static func firstWord(of line: Bytes) -> (word: String, rest: Bytes) {
         let count = line.withUnsafeBytes { $0.firstIndex(of: UInt8(ascii: " ")) ?? $0.count }
         return (line[0..<count].text, line[min(count + 1, line.count)..<line.count])
@@ -107,7 +107,7 @@ public enum CommandError: Error, Hashable, Sendable {
     case notAnInteger(argument: StaticString)
     /// A key or value is too long.
     case tooLong(what: StaticString, limit: Int)
-    /// The service doesn't do that; the text says what it does.
+    /// The operation is unsupported; the text says what is supported.
     case unsupported(StaticString)
 
     /// Equal descriptions.

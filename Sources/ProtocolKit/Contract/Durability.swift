@@ -1,4 +1,4 @@
-/// How durable a node's log is before what depends on it may be said.
+/// How durable a log record must be before a node sends messages that depend on it.
 public enum Durability: String, Sendable, Hashable, Codable, CaseIterable {
     /// Kept in memory only: lost with the process.
     case memory

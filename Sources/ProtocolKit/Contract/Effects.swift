@@ -1,17 +1,16 @@
 import ByteCoding
 
-/// One thing that a node wants done.
+/// An action that a node asks the runtime to perform.
 public enum Effect<Node: ProtocolNode> {
     /// Send a message once `after` is durable.
     case send(Node.Message, to: NodeID, after: Ticket)
     /// Answer a request once `after` is durable.
     case reply(Node.Response, to: RequestToken, after: Ticket)
-    /// Tell a client something that no request asked for, once `after` is durable.
+    /// Send an unsolicited notice to a client once `after` is durable.
     case notify(Node.Response, ConnectionID, after: Ticket)
-    /// The node is at a named place of its algorithm. Where a fault waits for it there, what follows in the list never
-    /// happens.
+    /// The node has reached a crash point. If a fault is armed there, the remaining effects are dropped.
     case reach(String)
-    /// End a client's connection: what it still waits for won't be answered here, and it should ask elsewhere.
+    /// Close a client's connection. Its pending requests get no response, so it should try another node.
     case disconnect(ConnectionID)
     /// Append a record to the log.
     case append(LogRecord)
@@ -21,11 +20,11 @@ public enum Effect<Node: ProtocolNode> {
     case discardPrefix(through: LogIndex)
     /// Replace the hard state.
     case writeHardState(Bytes)
-    /// Begin a new snapshot, giving up one that was begun and not committed.
+    /// Begin a new snapshot, discarding any uncommitted one.
     case beginSnapshot(SnapshotMark)
-    /// Add to the begun snapshot.
+    /// Append data to the snapshot in progress.
     case writeSnapshot(Bytes)
-    /// The begun snapshot is complete and replaces the former.
+    /// Commit the snapshot in progress, replacing the previous one.
     case commitSnapshot
     /// Read a part of the stored snapshot; it comes back as ``Input/snapshotRead(_:)``.
     case readSnapshot(transfer: UInt64, offset: UInt64, maximumBytes: Int)
@@ -33,7 +32,7 @@ public enum Effect<Node: ProtocolNode> {
     case setTimer(TimerID, at: UInt64)
     /// Cancel a timer.
     case cancelTimer(TimerID)
-    /// Something worth counting happened, so many times.
+    /// Add to an event's counter.
     case count(ProtocolEvent, times: UInt64)
     /// The node can't go on: it stops, with the reason.
     case halt(String)
@@ -49,13 +48,13 @@ public enum ProtocolEvent: UInt8, CaseIterable, Sendable {
     case leaderSteppedDown
     /// A suffix of a log was removed because it conflicted.
     case conflictTruncated
-    /// A snapshot of the own state was stored.
+    /// A node stored a snapshot of its own state.
     case snapshotTaken
-    /// A snapshot from a peer was stored and taken over.
+    /// A snapshot from a peer was stored and installed.
     case snapshotInstalled
     /// A request was sent elsewhere.
     case redirected
-    /// A request was refused for lack of room.
+    /// A request was refused because of overload.
     case refused
     /// A lock was granted.
     case lockGranted
@@ -85,59 +84,59 @@ public enum ProtocolEvent: UInt8, CaseIterable, Sendable {
     case hintDelivered
     /// Two replicas compared what they hold.
     case replicasCompared
-    /// A key came to hold concurrent values.
+    /// A key acquired concurrent values (siblings).
     case siblingsKept
     /// A backup took over from a primary.
     case failedOver
     /// A change of the membership was committed.
     case membershipChanged
-    /// A leader handed its office to another node.
+    /// A leader transferred leadership to another node.
     case leadershipTransferred
     /// A participant that has voted waits for the outcome for longer than it should: it is blocked, with its locks.
     case participantBlocked
     /// Milliseconds that blocked participants have waited since their votes.
     case blockedMilliseconds
-    /// Of these, milliseconds in which the transaction's coordinator could be reached again.
+    /// The part of the blocked milliseconds during which the transaction's coordinator was reachable again.
     case blockedAfterReturnMilliseconds
     /// An account that a blocked participant keeps locked.
     case accountBlocked
     /// A transaction met the locks of a blocked participant. It waited for them, or aborted.
     case blockedLockMet
-    /// A transaction gave its locks at one participant back.
+    /// A transaction released its locks at one participant.
     case locksReleased
-    /// Microseconds that these locks were held.
+    /// Microseconds for which the released locks were held.
     case lockMicroseconds
     /// An operator decided a transaction in doubt.
     case decidedByHand
-    /// A transaction had another outcome than an operator had decided.
+    /// A transaction's outcome contradicted an operator's decision.
     case contradictedByHand
     /// A transaction aborted because others held its locks.
     case abortedForConflict
-    /// A transaction aborted because a participant was away.
+    /// A transaction aborted because a participant was unavailable.
     case abortedForAbsence
-    /// A participant took back what it had done for a saga, or set aside for a reservation.
+    /// A participant compensated a saga step or cancelled a reservation.
     case stepCompensated
-    /// A long-lived transaction can't go on without a person.
+    /// A long-lived transaction needs manual intervention.
     case transactionParked
-    /// A participant was asked again for what it had done or refused, and did nothing.
+    /// A participant ignored a duplicate of a request that it had already executed or refused.
     case duplicateIgnored
-    /// The receiver of a message in an outbox has done what it says.
+    /// The receiver has processed an outbox message.
     case messageDelivered
-    /// Microseconds from the local transactions that sent these messages, or from their senders' last start.
+    /// The delivery latency of outbox messages in microseconds, from the local transaction or the sender's last start.
     case deliveryMicroseconds
 }
 
 /// The buffer that a step appends its effects to; the runtime reuses it from step to step.
 ///
 /// Every persisting effect (record, truncation, discard, hard state, committed snapshot) gets the next ticket. Tickets
-/// complete in order. A `send` or `reply` with a ticket waits until that ticket is durable, so a promise can't leave
-/// before what it promises is kept.
+/// complete in order. A `send` or `reply` with a ticket waits until that ticket is durable, so a promise is never sent
+/// before the state behind it is persisted.
 public struct Effects<Node: ProtocolNode> {
-    /// What the step wants done, in order.
+    /// The step's effects, in order.
     public var list: [Effect<Node>] = []
     @usableFromInline var ticketsIssued = UInt64(0)
-    /// Whether a fault waits for the node at one of its ``ClusterSystem/crashPoints``. Set by the runtime; otherwise
-    /// reaching one costs nothing.
+    /// Whether a fault is armed at one of the node's ``ClusterSystem/crashPoints``. The runtime sets this flag; while
+    /// it is false, reaching a crash point costs nothing.
     public var isAwaitedAtPoints = false
     /// The last ticket given out.
     @inlinable
@@ -149,7 +148,7 @@ public struct Effects<Node: ProtocolNode> {
         list.reserveCapacity(64)
     }
 
-    /// Forgets the effects, keeping the room and the tickets.
+    /// Removes all effects, keeping the capacity and the ticket counter.
     @inlinable
     public mutating func removeAll() {
         list.removeAll(keepingCapacity: true)
@@ -175,9 +174,9 @@ public struct Effects<Node: ProtocolNode> {
         list.append(.reply(response, to: token, after: ticket))
     }
 
-    /// Tells a client something that no request asked for, once `after` is durable: a lock was granted, a key has changed.
-    /// Notices leave in order, after the answers given before them. One that can't be delivered is lost, so clients must
-    /// be able to ask for the same.
+    /// Sends an unsolicited notice, such as a lock grant or a key change, once `after` is durable. Notices are sent in
+    /// order, after earlier responses. An undeliverable notice is lost, so clients must be able to poll for the same
+    /// information.
     @inlinable
     public mutating func notify(
         _ notice: Node.Response, to connection: ConnectionID, after ticket: Ticket = .none
@@ -185,15 +184,15 @@ public struct Effects<Node: ProtocolNode> {
         list.append(.notify(notice, connection, after: ticket))
     }
 
-    /// Says that the node is at one of its ``ClusterSystem/crashPoints``.
+    /// Reports that the node has reached one of its ``ClusterSystem/crashPoints``.
     @inlinable
     @inline(__always)
     public mutating func reach(_ point: StaticString) {
         if isAwaitedAtPoints { list.append(.reach("\(point)")) }
     }
 
-    /// Ends a client's connection, where requests can't be answered any more; answers that wait for a ticket are dropped.
-    /// The node hears of it as ``Input/clientGone(_:)``.
+    /// Closes the connection of a client whose requests can no longer be answered. Responses that wait for a ticket are
+    /// dropped, and the node receives ``Input/clientGone(_:)``.
     @inlinable
     public mutating func disconnect(_ connection: ConnectionID) {
         list.append(.disconnect(connection))
@@ -213,7 +212,7 @@ public struct Effects<Node: ProtocolNode> {
         issue(.truncateSuffix(from: index))
     }
 
-    /// Gives up the records up to and including a position.
+    /// Discards the records up to and including a position.
     @inlinable
     @discardableResult
     public mutating func discardPrefix(through index: LogIndex) -> Ticket {
@@ -227,19 +226,19 @@ public struct Effects<Node: ProtocolNode> {
         issue(.writeHardState(state))
     }
 
-    /// Begins a new snapshot, giving up one that was begun and not committed.
+    /// Begins a new snapshot, discarding any uncommitted one.
     @inlinable
     public mutating func beginSnapshot(_ mark: SnapshotMark) {
         list.append(.beginSnapshot(mark))
     }
 
-    /// Adds to the begun snapshot.
+    /// Appends data to the snapshot in progress.
     @inlinable
     public mutating func writeSnapshot(_ data: Bytes) {
         list.append(.writeSnapshot(data))
     }
 
-    /// Completes the begun snapshot, which then replaces the former; what is recovered is always a complete one.
+    /// Commits the snapshot in progress, replacing the previous one. Recovery never sees a partial snapshot.
     @inlinable
     @discardableResult
     public mutating func commitSnapshot() -> Ticket {
@@ -264,13 +263,13 @@ public struct Effects<Node: ProtocolNode> {
         list.append(.cancelTimer(timer))
     }
 
-    /// Counts an event, or adds an amount where the event's name has a unit.
+    /// Counts an event, or adds an amount if the event's name has a unit.
     @inlinable
     public mutating func count(_ event: ProtocolEvent, times: UInt64 = 1) {
         list.append(.count(event, times: times))
     }
 
-    /// Stops the node for a reason that people read.
+    /// Stops the node with a human-readable reason.
     @inlinable
     public mutating func halt(_ reason: String) {
         list.append(.halt(reason))

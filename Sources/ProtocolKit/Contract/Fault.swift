@@ -1,70 +1,70 @@
 /// One fault, or the end of one, in the vocabulary that the simulator and real runs share.
 public enum Fault: Hashable, Sendable {
-    /// Stop a node at once; of what it had not synced a random part is lost.
+    /// Kill a node. A random part of its unsynced data is lost.
     case kill(NodeID)
     /// Stop a node at once when it next reaches a named point of its algorithm (``CrashPoint``).
     case killAt(NodeID, point: String)
-    /// Start a node that is down, with what its disk holds.
+    /// Restart a node that is down from the state on its disk.
     case restart(NodeID)
-    /// Stop a node from running, its connections kept.
+    /// Suspend a node, keeping its connections open.
     case pause(NodeID)
     /// Let a paused node run again.
     case resume(NodeID)
     /// Cut some nodes and clients off from all the others, both ways; replaces an earlier partition.
     case partition([NodeID], clients: [Int])
-    /// Lose what some nodes send to others, one way only.
+    /// Drop the messages from some nodes to others, in one direction only.
     case oneWay(from: [NodeID], to: [NodeID])
     /// End all partitions, one-way or not, all link delays and clogs.
     case heal
     /// Add to the delay of everything from one node to another, in nanoseconds.
     case delay(from: NodeID, to: NodeID, nanoseconds: UInt64)
-    /// Let nothing from one node to another arrive for so many nanoseconds, and everything then.
+    /// Hold back all messages from one node to another for the given time, then deliver them.
     case clog(from: NodeID, to: NodeID, nanoseconds: UInt64)
     /// Lose each message between nodes with a probability.
     case loss(Double)
     /// Deliver each message between nodes twice with a probability.
     case duplicate(Double)
-    /// Let each message between nodes be overtaken with a probability.
+    /// Reorder each message between nodes with a probability.
     case reorder(Double)
     /// Make a node's syncs take this many times as long; 1 ends it.
     case slowDisk(NodeID, factor: UInt64)
-    /// Let a node's next sync fail, at which the node stops.
+    /// Fail a node's next sync, which halts the node.
     case syncError(NodeID)
-    /// Let a node's disk have no room: the next write fails, at which the node stops, and it can't start.
+    /// Fill a node's disk: the next write fails, and the node halts and can't restart.
     case diskFull(NodeID)
-    /// Let a full disk have room again.
+    /// Free the space on a full disk.
     case diskFree(NodeID)
-    /// Stop a node while it syncs, and lose all that it had not synced.
+    /// Kill a node during a sync and lose all its unsynced data.
     case lostSuffix(NodeID)
-    /// Stop a node while it syncs; of what it wrote some sectors are on the disk, so that a record may be cut short.
+    /// Kill a node during a sync. Only some sectors reach the disk, so a record may be torn.
     case tornWrite(NodeID)
-    /// Turn one bit of what a node's disk holds over; it is found out when the node next starts.
+    /// Flip one bit on a node's disk. The node detects it at its next start.
     case bitFlip(NodeID)
-    /// Put the last record that a node wrote in a place that isn't its own.
+    /// Move the last record that a node wrote to a wrong offset.
     case misdirectedWrite(NodeID)
-    /// Stop a node and give it an empty disk: what starts next is a replacement.
+    /// Kill a node and erase its disk. It next starts as a replacement.
     case wipe(NodeID)
-    /// Set a node's wall clock so many nanoseconds before or after true time.
+    /// Set the offset of a node's wall clock from true time.
     case clockSkew(NodeID, nanoseconds: Int64)
     /// Move a node's wall clock by nanoseconds.
     case clockJump(NodeID, nanoseconds: Int64)
     /// End a client's connection to a node.
     case disconnect(client: Int, NodeID)
-    /// Let something happen to a client.
+    /// Inject a fault into a client.
     case client(Int, ClientFault)
 }
 
-/// What can happen to a client, for algorithms of which clients are a part.
+/// A fault of a client, for algorithms in which clients take part.
 public enum ClientFault: Hashable, Sendable {
-    /// Stop it at once: nothing more is heard of what it had under way.
+    /// Kill the client. Its operations in flight never complete.
     case kill
-    /// Start one in its place, which remembers nothing.
+    /// Start a new client in its place, with no state.
     case restart
-    /// Stop it from running, its connections kept.
+    /// Suspend the client, keeping its connections open.
     case pause
     /// Let it run again.
     case resume
-    /// Set its wall clock so many nanoseconds before or after true time.
+    /// Set the offset of its wall clock from true time.
     case clockSkew(nanoseconds: Int64)
     /// Move its wall clock by nanoseconds.
     case clockJump(nanoseconds: Int64)
@@ -142,9 +142,9 @@ extension Fault {
         }
     }
 
-    /// Checks that it names a point that the algorithm has, where it names one.
+    /// Checks that the fault's crash point, if any, exists in the algorithm.
     ///
-    /// - Throws: ``FaultTextError`` with the points that there are.
+    /// - Throws: ``FaultTextError`` listing the valid points.
     public func check(against points: [CrashPoint]) throws(FaultTextError) {
         guard case .killAt(_, let point) = self, !points.contains(where: { $0.name == point }) else { return }
         throw FaultTextError(unknownPoint: point, in: "\(self)", points: points)

@@ -1,9 +1,9 @@
-/// Reads the faults of a schedule, one after the other in the order of their times.
+/// Parses the faults of a schedule in chronological order.
 ///
-/// The sequence knows which nodes the faults before have stopped, so `restart` needs no number: it starts the node that was
-/// stopped last and is still down. Simulations and real runs read their schedules with it.
+/// The sequence knows which nodes earlier faults have stopped, so `restart` needs no number: it starts the node that
+/// was stopped last and is still down. Simulations and real runs read their schedules with it.
 public struct FaultSequence: Sendable {
-    /// The nodes that are down, the one that was stopped last at the end.
+    /// The nodes that are down, most recently stopped last.
     private var down: [NodeID]
 
     /// A sequence before its first fault.

@@ -1,4 +1,4 @@
-/// A text that isn't a fault, and what would be one.
+/// An error in a fault's text, with a hint at the valid forms.
 public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible {
     /// What is wrong and what is possible.
     public let description: String
@@ -11,7 +11,7 @@ public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible
         description = "'\(text)' isn't part of a script of faults: write '@1s kill 0; @2s restart 0'"
     }
 
-    /// A `restart` without a node where no node is down.
+    /// A `restart` without a node while no node is down.
     init(nothingToRestartFor text: String) {
         description = "'\(text)' starts the node that was killed last, and none is down then; write it as 'restart 0'"
     }
@@ -23,7 +23,7 @@ public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible
             "'\(text)' names no point of this system: " + (known.isEmpty ? "it has none" : "there are \(known)")
     }
 
-    /// A fault that must say when it strikes, and doesn't.
+    /// A fault that lacks its required time.
     public init(missingTimeIn text: String) {
         description = "'\(text)' doesn't say when: write it as '2s \(text)'"
     }
@@ -92,7 +92,7 @@ extension Fault {
         }
     }
 
-    /// What happens to a client; nil where the fault is none of clients alone.
+    /// Parses a client fault; nil if `name` isn't one.
     private static func onClient(
         _ name: String, _ words: [Substring], _ reader: FaultReader
     ) throws(FaultTextError) -> ClientFault? {
@@ -162,7 +162,7 @@ private struct FaultReader {
         return (try nodes(ends[0]), try nodes(ends[1]))
     }
 
-    /// One node to another and a time.
+    /// Parses a source node, a destination node and a duration.
     func path(_ words: [Substring]) throws(FaultTextError) -> (NodeID, NodeID, UInt64) {
         let (from, to) = try arrow(words[0])
         guard from.count == 1, to.count == 1 else { throw wanted }

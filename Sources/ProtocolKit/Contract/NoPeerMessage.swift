@@ -1,11 +1,11 @@
 import ByteCoding
 
-/// The message of a node that has no peers: there is none, and every attempt to read one is refused.
+/// The uninhabited message type of a node without peers. Decoding always fails.
 public enum NoPeerMessage: WireCodable, Sendable {
     /// Appends nothing: there is no value to code.
     public func encode(into writer: inout ByteWriter) {}
 
-    /// Refuses.
+    /// Always throws.
     public init(from reader: inout ByteReader) throws(WireError) {
         throw .invalid(what: "message: this node has no peers")
     }

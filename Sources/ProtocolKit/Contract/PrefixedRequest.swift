@@ -1,10 +1,10 @@
 import ByteCoding
 import RESP
 
-/// A request whose command can stand behind words of a protocol's own: `AFTER 17 GET key`.
+/// A request whose command can follow a protocol-specific prefix: `AFTER 17 GET key`.
 public protocol PrefixedRequest: ReplicatedRequest {
-    /// Reads the command that begins with an argument of a longer one.
+    /// Parses the command that starts at argument `base` of a longer command.
     init(_ command: RESPCommand, from base: Int) throws(CommandError)
-    /// Appends the command behind `count` arguments, which `prefix` writes.
+    /// Appends the command after `count` arguments, which `prefix` writes.
     func encode(into writer: inout ByteWriter, behind count: Int, _ prefix: (inout ByteWriter) -> Void)
 }

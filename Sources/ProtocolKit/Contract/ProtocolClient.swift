@@ -1,14 +1,14 @@
-/// The client side of an algorithm, under the same contract as its nodes: where a lock recipe, an optimistic retry or a
-/// quorum client lives, and where redirects and retries are followed.
+/// The client side of an algorithm, under the same contract as its nodes. It implements lock recipes, optimistic
+/// retries or quorum logic, and handles redirects and retries.
 public protocol ProtocolClient: Sendable {
     /// The nodes it talks to.
     associatedtype Node: ProtocolNode
-    /// What users ask of it.
+    /// The type of the operations that users invoke.
     associatedtype Operation: Sendable
     /// What users get.
     associatedtype Result: Sendable
 
-    /// Whether servers may tell it what no request asked for (``ClientInput/notice(_:from:)``). Its connections then speak
+    /// Whether servers may send it unsolicited notices (``ClientInput/notice(_:from:)``). Its connections then speak
     /// RESP3.
     static var takesNotices: Bool { get }
 
@@ -22,7 +22,7 @@ extension ProtocolClient {
     public static var takesNotices: Bool { false }
 }
 
-/// What happens to a client.
+/// An input to a client.
 public enum ClientInput<Client: ProtocolClient> {
     /// The first input, with a seed of the client's own.
     case start(seed: UInt64)
@@ -30,13 +30,13 @@ public enum ClientInput<Client: ProtocolClient> {
     case invoke(OperationID, Client.Operation)
     /// A server's answer to a request.
     case response(Client.Node.Response, to: RequestID, from: NodeID)
-    /// Something that a server says without being asked (``Effects/notify(_:to:after:)``).
+    /// An unsolicited notice from a server (``Effects/notify(_:to:after:)``).
     case notice(Client.Node.Response, from: NodeID)
-    /// A connection that requests had asked for is up.
+    /// A requested connection is established.
     case connected(NodeID)
     /// A server couldn't be connected to: requests to it since the last connection were never sent.
     case unreachable(NodeID)
-    /// A connection ended: requests not yet answered on it never will be, and may have had their effect.
+    /// A connection closed. Its pending requests will get no response, but may have taken effect.
     case disconnected(NodeID)
     /// A timer that was set has come due.
     case timer(TimerID)
@@ -48,7 +48,7 @@ public enum Completion<Result: Sendable>: Sendable {
     case answered(Result)
     /// It surely had no effect.
     case failed(OperationError)
-    /// It may have had its effect, or may still have it.
+    /// It may have taken effect, or may still do so.
     case indeterminate(OperationError)
 }
 
@@ -62,11 +62,11 @@ public enum OperationError: UInt8, CaseIterable, Sendable, Error {
     case unreachable
     /// Servers know no leader.
     case noLeader
-    /// The server refused for lack of room.
+    /// The server was overloaded.
     case overloaded
     /// The session had expired.
     case sessionExpired
-    /// The server called the request wrong.
+    /// The server rejected the request as invalid.
     case rejected
     /// The server's answer couldn't be understood.
     case malformedAnswer
@@ -86,7 +86,7 @@ public enum OperationError: UInt8, CaseIterable, Sendable, Error {
     }
 }
 
-/// One thing that a client wants done.
+/// An action that a client asks the runtime to perform.
 public enum ClientEffect<Client: ProtocolClient> {
     /// Send a request to a server, connecting first where there is no connection.
     case request(Client.Node.Request, id: RequestID, to: NodeID)
@@ -100,7 +100,7 @@ public enum ClientEffect<Client: ProtocolClient> {
 
 /// The buffer that a client's step appends its effects to.
 public struct ClientEffects<Client: ProtocolClient> {
-    /// What the step wants done, in order.
+    /// The step's effects, in order.
     public var list: [ClientEffect<Client>] = []
 
     /// An empty buffer.
@@ -109,7 +109,7 @@ public struct ClientEffects<Client: ProtocolClient> {
         list.reserveCapacity(16)
     }
 
-    /// Forgets the effects, keeping the room.
+    /// Removes all effects, keeping the capacity.
     @inlinable
     public mutating func removeAll() {
         list.removeAll(keepingCapacity: true)

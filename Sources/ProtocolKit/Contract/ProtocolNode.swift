@@ -7,20 +7,20 @@ import ByteCoding
 /// that comes in with the input and `now`, and goes out through `effects`. It never iterates a `Dictionary` or `Set`,
 /// whose order differs from process to process.
 ///
-/// Inputs arrive in turns. A runtime steps everything that it has at hand, then sends ``Input/passEnded`` once: the
-/// place to send what the turn has collected (one batch for each peer instead of a message for each request).
+/// Inputs arrive in passes. A runtime delivers all available inputs, then ``Input/passEnded`` once. The node should
+/// then send what it has accumulated: one batch per peer instead of one message per request.
 public protocol ProtocolNode: Sendable {
-    /// What nodes send each other.
+    /// The type of the messages between nodes.
     associatedtype Message: WireCodable & Sendable
-    /// What clients ask.
+    /// The type of client requests.
     associatedtype Request: ClientRequest
-    /// What clients are answered.
+    /// The type of the responses to clients.
     associatedtype Response: ClientResponse
 
     /// Handles one input.
     mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>)
 
-    /// A line on the node's state for people (`INFO`, traces), such as `role:leader term:3`.
+    /// A human-readable summary of the node's state (`INFO`, traces), such as `role:leader term:3`.
     var status: NodeStatus { get }
 
     /// Whether a message only serves to make links reliable, as acknowledgements and repeated messages do. Costs don't
@@ -29,12 +29,12 @@ public protocol ProtocolNode: Sendable {
 }
 
 extension ProtocolNode {
-    /// No message is.
+    /// By default no message is link overhead.
     @inlinable
     public static func isLinkOverhead(_ message: Message) -> Bool { false }
 }
 
-/// What happens to a node.
+/// An input to a node.
 public enum Input<Node: ProtocolNode> {
     /// The first input: what was recovered from disk.
     case start(Recovery)
@@ -50,19 +50,19 @@ public enum Input<Node: ProtocolNode> {
     case linkUp(NodeID)
     /// The link to a peer is down: messages sent before may be lost.
     case linkDown(NodeID)
-    /// Everything up to and including this ticket is as durable as the run's durability says.
+    /// Everything up to and including this ticket is persisted at the run's durability level.
     case persisted(through: Ticket)
     /// A part of the stored snapshot that the node had asked for.
     case snapshotRead(SnapshotPart)
-    /// Nothing more is at hand: send what has been collected.
+    /// The pass has no more inputs. The node should send its accumulated batches.
     case passEnded
 }
 
-/// What a node finds on its disk when it starts.
+/// The state that a node recovers from its disk when it starts.
 public struct Recovery: Sendable {
-    /// Grows by one at every start of this node, durably: 1 at the first.
+    /// A durable counter of this node's starts, beginning at 1.
     public var incarnation: UInt64
-    /// A seed of this start's own for time-outs and the like.
+    /// A seed specific to this start, for randomised timeouts and the like.
     public var seed: UInt64
     /// The last hard state written, or nil.
     public var hardState: Bytes?
@@ -70,12 +70,12 @@ public struct Recovery: Sendable {
     public var snapshot: (mark: SnapshotMark, data: Bytes)?
     /// The records after the discarded prefix, in order, without gaps.
     public var log: [LogRecord]
-    /// Whether the node replaces one of its name whose disk is lost: it remembers none of the promises that it gave, so
-    /// it must not be counted on for them. The incarnation grows all the same. It is said at every start until something
-    /// is durable: a node has to say what it is in the first thing that it stores.
+    /// Whether the node replaces a node of the same ID that lost its disk. It has forgotten its earlier promises, so it
+    /// must not be relied on for them. The incarnation still increases. The flag is set at every start until something
+    /// is durable, so the node must record that it is a replacement in its first write.
     public var isReplacement = false
 
-    /// What was recovered.
+    /// Creates the recovered state.
     public init(
         incarnation: UInt64, seed: UInt64, hardState: Bytes? = nil,
         snapshot: (mark: SnapshotMark, data: Bytes)? = nil, log: [LogRecord] = []
@@ -92,9 +92,9 @@ public struct Recovery: Sendable {
 public struct LogRecord: Hashable, Sendable {
     /// Its position; each record's is one more than its predecessor's.
     public let index: LogIndex
-    /// A number of the protocol's own beside the payload: Raft's term.
+    /// A protocol-defined number, such as Raft's term.
     public let tag: UInt64
-    /// A kind of the protocol's own.
+    /// A protocol-defined record kind.
     public let kind: UInt8
     /// The content.
     public let payload: Bytes
@@ -108,7 +108,7 @@ public struct LogRecord: Hashable, Sendable {
     }
 }
 
-/// What a snapshot stands for: everything up to and including a log position.
+/// The log position up to and including which a snapshot covers the state.
 public struct SnapshotMark: Hashable, Sendable, BitwiseCopyable {
     /// The last position that the snapshot contains.
     public let index: LogIndex
@@ -126,7 +126,7 @@ extension SnapshotMark: WireCodable {
     /// Appends index and tag.
     public func encode(into writer: inout ByteWriter) { writer.write(index, tag) }
 
-    /// Reads index and tag. Some protocols' tags take all bits of a positive number.
+    /// Reads index and tag. Some protocols' tags use all 63 bits of a positive integer.
     public init(from reader: inout ByteReader) throws(WireError) {
         self.init(index: try reader.read(), tag: try reader.read())
         guard tag <= Int64.max else { throw .tooLarge(what: "tag", value: tag, limit: UInt64(Int64.max)) }
@@ -145,7 +145,7 @@ public struct SnapshotPart: Hashable, Sendable {
     public let data: Bytes
     /// Whether the snapshot ends with this part.
     public let isLast: Bool
-    /// A part of its pieces.
+    /// Creates a snapshot part.
     public init(transfer: UInt64, mark: SnapshotMark, offset: UInt64, data: Bytes, isLast: Bool) {
         self.transfer = transfer
         self.mark = mark
@@ -155,9 +155,9 @@ public struct SnapshotPart: Hashable, Sendable {
     }
 }
 
-/// What a node tells people about itself.
+/// A node's human-readable status.
 public struct NodeStatus: Sendable {
-    /// Its part in the cluster: `leader`, `follower`, `coordinator` ...
+    /// Its role in the cluster: `leader`, `follower`, `coordinator` ...
     public var role: String
     /// Whether clients are best served here.
     public var isLeader: Bool

@@ -3,9 +3,9 @@ import ByteCoding
 /// A deterministic service that a consensus algorithm replicates: the same payloads in the same order give the same
 /// state and the same answers on every replica.
 public protocol StateMachine: SnapshottableState {
-    /// What clients ask of it.
+    /// The type of client requests.
     associatedtype Request: ReplicatedRequest
-    /// What clients are answered.
+    /// The type of the responses to clients.
     associatedtype Response: ClientResponse
 
     /// Applies a command that is chosen at a log position.
@@ -13,7 +13,7 @@ public protocol StateMachine: SnapshottableState {
     /// - Parameter payload: a request's ``ReplicatedRequest/payload``. One that can't be decoded gets a refusal.
     mutating func apply(_ payload: Bytes, at index: LogIndex) -> Response
 
-    /// The time that the replicas agree on, in milliseconds: leaders count it while they serve commands.
+    /// The time that the replicas agree on, in milliseconds: leaders advance it while they serve commands.
     var replicatedMilliseconds: UInt64 { get }
 
     /// Moves replicated time forward: sessions expire by it.
@@ -23,19 +23,19 @@ public protocol StateMachine: SnapshottableState {
     /// move replicated time there even without requests. `UInt64.max` for never.
     var nextChange: UInt64 { get }
 
-    /// Another node leads, or the same one anew. Commands may not have been served for a while, so deadlines that clients keep
-    /// putting off can be put off here.
+    /// Called when a leader is elected, even the same node again. The service may have been unavailable for a while, so
+    /// this is the place to extend deadlines that clients normally renew.
     mutating func leaderChanged()
 
-    /// Whether commands set deadlines, such as a lease's end. Replicated time is then moved on before each command, to the
-    /// millisecond, so that a deadline counts from its command. Otherwise it may lag behind by some seconds.
+    /// Whether commands set deadlines, such as a lease's end. Replicated time is then advanced before each command, to
+    /// the millisecond, so that a deadline counts from its command. Otherwise it may lag behind by some seconds.
     static var hasDeadlines: Bool { get }
 
     /// Whether commands and time can produce notices for sessions.
     static var givesNotices: Bool { get }
 
-    /// Takes out the notices that commands and time have produced since the last call, oldest first. All replicas produce
-    /// them; the one that a session is connected to sends them.
+    /// Removes and returns the notices that commands and time have produced since the last call, oldest first. All
+    /// replicas produce them; the one that a session is connected to sends them.
     mutating func takeNotices() -> [SessionNotice<Response>]
 
     /// Answers a read without a log position of its own.
@@ -63,11 +63,11 @@ extension StateMachine {
     public mutating func takeNotices() -> [SessionNotice<Response>] { [] }
 }
 
-/// Something that a replicated service tells a session without being asked: the lock that it waits for is granted.
+/// An unsolicited message from a replicated service to a session, such as a lock grant.
 public struct SessionNotice<Response: ClientResponse>: Sendable {
-    /// The session that is told.
+    /// The receiving session.
     public var session: SessionID
-    /// What is said.
+    /// The content of the notice.
     public var notice: Response
     /// A notice of its parts.
     @inlinable
@@ -82,12 +82,12 @@ public protocol SnapshottableState: Sendable {
     /// An empty state.
     init()
 
-    /// The state in chunks: a frozen copy that later changes don't reach.
+    /// An immutable copy of the state that is read in chunks.
     associatedtype Snapshot: StateSnapshot
     /// A frozen copy.
     func snapshot() -> Snapshot
 
-    /// Takes the next chunk of a snapshot into a state that began empty.
+    /// Restores the next chunk of a snapshot into an initially empty state.
     mutating func restore(chunk: Bytes) throws(WireError)
 }
 
@@ -97,10 +97,10 @@ public protocol ReplicatedRequest: ClientRequest {
     var payload: Bytes { get }
     /// Whether it leaves the state as it is.
     var isRead: Bool { get }
-    /// The session that it belongs to: the client that sent it gets the session's notices. Only asked for where the state
-    /// machine gives notices.
+    /// The session that it belongs to: the client that sent it gets the session's notices. Used only if the state
+    /// machine produces notices.
     var session: SessionID { get }
-    /// Takes the binary form over, unchecked: a state machine refuses what it can't decode.
+    /// Wraps a payload without validating it. The state machine refuses payloads that it can't decode.
     init(payload: Bytes)
 }
 

@@ -1,18 +1,18 @@
 import ByteCoding
 
-/// An integer that means one thing only: a term can't be passed where an index is wanted.
+/// A strongly typed integer, so that a term can't be passed as an index.
 public protocol Identifier: Hashable, Comparable, Sendable, BitwiseCopyable, CustomStringConvertible, WireCodable {
     associatedtype RawValue: FixedWidthInteger & UnsignedInteger & Sendable & BitwiseCopyable & WireCodable
     /// The integer itself.
     var rawValue: RawValue { get }
     /// Wraps an integer.
     init(_ rawValue: RawValue)
-    /// The largest that is taken from a peer.
+    /// The largest value accepted from a peer.
     static var wireBound: RawValue { get }
 }
 
 extension Identifier {
-    /// Identifiers stay so far below the end of their type that no arithmetic on them overflows.
+    /// A bound far enough below the type's maximum that arithmetic on identifiers never overflows.
     @inlinable
     public static var wireBound: RawValue { RawValue.max >> 8 }
 
@@ -70,7 +70,7 @@ public struct LogIndex: Identifier {
     /// The position after this one.
     @inlinable
     public var next: LogIndex { LogIndex(rawValue + 1) }
-    /// The position before this one; of zero, zero.
+    /// The previous position, clamped at zero.
     @inlinable
     public var previous: LogIndex { LogIndex(rawValue == 0 ? 0 : rawValue - 1) }
 }
@@ -89,7 +89,7 @@ public struct Term: Identifier {
     public var next: Term { Term(rawValue + 1) }
 }
 
-/// A persisting effect's place in the order in which a node's disk completes them; 0 is "nothing to wait for".
+/// The sequence number of a persisting effect. The disk completes effects in this order; 0 means nothing to wait for.
 public struct Ticket: Identifier {
     /// The number.
     public let rawValue: UInt64
@@ -138,11 +138,11 @@ public struct RequestID: Identifier {
     public init(_ rawValue: UInt64) { self.rawValue = rawValue }
 }
 
-/// Where the answer to a request goes: the connection it came by and its place in that connection's order.
+/// The destination of a response: the request's connection and its sequence number on that connection.
 public struct RequestToken: Hashable, Sendable, BitwiseCopyable {
-    /// The connection that the request came by.
+    /// The connection that the request arrived on.
     public let connection: ConnectionID
-    /// The request's place in the connection's order, from 0.
+    /// The request's sequence number on the connection, from 0.
     public let sequence: UInt64
     /// A token of its parts.
     @inlinable
@@ -156,7 +156,7 @@ public struct RequestToken: Hashable, Sendable, BitwiseCopyable {
 public struct Now: Hashable, Sendable, BitwiseCopyable {
     /// Nanoseconds on a clock that never jumps: time-outs, leases.
     public let monotonic: UInt64
-    /// Nanoseconds since 1970 on a clock that may jump: what algorithms that trust wall clocks use.
+    /// Nanoseconds since 1970 on a clock that may jump, for algorithms that rely on wall clocks.
     public let wall: UInt64
     /// Both times.
     @inlinable

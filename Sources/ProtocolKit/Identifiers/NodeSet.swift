@@ -1,4 +1,4 @@
-/// Some of a cluster's nodes, by their positions from 0 to 63: those that have answered, those that are up.
+/// A set of nodes by their positions from 0 to 63, such as the nodes that have responded.
 public struct NodeSet: OptionSet, Hashable, Sendable, BitwiseCopyable {
     /// A bit for each position.
     public let rawValue: UInt64
@@ -15,7 +15,7 @@ public struct NodeSet: OptionSet, Hashable, Sendable, BitwiseCopyable {
     @inlinable
     public var count: Int { rawValue.nonzeroBitCount }
 
-    /// Whether a node is one of them.
+    /// Whether the set contains a node.
     @inlinable
     public func contains(_ position: Int) -> Bool { rawValue & NodeSet(position).rawValue != 0 }
 
@@ -23,7 +23,7 @@ public struct NodeSet: OptionSet, Hashable, Sendable, BitwiseCopyable {
     @inlinable
     public mutating func insert(_ position: Int) { self = NodeSet(rawValue: rawValue | NodeSet(position).rawValue) }
 
-    /// Takes a node out.
+    /// Removes a node.
     @inlinable
     public mutating func remove(_ position: Int) { self = NodeSet(rawValue: rawValue & ~NodeSet(position).rawValue) }
 }

@@ -1,25 +1,25 @@
 import ByteCoding
 
-/// A message of ``ReliableLinks``: a numbered one of the protocol, or an acknowledgement.
+/// A message of ``ReliableLinks``: a numbered protocol message, or an acknowledgement.
 ///
-/// Each says on which start its sender is (`Recovery.incarnation`) and on which it takes the receiver to be, so that nothing
-/// meant for an earlier start is taken for the present one.
+/// Each carries the sender's incarnation (`Recovery.incarnation`) and the receiver's last known incarnation, so that a
+/// restarted node ignores messages meant for its earlier incarnation.
 public struct LinkMessage<Content: WireCodable & Sendable>: WireCodable, Sendable {
-    /// What it is for.
+    /// The kinds of link message.
     public enum Purpose: Sendable {
-        /// Carries a message of the protocol, with its place in the stream from 1.
+        /// A protocol message with its sequence number, from 1.
         case content(Content, number: UInt64)
-        /// Carries one that was sent before and isn't acknowledged.
+        /// A retransmission of an unacknowledged message.
         case repetition(Content, number: UInt64)
-        /// Everything up to a place has arrived; 0 for nothing yet.
+        /// A cumulative acknowledgement; 0 if nothing has arrived yet.
         case acknowledgement(through: UInt64)
     }
 
     /// The sender's incarnation.
     public let sender: UInt64
-    /// The receiver's incarnation as the sender knows it; 0 for not at all.
+    /// The receiver's incarnation as the sender knows it; 0 if unknown.
     public let receiver: UInt64
-    /// What it is for.
+    /// The kind and content of the message.
     public let purpose: Purpose
 
     init(sender: UInt64, receiver: UInt64, _ purpose: Purpose) {
@@ -53,20 +53,20 @@ public struct LinkMessage<Content: WireCodable & Sendable>: WireCodable, Sendabl
     }
 }
 
-/// A kind of message of which some only make links reliable.
+/// A message type that includes link overhead, such as acknowledgements.
 public protocol LinkLayerMessage {
-    /// Whether it is such a one.
+    /// Whether the message only serves to make the link reliable.
     var isLinkOverhead: Bool { get }
 }
 
 extension LinkMessage: LinkLayerMessage {
-    /// Whether it carries nothing new.
+    /// Whether the message is an acknowledgement or a retransmission.
     public var isLinkOverhead: Bool {
         if case .content = purpose { false } else { true }
     }
 }
 
 extension ProtocolNode where Message: LinkLayerMessage {
-    /// Whether the message says so itself.
+    /// Returns the message's own `isLinkOverhead`.
     public static func isLinkOverhead(_ message: Message) -> Bool { message.isLinkOverhead }
 }

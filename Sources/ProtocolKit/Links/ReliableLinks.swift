@@ -1,9 +1,9 @@
 import ByteCoding
 
-/// Links that lose nothing and keep the order, on a network where connections break and nodes restart: for algorithms that
-/// take such links for granted, such as Lamport's mutual exclusion, two-phase commit or chain replication.
+/// Reliable FIFO links over a network in which connections break and nodes restart. They serve algorithms that assume
+/// such links, such as Lamport's mutual exclusion, two-phase commit and chain replication.
 ///
-/// A node stores them, hands them every input first, and ends its turn with ``endPass(effects:)``:
+/// A node stores them, hands them every input first, and ends each pass with ``endPass(effects:)``:
 ///
 ///     mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
 ///         if let (message, peer) = links.receive(input, at: now, effects: &effects) { ... }
@@ -13,31 +13,30 @@ import ByteCoding
 ///         }
 ///     }
 ///
-/// **What is promised.** As long as neither end restarts, each message arrives once and in the order of sending. It counts
-/// as received once everything that the turn in which it arrived has persisted is durable. If the receiver restarts before
-/// that, it gets the message again, and those after it, in order; so a receiver that keeps a log may meet a message whose
-/// effect it remembers. If the sender restarts, what had not arrived is lost with its memory, and it must send it anew from
-/// its own log.
+/// **Guarantees.** As long as neither end restarts, each message is delivered exactly once and in order. A message
+/// counts as received once all writes of the pass in which it arrived are durable. If the receiver restarts before
+/// that, the message and its successors are redelivered in order, so a receiver with a log may see a message that it
+/// has already applied. If the sender restarts, its undelivered messages are lost, and it must resend them from its own
+/// log.
 ///
-/// **How.** Messages are numbered from 1 between each two starts of two nodes. The receiver takes the next one only and
-/// acknowledges it; the sender repeats what isn't acknowledged when the connection is made again, and after ``interval``.
+/// **Implementation.** Messages are numbered from 1 for each pair of incarnations. The receiver accepts only the next
+/// number and acknowledges it. The sender retransmits unacknowledged messages on reconnection and after ``interval``.
 public struct ReliableLinks<Content: WireCodable & Sendable>: Sendable {
-    /// A message that isn't acknowledged, and what has to be durable before it leaves.
+    /// An unacknowledged message, and the ticket that must be durable before it is sent.
     private struct Waiting {
         var content: Content
         var ticket: Ticket
     }
 
-    /// What is known of a peer, and what is on its way to it and from it.
+    /// The state of the link to one peer, in both directions.
     private struct Stream {
-        /// The peer's incarnation, 0 before it was heard of.
+        /// The peer's incarnation; 0 if unknown.
         var incarnation = UInt64(0)
         /// The messages that aren't acknowledged, in order, from number `acknowledged + 1`.
         var waiting: [Waiting] = []
         var acknowledged = UInt64(0)
         /// The last of the peer's messages that has arrived.
         var received = UInt64(0)
-        /// Whether the peer is to be told what has arrived.
         var owesAcknowledgement = false
         /// When something was last sent or acknowledged, in monotonic nanoseconds.
         var lastProgress = UInt64(0)
@@ -45,7 +44,7 @@ public struct ReliableLinks<Content: WireCodable & Sendable>: Sendable {
 
     /// How long to wait for an acknowledgement, in nanoseconds.
     public let interval: UInt64
-    /// Most messages that wait for one peer's acknowledgement.
+    /// The maximum number of unacknowledged messages per peer.
     public let bound: Int
     private let timer: TimerID
     private let incarnation: UInt64
@@ -59,7 +58,7 @@ public struct ReliableLinks<Content: WireCodable & Sendable>: Sendable {
     ///   - incarnation: the node's (`Recovery.incarnation`).
     ///   - timer: a timer that the node doesn't use itself.
     ///   - interval: how long to wait for an acknowledgement, in nanoseconds.
-    ///   - bound: most messages that wait for one peer's acknowledgement.
+    ///   - bound: the maximum number of unacknowledged messages per peer.
     public init(
         nodes: Int, incarnation: UInt64, timer: TimerID, interval: UInt64 = .milliseconds(100), bound: Int = 1 << 16
     ) {
@@ -70,11 +69,12 @@ public struct ReliableLinks<Content: WireCodable & Sendable>: Sendable {
         streams = Array(repeating: Stream(), count: nodes)
     }
 
-    /// How many more messages to a peer find room. A node that can't do without them refuses requests in time.
+    /// The number of further messages that can be queued for a peer. A node should refuse requests before this runs
+    /// out.
     public func room(for peer: NodeID) -> Int { bound - streams[Int(peer.rawValue)].waiting.count }
 
-    /// Sends a message once `after` is durable, behind all that was sent to the peer before. A node that sends more than
-    /// there is ``room(for:)`` halts.
+    /// Sends a message once `after` is durable, following all earlier messages to the peer. The node halts if it
+    /// exceeds ``room(for:)``.
     public mutating func send<Node: ProtocolNode>(
         _ content: Content, to peer: NodeID, after ticket: Ticket = .none, at now: Now, effects: inout Effects<Node>
     ) where Node.Message == LinkMessage<Content> {
@@ -91,9 +91,9 @@ public struct ReliableLinks<Content: WireCodable & Sendable>: Sendable {
         transmit(streams[place].waiting.count - 1, to: peer, isRepetition: false, &effects)
     }
 
-    /// Takes an input in.
+    /// Processes an input.
     ///
-    /// - Returns: the peer's message that it brings, if it brings one.
+    /// - Returns: the peer's message that the input delivers, if any.
     public mutating func receive<Node: ProtocolNode>(
         _ input: Input<Node>, at now: Now, effects: inout Effects<Node>
     ) -> (content: Content, from: NodeID)? where Node.Message == LinkMessage<Content> {
@@ -101,7 +101,7 @@ public struct ReliableLinks<Content: WireCodable & Sendable>: Sendable {
         case .message(let message, let peer):
             return receive(message, from: peer, now, &effects).map { ($0, peer) }
         case .linkUp(let peer):
-            // The peer learns of this start, and what was lost with the last connection is repeated.
+            // Announce this incarnation, and retransmit the messages lost with the last connection.
             streams[Int(peer.rawValue)].owesAcknowledgement = true
             repeatAll(to: peer, now, &effects)
         case .timer(timer):
@@ -116,7 +116,7 @@ public struct ReliableLinks<Content: WireCodable & Sendable>: Sendable {
         return nil
     }
 
-    /// Acknowledges what has arrived in a turn, once all that the turn has persisted is durable.
+    /// Acknowledges the messages received in a pass, once all writes of that pass are durable.
     public mutating func endPass<Node: ProtocolNode>(
         effects: inout Effects<Node>
     ) where Node.Message == LinkMessage<Content> {
@@ -136,14 +136,14 @@ public struct ReliableLinks<Content: WireCodable & Sendable>: Sendable {
         let place = Int(peer.rawValue)
         guard message.sender >= streams[place].incarnation else { return nil }
         if message.sender > streams[place].incarnation {
-            // The peer has started anew: both streams begin again.
+            // The peer has restarted: both streams begin again.
             streams[place].incarnation = message.sender
             streams[place].acknowledged = 0
             streams[place].received = 0
             repeatAll(to: peer, now, &effects)
         }
         guard message.receiver == incarnation else {
-            // The peer doesn't know of this start yet.
+            // The peer doesn't know this incarnation yet.
             streams[place].owesAcknowledgement = true
             return nil
         }

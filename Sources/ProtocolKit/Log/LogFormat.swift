@@ -1,10 +1,10 @@
 import ByteCoding
 
-/// The write-ahead log's form on disk, which the real log writes and the simulated disk takes for damage to be found in.
+/// The on-disk format of the write-ahead log, shared by the real log and the simulated disk's corruption faults.
 ///
 /// A segment is a file `wal-<epoch>` that was filled with zeros before its first record, so that a sync has no block to
-/// allocate and a missing sector can be told from a wrong one. It begins with a header (magic, version, epoch, node,
-/// cluster, where the segment before it ended, a CRC), then come records:
+/// allocate and a missing sector can be distinguished from a corrupt one. It begins with a header (magic, version,
+/// epoch, node, cluster, where the segment before it ended, a CRC), then come records:
 ///
 /// | bytes | what |
 /// |---|---|
@@ -14,32 +14,32 @@ import ByteCoding
 /// | 1 | kind |
 /// | n − 1 | body |
 ///
-/// The length has a CRC of its own, since a record that was cut short is told from a damaged one by where it should end.
-/// The chain makes every record vouch for all before it, and the epoch in the header makes records of different files
-/// strangers to each other. The header holds the last checksum of the segment before, so the chain runs through all
-/// segments: one that lost records doesn't fit the next.
+/// The length has its own CRC, because distinguishing a torn record from a corrupt one requires knowing where it should
+/// end. Chained checksums make each record validate all earlier ones, and the epoch in the header makes a record
+/// invalid in any other file. The header holds the previous segment's last checksum, so the chain spans all segments: a
+/// segment that lost records doesn't match its successor.
 ///
-/// A synced log writes a batch of records once all before it is synced, and ends it with a record that says so. It names
-/// its own place, so it is found where the records before it can't be read.
+/// A synced log writes a batch only after all earlier data is synced, and ends it with a marker record. The marker
+/// contains its own offset, so it can be found even if the preceding records are unreadable.
 public enum LogFormat {
-    /// What a segment begins with: "COCHWAL1" read as a little-endian number.
+    /// The first bytes of a segment: "COCHWAL1" read as a little-endian number.
     public static let magic: UInt64 = 0x314C_4157_4843_4F43
-    /// The version of the form.
+    /// The format version.
     public static let version: UInt32 = 4
     /// Length of a segment's header.
     public static let headerBytes = 56
-    /// Length of what stands before a record's kind.
+    /// Length of the fields before a record's kind.
     public static let recordHeaderBytes = 12
     /// Length of the record that ends a batch.
     static let batchEndBytes = recordHeaderBytes + 1 + 16
-    /// What a disk writes whole or not at all.
+    /// The size of a disk's atomic write unit.
     public static let sectorBytes = 512
-    /// Segments are numbered below this: what the published mark of the synced end has room for.
+    /// The exclusive upper bound of segment numbers, set by the width of the field in the synced mark.
     public static let epochBound: UInt64 = 1 << 24
     /// Longest record.
     public static let recordBound = 64 << 20
 
-    /// What a record is.
+    /// The type of a record.
     public enum Kind: UInt8, Sendable {
         /// An entry of the node's log.
         case entry = 1
@@ -55,17 +55,18 @@ public enum LogFormat {
         case snapshot = 6
         /// The node replaces one whose disk was lost.
         case replacement = 7
-        /// The end of a batch: its place in the segment, and that of the batch's beginning.
+        /// The end of a batch, with its own offset in the segment and the offset of the batch's start.
         case batchEnd = 8
     }
 
-    /// What a segment's header says of the segments before it. It is written once they are as durable as they will be.
+    /// The header fields that describe the preceding segments. They are written after those segments have reached their
+    /// final durability.
     public struct Predecessor: Equatable, Sendable {
         /// Where the records of the segment before end; 0 where there was none.
         public var end: UInt64
         /// The last checksum in it.
         public var chain: UInt32
-        /// The highest entry in any segment before. They may only be gone once it is discarded.
+        /// The highest entry in any earlier segment. Those segments may be deleted only after it is discarded.
         public var highestIndex: LogIndex
 
         /// A predecessor of its parts.
@@ -83,7 +84,7 @@ public enum LogFormat {
     public struct Identity: Equatable, Sendable {
         /// The cluster's number.
         public var cluster: UInt64
-        /// The node's.
+        /// The node's number.
         public var node: UInt32
         /// An identity of its parts.
         public init(cluster: UInt64, node: UInt32) {
@@ -92,7 +93,7 @@ public enum LogFormat {
         }
     }
 
-    /// A segment's header, and what the first record's checksums continue.
+    /// Returns a segment's header and the seed of the first record's checksums.
     public static func header(
         epoch: UInt64, identity: Identity, after predecessor: Predecessor = .absent
     ) -> (bytes: Bytes, chain: UInt32) {
@@ -104,9 +105,9 @@ public enum LogFormat {
         return (writer.bytes(), chain)
     }
 
-    /// Checks a segment's header: what it says of the segments before, and what the first record's checksums continue.
+    /// Validates a segment's header, and returns its predecessor fields and the seed of the first record's checksums.
     ///
-    /// - Throws: ``LogDamage`` for a header that doesn't check or isn't this segment's.
+    /// - Throws: ``LogDamage`` if the header is invalid or belongs to another segment.
     static func readHeader(
         _ region: UnsafeRawBufferPointer, epoch: UInt64, identity: Identity
     ) throws(LogDamage) -> (predecessor: Predecessor, chain: UInt32) {
@@ -135,7 +136,7 @@ public enum LogFormat {
         return (predecessor, chain)
     }
 
-    /// Begins a record at the end of the writer and returns where.
+    /// Begins a record at the end of the writer and returns its offset.
     @inlinable
     @inline(__always)
     public static func begin(_ kind: Kind, in writer: inout ByteWriter) -> Int {
@@ -169,7 +170,7 @@ public enum LogFormat {
         writer.write(raw: record.payload)
     }
 
-    /// Where the batch began that the record at `place` ends; nil where no such record is.
+    /// The start offset of the batch whose end marker is at `place`; nil if there is no marker there.
     static func batchStart(_ region: UnsafeRawBufferPointer, endedAt place: Int) -> UInt64? {
         let body = place + recordHeaderBytes + 1
         guard place + batchEndBytes <= region.count, region[body - 1] == Kind.batchEnd.rawValue,
@@ -178,10 +179,10 @@ public enum LogFormat {
         return UInt64(littleEndian: region.loadUnaligned(fromByteOffset: body + 8, as: UInt64.self))
     }
 
-    /// Positions stay so far below the end of their type that no arithmetic on them overflows.
+    /// A bound far enough below the type's maximum that arithmetic on positions never overflows.
     static let positionBound = UInt64(1) << 56
 
-    /// The entry of a body, or nil where it is too short for one or its position is out of bounds.
+    /// Decodes an entry; nil if the body is too short or the position is out of bounds.
     public static func decodeEntry(_ body: UnsafeRawBufferPointer) -> LogRecord? {
         guard body.count >= 17, let index = decodeIndex(UnsafeRawBufferPointer(rebasing: body[..<8])) else {
             return nil
@@ -192,7 +193,7 @@ public enum LogFormat {
             payload: Bytes(copying: UnsafeRawBufferPointer(rebasing: body[17...])))
     }
 
-    /// The position that a body consists of, or nil where it isn't one within its bound.
+    /// Decodes a body that holds only a position; nil if it is malformed or out of bounds.
     public static func decodeIndex(_ body: UnsafeRawBufferPointer) -> LogIndex? {
         guard body.count == 8 else { return nil }
         let number = UInt64(littleEndian: body.loadUnaligned(as: UInt64.self))

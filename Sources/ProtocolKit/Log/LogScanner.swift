@@ -1,7 +1,7 @@
 import ByteCoding
 import Glibc
 
-/// What a log holds after a restart.
+/// The contents of a log after recovery.
 public struct RecoveredLog: Sendable {
     /// The last hard state.
     public var hardState: Bytes?
@@ -13,9 +13,9 @@ public struct RecoveredLog: Sendable {
     public var discardedThrough = LogIndex.zero
     /// Segments in order: epoch, where its records end, the last checksum, the highest entry in it.
     public var segments: [(epoch: UInt64, end: Int, chain: UInt32, highestIndex: LogIndex)] = []
-    /// Bytes of the record that a power cut has cut short. It was dropped, with what follows it.
+    /// The size of the record torn by a power cut. It was dropped with everything after it.
     public var droppedBytes = 0
-    /// The number of the snapshot that must exist, or a later one; 0 for none.
+    /// The minimum number of the snapshot that must exist; 0 if none is required.
     public var snapshotNumber: UInt64 = 0
     /// Whether the node has begun as a replacement of one whose disk was lost.
     public var isReplacement = false
@@ -23,13 +23,13 @@ public struct RecoveredLog: Sendable {
     /// Whether the node has stored nothing.
     public var isEmpty: Bool { hardState == nil && records.isEmpty && discardedThrough == .zero && snapshotNumber == 0 }
 
-    /// Nothing yet.
+    /// An empty log.
     public init() {}
 
-    /// Checks that the snapshot is there that the log relies on.
+    /// Checks that the snapshot on which the log depends exists.
     ///
     /// - Parameter number: the number of the snapshot that was found, or nil for none.
-    /// - Throws: ``LogDamage`` where there is none, or an older one.
+    /// - Throws: ``LogDamage`` if the snapshot is missing or too old.
     public func check(snapshot number: UInt64?) throws(LogDamage) {
         guard number ?? 0 < snapshotNumber else { return }
         throw LogDamage(
@@ -41,14 +41,14 @@ public struct RecoveredLog: Sendable {
 
 /// Damage in a log or snapshot. A node can't start with it.
 public struct LogDamage: Error, Sendable, Hashable {
-    /// Where, in bytes from the segment's beginning.
+    /// The byte offset in the segment.
     public var offset: Int
-    /// Whether it is whole, but not this node's.
+    /// Whether the data is intact but doesn't belong to this node.
     public var isForeign: Bool
-    /// What doesn't check.
+    /// The check that failed.
     public var reason: String
 
-    /// Damage of its parts.
+    /// Creates a description of the damage.
     public init(offset: Int, isForeign: Bool = false, reason: String) {
         self.offset = offset
         self.isForeign = isForeign
@@ -58,18 +58,19 @@ public struct LogDamage: Error, Sendable, Hashable {
 
 /// Reads a log's segments back, in order.
 ///
-/// Each segment's header is held against the segment before it: one that lost its end, or is gone though its entries are
-/// still needed, is refused. Nothing vouches for the end of the last segment but what is kept beside the log.
+/// Each segment's header is checked against the previous segment. The log is rejected if that segment is truncated, or
+/// is missing while its entries are still needed. Only the mark stored beside the log can validate the end of the last
+/// segment.
 ///
 /// A power cut while a batch is written may leave any of its sectors on the disk. The others hold the zeros that the
-/// segment was filled with. So where a record in the last segment lacks a sector, the log ends before it, unless a later
-/// batch shows that the record had been synced. Everything else that doesn't check is refused, since dropping it could
-/// forget what was promised.
+/// segment was filled with. So if a record in the last segment lacks a sector, the log ends before it, unless a later
+/// batch shows that the record had been synced. Any other invalid record is an error, since dropping it could break a
+/// promise.
 public struct LogScanner {
     private let identity: LogFormat.Identity
-    /// What was read so far.
+    /// The contents read so far.
     public private(set) var log = RecoveredLog()
-    /// What the first segment says of those before it.
+    /// The first segment's description of its deleted predecessors.
     private var removed = LogFormat.Predecessor.absent
 
     /// A reader of a node's log.
@@ -91,7 +92,7 @@ public struct LogScanner {
 
     /// Reads the next segment.
     ///
-    /// - Throws: ``LogDamage`` for what doesn't check and can't be a batch that was cut short.
+    /// - Throws: ``LogDamage`` for invalid data that a torn batch can't explain.
     public mutating func read(_ region: UnsafeRawBufferPointer, epoch: UInt64, isLast: Bool) throws(LogDamage) {
         if isLast, region.prefix(LogFormat.sectorBytes).isZero, !wasSynced(region, from: 0) {
             // The segment was made and its header never reached the disk: nothing was promised from it.
@@ -122,7 +123,7 @@ public struct LogScanner {
         log.segments.append((epoch, offset, chain, highest))
     }
 
-    /// Holds what a segment's header says of the segments before it against what was read of them.
+    /// Checks a header's predecessor fields against the segments already read.
     private mutating func follow(_ predecessor: LogFormat.Predecessor) throws(LogDamage) {
         guard let last = log.segments.last else {
             removed = predecessor
@@ -137,7 +138,8 @@ public struct LogScanner {
         }
     }
 
-    /// Where the record at `offset` ends, as far as it can be read, and the last checksum; nil for one that doesn't match.
+    /// Returns the end of the record at `offset`, as far as it is readable, and its checksum, which is nil on a
+    /// mismatch.
     private func check(_ region: UnsafeRawBufferPointer, at offset: Int, _ chain: UInt32) -> (end: Int, next: UInt32?) {
         let start = offset + LogFormat.recordHeaderBytes
         guard start <= region.count else { return (start, nil) }
@@ -153,8 +155,8 @@ public struct LogScanner {
         return (end, next == number(8) ? next : nil)
     }
 
-    /// Whether a sector that these bytes lie in was never written: it holds zeros from the first of them on, or lies behind
-    /// the end of the file.
+    /// Whether a sector that overlaps `bytes` was never written: it is all zeros from the start of the overlap, or lies
+    /// beyond the end of the file.
     private func lacksSector(_ region: UnsafeRawBufferPointer, _ bytes: Range<Int>) -> Bool {
         guard bytes.upperBound <= region.count else { return true }
         var start = bytes.lowerBound
@@ -166,7 +168,7 @@ public struct LogScanner {
         return false
     }
 
-    /// Whether bytes from `place` on had been synced: a later batch that began behind it says so.
+    /// Whether the bytes at `place` had been synced, as proved by a batch that starts after them.
     private func wasSynced(_ region: UnsafeRawBufferPointer, from place: Int) -> Bool {
         guard let base = region.baseAddress else { return false }
         // The record that ends a batch begins with its length. Most other bytes are zeros, which are passed over quickly.
@@ -224,8 +226,8 @@ public struct LogScanner {
 }
 
 extension Slice<UnsafeRawBufferPointer> {
-    /// Whether it holds nothing but zeros. A segment is mostly that, so it isn't looked at byte by byte: the first is zero,
-    /// and each other equals the one before.
+    /// Whether all bytes are zero. Segments are mostly zeros, so this uses one `memcmp` to check that each byte equals
+    /// its predecessor.
     fileprivate var isZero: Bool {
         let region = UnsafeRawBufferPointer(rebasing: self)
         guard let start = region.baseAddress, region.count > 0 else { return true }

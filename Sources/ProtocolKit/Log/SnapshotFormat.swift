@@ -1,11 +1,11 @@
 import ByteCoding
 
-/// A snapshot's form on disk: a header (magic, version, node, cluster, position, tag, number, CRC-32C of these), the data,
-/// and a trailer (length and CRC-32C of the data).
+/// The on-disk format of a snapshot: a header (magic, version, node, cluster, position, tag, number, CRC-32C of these),
+/// the data, and a trailer (length and CRC-32C of the data).
 ///
 /// A node numbers its snapshots. The log says which number must exist, so that a lost or an older snapshot is noticed.
 public enum SnapshotFormat {
-    /// What a snapshot begins with.
+    /// The first bytes of a snapshot.
     public static let magic: UInt64 = 0x3150_4E53_4843_4F43
     /// Length of the header.
     public static let headerBytes = 56
@@ -31,9 +31,9 @@ public enum SnapshotFormat {
         return writer.bytes()
     }
 
-    /// What a whole file stands for and where its data lie.
+    /// Validates a snapshot file and returns its mark, its number and the range of its data.
     ///
-    /// - Throws: ``LogDamage`` for what doesn't check.
+    /// - Throws: ``LogDamage`` if the file is invalid.
     public static func check(
         _ region: UnsafeRawBufferPointer, identity: LogFormat.Identity
     ) throws(LogDamage) -> (mark: SnapshotMark, number: UInt64, data: Range<Int>) {

@@ -1,13 +1,13 @@
-/// Deletes all that a load may have written to servers that belong to others, one operation after the other.
+/// The operations that delete everything a load may have written to external servers.
 public struct Removals<Operation: Sendable>: Sendable {
-    /// How many operations that takes.
+    /// The number of operations.
     public var count: Int
-    /// The operation at a place from 0 to below ``count``.
+    /// Returns the operation at an index below ``count``.
     public var operation: @Sendable (_ place: Int) -> Operation
-    /// The same as a shell command, which prints a command to delete a key on each line. `redis-cli` reads them.
+    /// An equivalent shell command that prints one delete command per line, as input for `redis-cli`.
     public var shellCommand: String
 
-    /// Removals of their parts.
+    /// Creates a list of removals.
     public init(count: Int, shellCommand: String, operation: @escaping @Sendable (_ place: Int) -> Operation) {
         self.count = count
         self.shellCommand = shellCommand
@@ -15,14 +15,14 @@ public struct Removals<Operation: Sendable>: Sendable {
     }
 }
 
-/// What sets the names of one load apart from all others on servers that it shares with others' data.
+/// The key prefix that separates one load's keys from other data on shared servers.
 package enum NamePrefix {
-    /// What the names of all loads begin with, where the user doesn't say otherwise.
+    /// The default start of every prefix.
     package static let usual = "coordbench:"
     private static let randomCharacters = 8
     private static let alphabet = Array("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz")
 
-    /// A prefix that no other load has: the user's part, or the usual one, and 47 random bits.
+    /// Returns a unique prefix: `start` or the default, followed by 47 random bits.
     package static func drawn(behind start: String?) -> String {
         (start ?? usual) + String((0..<randomCharacters).map { _ in alphabet[Int.random(in: alphabet.indices)] }) + ":"
     }

@@ -1,5 +1,5 @@
-/// What a run takes down, one element after the other, in pieces that stay where they are: an array that has to grow copies
-/// all that it holds, tens of milliseconds for a million operations, in the midst of what is measured.
+/// An append-only list of a run's records, stored in chunks that never move. A growing array would copy its contents
+/// during the measurement, which takes tens of milliseconds for a million operations.
 public struct RunList<Element: Sendable>: Sendable {
     @usableFromInline var full: [[Element]] = []
     @usableFromInline var last: [Element] = []
@@ -13,7 +13,7 @@ public struct RunList<Element: Sendable>: Sendable {
         for element in elements { append(element) }
     }
 
-    /// Elements of a piece: about a megabyte.
+    /// The number of elements per chunk, which fill about a megabyte.
     @inlinable
     static var pieceCount: Int { Swift.max(1, (1 << 20) / Swift.max(1, MemoryLayout<Element>.stride)) }
 
@@ -41,7 +41,7 @@ public struct RunList<Element: Sendable>: Sendable {
         return all
     }
 
-    /// Gives all elements in one array and leaves the list empty. Each piece is let go as soon as it has been copied.
+    /// Removes all elements and returns them in one array. Each chunk is freed as soon as it is copied.
     public mutating func removeAll() -> [Element] {
         var all: [Element] = []
         all.reserveCapacity(count)
@@ -56,15 +56,15 @@ public struct RunList<Element: Sendable>: Sendable {
 }
 
 extension RunList: RandomAccessCollection {
-    /// The first place.
+    /// The first index.
     @inlinable
     public var startIndex: Int { 0 }
 
-    /// The place after the last element, and their number.
+    /// The index after the last element.
     @inlinable
     public var endIndex: Int { full.count * Self.pieceCount + last.count }
 
-    /// The element in a place.
+    /// The element at an index.
     @inlinable
     public subscript(place: Int) -> Element {
         let piece = place / Self.pieceCount

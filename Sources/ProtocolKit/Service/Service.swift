@@ -1,8 +1,8 @@
 import Verification
 import Workload
 
-/// What clients do with a system, whatever the algorithm behind it: which operations there are, how a load is made of
-/// them, and how the history of a run is judged.
+/// The interface that a system offers its clients, independent of the algorithm. It defines the operations, how a load
+/// is generated from them, and how a run's history is checked.
 ///
 /// The same service serves every runtime: the harness drives it on sockets, the simulator in virtual time.
 public protocol Service: Sendable {
@@ -10,9 +10,9 @@ public protocol Service: Sendable {
     associatedtype Operation: Sendable
     /// What users get.
     associatedtype Result: Sendable
-    /// What is kept of an operation until it ends: the operation, or what source and judge need of it.
+    /// The data retained while an operation is in flight: the operation itself, or the part that source and judge need.
     associatedtype Note: Sendable = Operation
-    /// What it promises its clients.
+    /// The guarantee that clients get.
     associatedtype Promise: ServicePromise = ConsistencyModel
     /// Makes the load.
     associatedtype Source: OperationSource
@@ -28,9 +28,9 @@ public protocol Service: Sendable {
     static var defaultMix: String { get }
     /// The kind of an operation, as a position in ``kinds``.
     static func kind(of operation: Operation) -> Int
-    /// What is kept of an operation.
+    /// Returns the data to retain while an operation is in flight.
     static func note(of operation: Operation) -> Note
-    /// The outcome of an answered operation, where outcomes differ in what they cost: `committed`, `aborted`.
+    /// The outcome of an answered operation, if outcomes differ in cost: `committed`, `aborted`.
     static func outcome(of result: Result) -> String?
     /// Whether the answer says that nothing was done, as when a transaction aborts. Latencies are recorded apart for these.
     static func isDeclined(_ result: Result) -> Bool
@@ -52,13 +52,13 @@ extension Service where Note == Operation {
     public static func note(of operation: Operation) -> Note { operation }
 }
 
-/// What load to make, for every service.
+/// The workload parameters common to all services.
 public struct WorkloadOptions: Sendable, Hashable, Codable {
     /// Shares of the service's kinds.
     public var mix: OperationMix
     /// How keys (locks, accounts) are chosen.
     public var keys: KeyDistribution
-    /// How many there are.
+    /// The number of keys.
     public var keyCount: Int
     /// Sizes of written values in bytes.
     public var valueSize: SizeDistribution
@@ -66,9 +66,9 @@ public struct WorkloadOptions: Sendable, Hashable, Codable {
     public var holdNanoseconds: UInt64
     /// How long a lock lease lasts, in nanoseconds.
     public var leaseNanoseconds: UInt64
-    /// What keys and values are drawn from.
+    /// The random seed for keys and values.
     public var seed: UInt64
-    /// What the names of keys begin with; nil where the load has the servers to itself.
+    /// The prefix of all keys; nil if the load has the servers to itself.
     public var keyPrefix: String?
 
     /// A load of its parts.
@@ -94,7 +94,7 @@ public protocol OperationSource: Sendable {
     associatedtype Operation: Sendable
     /// What users get.
     associatedtype Result: Sendable
-    /// What is kept of an operation until it ends.
+    /// The data retained while an operation is in flight.
     associatedtype Note: Sendable = Operation
 
     /// The source of one of `users` users, 0 ..< `users`; every user's draws are independent of the others'.
@@ -103,31 +103,33 @@ public protocol OperationSource: Sendable {
     /// The user's next operation.
     mutating func next() -> Operation
 
-    /// The user's next operation, and what is kept of it.
+    /// The user's next operation and its note.
     mutating func nextNoted() -> (operation: Operation, note: Note)
 
-    /// What must follow an operation at once, as a release follows a grant; nil when nothing must.
+    /// The operation that must come next, as a release follows a grant; nil if there is none.
     ///
     /// - Returns: the operation and how long to wait before it, in nanoseconds.
     mutating func followUp(
         _ note: Note, _ completion: Completion<Result>
     ) -> (operation: Operation, delayNanoseconds: UInt64)?
 
-    /// Deletes all that a load with a prefix of its own may have written, prologue included; nil where nothing stays.
+    /// The operations that delete everything a prefixed load may have written, prologue included; nil if it leaves no
+    /// data.
     static func removals(options: WorkloadOptions) -> Removals<Operation>?
 
-    /// What has to be done before a run, once, in order: accounts opened, values loaded.
+    /// The set-up operations, run once and in order before a run, such as opening accounts or loading values.
     static func prologue(options: WorkloadOptions) -> [Operation]
 
-    /// What has to be read while the load rests, before the judge settles (``HistoryJudge/settle(budgetNanoseconds:)``).
+    /// The reads to perform while the load is paused, before the judge settles
+    /// (``HistoryJudge/settle(budgetNanoseconds:)``).
     static func pins(options: WorkloadOptions) -> [Operation]
 
-    /// What has to be done after a run, once, in order, for the judge's sake: the final state read.
+    /// The operations that the judge needs after a run, such as reads of the final state. They run once, in order.
     static func epilogue(options: WorkloadOptions) -> [Operation]
 }
 
 extension OperationSource where Note == Operation {
-    /// The operation twice.
+    /// Returns the next operation, which is also its own note.
     @inlinable
     public mutating func nextNoted() -> (operation: Operation, note: Note) {
         let operation = next()
@@ -145,21 +147,21 @@ extension OperationSource {
 
 /// Takes down a run's history and judges it. Operations are kept in at most 48 bytes each.
 ///
-/// A long run is judged in pieces where the promise allows it. The load rests now and then, the source's
-/// ``OperationSource/pins(options:)`` are read, and the judge settles. The verdict covers every operation all the same.
+/// A long run is checked incrementally if the promise allows it. The load pauses periodically, the source's
+/// ``OperationSource/pins(options:)`` are read, and the judge settles. The verdict still covers every operation.
 public protocol HistoryJudge: Sendable {
-    /// What was kept of an operation until it ended.
+    /// The data retained while an operation was in flight.
     associatedtype Note: Sendable
     /// What users get.
     associatedtype Result: Sendable
-    /// What the history is held against.
+    /// The guarantee that the history is checked against.
     associatedtype Promise: ServicePromise = ConsistencyModel
 
     /// A judge of a run with this load on a system that promises `promise`.
     init(options: WorkloadOptions, promise: Promise)
 
-    /// Takes down one ended operation; times are monotonic nanoseconds of sending and receipt (of giving up, where there
-    /// was no answer).
+    /// Records a finished operation. The times are monotonic nanoseconds; without a response, `received` is when the
+    /// client gave up.
     mutating func record(
         client: Int, user: Int, note: Note, completion: Completion<Result>, sent: UInt64, received: UInt64)
 
@@ -172,10 +174,10 @@ public protocol HistoryJudge: Sendable {
     /// Whether the history of such a load can be judged in pieces.
     static func canSettle(options: WorkloadOptions, promise: Promise) -> Bool
 
-    /// Judges what is held, and lets go of whatever can't matter to later operations.
+    /// Checks the records in memory and discards those that can't affect later operations.
     ///
-    /// Called only while nothing is under way. Whatever was sent before and has no answer yet was taken down as
-    /// indeterminate. A judge that can't decide something within the budget keeps the records that it needs for it.
+    /// Called only while no operation is in flight. Earlier operations without a response were recorded as
+    /// indeterminate. If a check exceeds the budget, the judge keeps the records that it needs for that check.
     mutating func settle(budgetNanoseconds: UInt64)
 
     /// The verdict on everything taken down, settled or not.
@@ -183,19 +185,19 @@ public protocol HistoryJudge: Sendable {
     /// - Parameter budgetNanoseconds: about how long judging may take; past it the verdict is `unknown`.
     func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty]
 
-    /// What the clients were given, whatever was promised; nil for services that have no models of consistency.
+    /// The consistency that clients observed, regardless of the promise; nil for services without consistency models.
     ///
     /// - Parameters:
-    ///   - verdicts: what ``verdicts(budgetNanoseconds:)`` said.
+    ///   - verdicts: the result of ``verdicts(budgetNanoseconds:)``.
     ///   - budgetNanoseconds: about how long judging may take.
     func consistency(knowing verdicts: [JudgedProperty], budgetNanoseconds: UInt64) -> ConsistencyEvidence?
 
-    /// Figures that only the history gives, by the names that records have for them.
+    /// Metrics derived from the history, under their names in result records.
     var figures: [(name: String, value: Double)] { get }
 }
 
 extension HistoryJudge {
-    /// All that was taken down: nothing is let go.
+    /// By default all records stay in memory.
     public var heldCount: Int { count }
 
     /// By default the whole history is needed to judge it.
@@ -219,7 +221,7 @@ public struct JudgedProperty: Sendable, Hashable, Codable {
     public var property: String
     /// Whether it held.
     public var verdict: Verdict
-    /// What was looked at, in words: `1,204,331 operations on 1,000 keys`.
+    /// A description of the checked data: `1,204,331 operations on 1,000 keys`.
     public var basis: String
     /// A property of its parts.
     public init(property: String, verdict: Verdict, basis: String) {

@@ -1,6 +1,7 @@
 import Verification
 
-/// What a service promises its clients. A run's history is judged by it, and lists, reports and verdicts name it.
+/// The guarantee that a service gives its clients. A run's history is judged by it, and lists, reports and verdicts
+/// name it.
 ///
 /// Each service has a type of its own, since a lock can't be linearizable and a saga isn't isolated.
 public protocol ServicePromise: Sendable, Hashable {

@@ -1,7 +1,7 @@
 import ByteCoding
 import RESP
 
-/// A command's place in its session. The session applies a command once, however often it is sent (Ongaro's thesis,
+/// A command's position in its session. The session applies a command once, however often it is sent (Ongaro's thesis,
 /// section 6.3).
 public struct SessionStamp: Hashable, Sendable, BitwiseCopyable {
     /// The session.
@@ -49,9 +49,9 @@ extension SessionStamp {
 public struct StampedCommand {
     /// The operation, below 128.
     public let operation: UInt8
-    /// The place in a session, where the command has one.
+    /// The command's session stamp, if any.
     public let stamp: SessionStamp?
-    /// Everything else, in place.
+    /// The remaining bytes, not copied.
     public let arguments: UnsafeRawBufferPointer
 
     /// Finds the parts of a command; nil where a part is missing.

@@ -4,16 +4,16 @@ import Verification
 
 /// Bounds of the sessions of a replicated state machine.
 public enum SessionLimits {
-    /// Most sessions at once.
+    /// The maximum number of open sessions.
     public static let sessions = 65_536
-    /// Most kept answers of a session: the most commands it may have in flight.
+    /// The maximum number of cached responses, and thus of commands in flight, per session.
     public static let window: UInt64 = 4_096
     /// Replicated time without a command after which a session expires.
     public static let expiryMilliseconds: UInt64 = 60_000
 }
 
-/// The sessions of a replicated state machine: for each a window of answers, so that a command that is sent again is
-/// answered again and not applied again, with many commands in flight (Ongaro's thesis, section 6.3).
+/// The client sessions of a replicated state machine (Ongaro's thesis, section 6.3). Each session caches a window of
+/// responses, so a retried command is answered without being applied again, even with many commands in flight.
 ///
 /// A state machine applies a command with a ``SessionStamp`` only where ``answer(to:now:)`` has none for it, and gives the
 /// new answer to ``keep(_:for:)``.
@@ -30,7 +30,7 @@ public struct SessionTable<Response: ClientResponse>: Sendable {
         public internal(set) var answers: [(sequence: UInt64, response: Response)] = []
     }
 
-    /// In order of their identifiers, which only grow.
+    /// The sessions, sorted by their monotonically increasing identifiers.
     public private(set) var sessions: [Session] = []
 
     /// No sessions.
@@ -44,7 +44,7 @@ public struct SessionTable<Response: ClientResponse>: Sendable {
         return id
     }
 
-    /// What a command was answered before, or is refused with; nil where it is to be applied.
+    /// Returns the cached response or a refusal for a command; nil if the command should be applied.
     public mutating func answer(to stamp: SessionStamp, now: UInt64) -> Response? {
         guard let position = position(of: stamp.session) else { return .refusal(.sessionExpired) }
         return sessions[position].answer(to: stamp, now: now)
@@ -71,7 +71,7 @@ public struct SessionTable<Response: ClientResponse>: Sendable {
 }
 
 extension SessionTable.Session {
-    /// The first place whose sequence number isn't below.
+    /// The index of the first answer whose sequence number is at least `sequence`.
     fileprivate func place(of sequence: UInt64) -> Int {
         answers.partitioningIndex { $0.sequence >= sequence }
     }
@@ -129,7 +129,7 @@ extension SessionTable.Session: WireCodable {
 }
 
 extension SessionTable {
-    /// Takes over a session of a snapshot; they come in order, since they are found by bisection.
+    /// Restores a session from a snapshot. Sessions must arrive sorted, because lookups use binary search.
     public mutating func restore(from reader: inout ByteReader) throws(WireError) {
         let session = try Session(from: &reader)
         if let last = sessions.last, last.id >= session.id { throw .invalid(what: "order of sessions") }

@@ -8,7 +8,7 @@ public protocol ClusterSystem: Sendable {
     associatedtype Node: ProtocolNode & Sendable
     /// The client side.
     associatedtype Client: ProtocolClient & Sendable where Client.Node == Node
-    /// What clients do with it.
+    /// The service that the system provides to clients.
     associatedtype ProvidedService: Service
     where ProvidedService.Operation == Client.Operation, ProvidedService.Result == Client.Result
 
@@ -20,57 +20,57 @@ public protocol ClusterSystem: Sendable {
     /// - Throws: ``OptionError`` naming the valid options where one is unknown or out of range.
     init(options: VariantOptions, mutation: String?) throws(OptionError)
 
-    /// Whether the chosen options go with a number of nodes in the descriptor's range.
+    /// Checks that the chosen options are valid for a number of nodes in the descriptor's range.
     ///
     /// - Throws: ``OptionError`` naming the rule that is broken.
     func check(nodes: Int) throws(OptionError)
 
-    /// A node as it is before its ``Input/start(_:)``.
+    /// Creates a node that hasn't yet received ``Input/start(_:)``.
     func makeNode(_ id: NodeID, members: [NodeID]) -> Node
 
     /// Whether a ``LeaderClient`` of the system has a session, in which a command that is sent again is applied once.
     var hasSessions: Bool { get }
 
-    /// A client as it is before its start; it prefers to ask `preferred` first.
+    /// Creates an unstarted client that contacts `preferred` first.
     func makeClient(number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64) -> Client
 
-    /// A client of servers that hold others' data too: the names of all that it writes begin with `keyPrefix`, unless the
-    /// operations name it.
+    /// Creates a client of servers that also hold other data. Every key that it writes begins with `keyPrefix`, unless
+    /// the operation itself names the key.
     func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, keyPrefix: String?
     ) -> Client
 
-    /// Whether clients ask their nodes nothing that a Redis server doesn't know, so that Redis can take the nodes' place.
+    /// Whether clients use only Redis commands, so that Redis servers can replace the nodes.
     static var runsOnRedis: Bool { get }
 
-    /// What the system promises its clients with these options: what a run's history is judged by.
+    /// The system's guarantee with these options, against which a run's history is checked.
     var promise: ProvidedService.Promise { get }
 
     /// The kinds of operation of the service that the system serves; a register has no increment.
     static var operationKinds: [String] { get }
 
-    /// The mix of operations where the user names none, as text for `OperationMix`.
+    /// The default mix of operations, as text for `OperationMix`.
     static var defaultMix: String { get }
 
     /// Whether the nodes take the service's own commands, such as `LOCK` of a lock service. Otherwise the clients build
     /// the service from other commands, which a direct connection to a node has to use.
     static var takesServiceCommands: Bool { get }
 
-    /// How far a node has applied and a digest of its state, for the check that replicas end up equal once the faults
-    /// have ended and messages have ceased; nil where the system has no such state or the node is no full replica.
+    /// A node's applied position and state digest; nil if the system has no such state or the node isn't a full
+    /// replica. Used to check that replicas converge after faults and messages have stopped.
     static func replicaState(of node: Node) -> ReplicaState?
 
-    /// What one operation of each kind must cost without faults, batching or contention, by the paper.
+    /// The cost of each kind of operation according to the paper, without faults, batching or contention.
     func costs(nodes: Int) -> [OperationCost]
 
-    /// Which failures so many nodes bear without a promise broken or the others ceasing to serve.
+    /// The failures that a cluster of this size tolerates without losing safety or availability.
     func faultModel(nodes: Int) -> FaultModel
 
-    /// The node that a client has to talk to, for algorithms in which each client belongs to one; nil where the one that
-    /// leads serves it best.
+    /// The node that a client must use, in algorithms that bind each client to one node; nil if it should use the
+    /// leader.
     static func seat(ofClient number: Int, nodes: Int) -> NodeID?
 
-    /// The part that a node plays among so many, for people: `coordinator`, `acceptor`; nil where all play the same.
+    /// A node's role for display, such as `coordinator` or `acceptor`; nil if all nodes have the same role.
     func role(of node: NodeID, nodes: Int) -> String?
 
     /// The places in the algorithm at which a fault can stop a node (``Effects/reach(_:)``).
@@ -84,12 +84,12 @@ public protocol ClusterSystem: Sendable {
 }
 
 extension ClusterSystem {
-    /// By default all options go with every number of nodes.
+    /// By default all options are valid for every number of nodes.
     public func check(nodes: Int) throws(OptionError) {}
     /// By default clients have no session.
     public var hasSessions: Bool { false }
 
-    /// The same as without a prefix: operations name what they write.
+    /// By default the prefix is ignored, because operations name their own keys.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, keyPrefix: String?
     ) -> Client {
@@ -99,7 +99,7 @@ extension ClusterSystem {
     public static var runsOnRedis: Bool { false }
     /// All of the service's kinds.
     public static var operationKinds: [String] { ProvidedService.kinds }
-    /// The service's own.
+    /// The service's default mix.
     public static var defaultMix: String { ProvidedService.defaultMix }
     /// By default the nodes take the service's commands.
     public static var takesServiceCommands: Bool { true }
@@ -107,7 +107,7 @@ extension ClusterSystem {
     public func faultModel(nodes: Int) -> FaultModel { FaultModel(tolerated: 0) }
     /// By default clients talk to the leader.
     public static func seat(ofClient number: Int, nodes: Int) -> NodeID? { nil }
-    /// By default all nodes play the same part.
+    /// By default all nodes have the same role.
     public func role(of node: NodeID, nodes: Int) -> String? { nil }
     /// By default the algorithm has no named points.
     public static var crashPoints: [CrashPoint] { [] }
@@ -126,7 +126,7 @@ extension ClusterSystem where ProvidedService.Promise == ConsistencyModel {
 public struct CrashPoint: Sendable, Hashable {
     /// The name in fault schedules: `kill 0 at votes-in`.
     public var name: String
-    /// What has happened there, and what hasn't.
+    /// A description of the algorithm's state at this point.
     public var meaning: String
     /// A point of its parts.
     public init(_ name: String, _ meaning: String) {
@@ -135,7 +135,7 @@ public struct CrashPoint: Sendable, Hashable {
     }
 }
 
-/// What `coordbench list` says of a system.
+/// The description of a system that `coordbench list` shows.
 public struct SystemDescriptor: Sendable {
     /// The four families.
     public enum Family: String, Sendable, CaseIterable, Codable {
@@ -153,19 +153,19 @@ public struct SystemDescriptor: Sendable {
     public var name: String
     /// Which family it belongs to.
     public var family: Family
-    /// One line on what it is.
+    /// A one-line summary.
     public var summary: String
     /// Paper and section.
     public var source: String
-    /// What can be chosen.
+    /// The available options.
     public var options: [OptionSpecification]
-    /// Number of nodes where the user names none.
+    /// The default number of nodes.
     public var defaultNodes: Int
-    /// Which numbers of nodes work.
+    /// The supported numbers of nodes.
     public var nodeRange: ClosedRange<Int>
     /// Planted faults, for tests of the checkers.
     public var mutations: [Mutation]
-    /// What contradicts itself in the options' declarations.
+    /// Inconsistencies in the option declarations.
     var contradictions: [String] = []
 
     /// A descriptor of its parts.
@@ -184,7 +184,7 @@ public struct SystemDescriptor: Sendable {
     }
 }
 
-/// A planted fault: a rule of the algorithm that is left out, so that a checker can be seen to notice.
+/// A planted fault: a rule of the algorithm that is left out, to verify that a checker detects it.
 public struct Mutation: Sendable, Hashable {
     /// The name: `skip-sync`, `vote-twice` ...
     public var name: String
@@ -197,11 +197,13 @@ public struct Mutation: Sendable, Hashable {
     }
 }
 
-/// What one operation must cost, by the paper: no faults, no batching, a stable leader, the client connected to it.
+/// The cost of one operation according to the paper. It assumes no faults, no batching, and a client connected to a
+/// stable leader.
 public struct OperationCost: Sendable, Hashable, Codable {
     /// The kind of operation, as the service names it.
     public var kind: String
-    /// Which outcome costs this, as the service names it (``Service/outcome(of:)``); nil where all cost the same.
+    /// The outcome that this cost applies to, as the service names it (``Service/outcome(of:)``); nil where all cost
+    /// the same.
     public var outcome: String?
     /// Message delays from the client's request to its reply, both counted.
     public var messageDelays: Int

@@ -1,38 +1,38 @@
-/// Which failures an algorithm bears, by its own account. Simulations and real runs cause no others unless they are told to.
+/// The failures that an algorithm claims to tolerate. Simulations and real runs inject no others unless asked to.
 public struct FaultModel: Sendable, Hashable {
-    /// What the algorithm takes for granted of the links between nodes.
+    /// The algorithm's assumption about the links between nodes.
     public enum Links: String, Sendable, Hashable {
-        /// Messages may be lost, repeated and overtaken.
+        /// Messages may be lost, duplicated and reordered.
         case lossy
         /// Every message arrives once, in the order of sending; one for a node that is down waits until it is up.
         case reliable
     }
 
-    /// What safety takes for granted of clocks.
+    /// The assumption about clocks that safety depends on.
     public enum Clocks: String, Sendable, Hashable {
-        /// Nothing: time-outs only decide when something is tried.
+        /// No assumption: timeouts only determine when something is attempted.
         case any
-        /// All clocks run at about the same rate, as leases need it.
+        /// All clocks run at about the same rate, as leases require.
         case steady
         /// Wall clocks show about the same time.
         case synchronised
     }
 
-    /// What safety takes for granted of the time that things take.
+    /// The assumption about delays that safety depends on.
     public enum Delays: String, Sendable, Hashable {
-        /// Nothing: a message may arrive at any time, and a node may stand still.
+        /// No assumption: messages may be delayed and nodes paused for any length of time.
         case any
-        /// Whatever isn't answered within a time-out comes from a node that has crashed.
+        /// A node that doesn't respond within a timeout has crashed.
         case bounded
     }
 
-    /// How many nodes may be down for good, or have lost their disks, whichever they are.
+    /// The number of arbitrary nodes that may fail permanently or lose their disks.
     public var tolerated: Int
-    /// Larger sets of nodes that may fail all the same, as those with few votes. Their subsets may fail too.
+    /// Larger sets of nodes that may fail as well, such as nodes with few votes. Their subsets may fail too.
     public var largerSets: [Set<Int>]
-    /// What links guarantee.
+    /// The assumption about links.
     public var links: Links
-    /// What clocks guarantee.
+    /// The assumption about clocks.
     public var clocks: Clocks
     /// How long messages and steps take.
     public var delays: Delays
@@ -41,7 +41,7 @@ public struct FaultModel: Sendable, Hashable {
     /// Whether a node that has lost its disk can be started again under its name: it is told so by
     /// ``Recovery/isReplacement``. It doesn't count until it is up to date, and in some systems it never counts again.
     public var replacesNodes: Bool
-    /// Whether clients are a part of the algorithm, as those that hold a lease: they crash, pause, and have clocks of their
+    /// Whether clients are a part of the algorithm, like lease holders: they crash, pause, and have clocks of their
     /// own.
     public var includesClients: Bool
 
@@ -60,12 +60,12 @@ public struct FaultModel: Sendable, Hashable {
         self.includesClients = includesClients
     }
 
-    /// Whether the others go on, and keep all promises, without these nodes.
+    /// Whether the system stays safe and available without these nodes.
     public func bears(theLossOf nodes: Set<Int>) -> Bool {
         nodes.count <= tolerated || largerSets.contains { nodes.isSubset(of: $0) }
     }
 
-    /// What contradicts itself for so many nodes; a catalogue refuses such a system.
+    /// The model's inconsistencies for a cluster of this size. A catalogue rejects a system that has any.
     public func flaws(nodes: Int) -> [String] {
         var flaws: [String] = []
         if tolerated < 0 || tolerated >= max(nodes, 1) {

@@ -1,18 +1,18 @@
-/// An array that grows to any place that is written; a place that was never written holds the initial value. What an
-/// invariant remembers of each node or slot.
+/// An array that grows to include any index written; unwritten elements have the initial value. Invariants use it for
+/// their state per node or slot.
 public struct GrowingArray<Element: Sendable>: Sendable {
     @usableFromInline var elements: [Element] = []
     @usableFromInline let initial: Element
 
-    /// An array that holds a value everywhere.
+    /// Creates an array whose elements all have the initial value.
     @inlinable
     public init(of initial: Element) { self.initial = initial }
 
-    /// Places up to the last that was written.
+    /// One more than the highest index written.
     @inlinable
     public var count: Int { elements.count }
 
-    /// The element at a place from 0 on.
+    /// The element at a non-negative index.
     @inlinable
     public subscript(place: Int) -> Element {
         _read {

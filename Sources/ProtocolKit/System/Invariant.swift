@@ -7,24 +7,24 @@ public protocol Invariant<Node>: Sendable {
     associatedtype Node: ProtocolNode
     /// The property's name in the paper.
     var name: String { get }
-    /// Looks at the cluster after node `changed` took a step; that node is up.
+    /// Checks the cluster after node `changed` took a step; that node is up.
     ///
-    /// - Returns: what is wrong, or nil.
+    /// - Returns: a description of the violation, or nil.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String?
 }
 
-/// The nodes of a simulated cluster, read where they are: reading a field reads that field only. (Reading it through an
+/// The nodes of a simulated cluster, read in place: reading a field reads that field only. (Reading it through an
 /// element of an array, or through an optional, copies the whole node even in optimised code.)
 ///
-/// It is good for the duration of a check only.
+/// The view is valid only during a check.
 public struct NodeStates<Node: ProtocolNode> {
     @usableFromInline let nodes: UnsafePointer<Node>
     @usableFromInline let starts: UnsafeBufferPointer<UInt64>
 
-    /// A view of nodes that are in memory where they have been started and are not down.
+    /// Creates a view of nodes whose memory is initialised only while they are up.
     ///
     /// - Parameters:
-    ///   - nodes: the nodes, where they are up.
+    ///   - nodes: the nodes' storage.
     ///   - starts: how often each was started; 0 while it is down.
     @inlinable
     public init(_ nodes: UnsafePointer<Node>, starts: UnsafeBufferPointer<UInt64>) {
@@ -44,8 +44,8 @@ public struct NodeStates<Node: ProtocolNode> {
     @inlinable
     public func isUp(_ position: Int) -> Bool { starts[position] != 0 }
 
-    /// Which of its starts a node is on, from 1; 0 while it is down. What a check remembers of a node's memory is of no use
-    /// after another start.
+    /// A node's incarnation, from 1; 0 while it is down. A restart invalidates anything that a check has cached about
+    /// the node's volatile state.
     @inlinable
     public func incarnation(_ position: Int) -> UInt64 { starts[position] }
 
@@ -60,12 +60,12 @@ public struct NodeStates<Node: ProtocolNode> {
     }
 }
 
-/// Where a stored property lies in a node. Checks that several systems share read with it, in place, what their nodes have in
-/// common; a requirement of a protocol would copy the property with all that it refers to.
+/// The offset of a stored property in a node. Checks shared by several systems use it to read common properties in
+/// place; a protocol requirement would copy the property and retain everything it refers to.
 public struct StoredField<Node: ProtocolNode, Value>: Sendable {
     @usableFromInline let offset: Int
 
-    /// The place of a stored property.
+    /// Locates a stored property.
     public init(_ path: KeyPath<Node, Value>) {
         guard let offset = MemoryLayout<Node>.offset(of: path) else { preconditionFailure("\(path) isn't stored") }
         self.offset = offset
@@ -90,10 +90,10 @@ extension NodeStates {
 public struct InvariantCheck<Node: ProtocolNode> {
     /// The property's name in the paper.
     public let name: String
-    /// Looks at the cluster after a node took a step: what is wrong, or nil.
+    /// Checks the cluster after a node's step, and returns a description of the violation or nil.
     public let check: (_ nodes: NodeStates<Node>, _ changed: Int) -> String?
 
-    /// The check of an invariant as it is before the first step.
+    /// Wraps an invariant in its initial state.
     @inlinable
     @inline(__always)
     public init<Property: Invariant<Node>>(_ property: Property) {
@@ -103,7 +103,7 @@ public struct InvariantCheck<Node: ProtocolNode> {
     }
 }
 
-/// What an invariant remembers. One simulation uses it, on one thread.
+/// An invariant's mutable state. One simulation uses it, on one thread.
 @usableFromInline
 final class InvariantState<Property: Invariant> {
     @exclusivity(unchecked) @usableFromInline var property: Property
@@ -113,7 +113,7 @@ final class InvariantState<Property: Invariant> {
 }
 
 extension Invariant {
-    /// Looks at nodes that no simulation has made, each on its first start; a node that is down is nil.
+    /// Checks nodes built outside a simulation, each in its first incarnation. A node that is down is nil.
     public mutating func check(_ nodes: [Node?], changed: Int) -> String? {
         let memory = UnsafeMutablePointer<Node>.allocate(capacity: nodes.count)
         let starts = nodes.map { $0 == nil ? UInt64(0) : 1 }

@@ -1,5 +1,5 @@
-/// Reads a system's options where they are declared. Each call gives an option its name, its values, its default and a line
-/// for people, and returns the value that the user chose.
+/// Reads a system's options where they are declared. Each call gives an option its name, its values, its default and a
+/// help text, and returns the value that the user chose.
 ///
 ///     init(_ options: inout OptionReader) {
 ///         batch = options.integer("batch", 1...65_536, default: 1_024, "most entries in a message")
@@ -11,7 +11,7 @@ public struct OptionReader: Sendable {
     public private(set) var specifications: [OptionSpecification] = []
     /// The planted faults that were declared.
     public private(set) var mutations: [Mutation] = []
-    /// What contradicts itself in the declarations: a default that isn't one of the values, a name that is used twice.
+    /// Inconsistencies in the declarations: a default that isn't one of the values, a name that is used twice.
     public private(set) var contradictions: [String] = []
     private let given: VariantOptions
     private let mutation: String?
@@ -43,7 +43,7 @@ public struct OptionReader: Sendable {
             ?? usual
     }
 
-    /// One of some words.
+    /// One of a fixed set of words.
     public mutating func choice<Choice: RawRepresentable & CaseIterable>(
         _ name: String, default usual: Choice, _ help: String
     ) -> Choice where Choice.RawValue == String {
@@ -60,9 +60,9 @@ public struct OptionReader: Sendable {
         return text == word ? nil : text.split(separator: "/").compactMap { Int($0) }
     }
 
-    /// The planted fault that was asked for, or nil. A system has one kind of them.
+    /// The planted fault that was asked for, or nil. A system declares all its planted faults in one type.
     ///
-    /// - Parameter rules: those of them that the system has, where others share the kind.
+    /// - Parameter rules: the faults that apply to this system, if several systems share the type.
     public mutating func plantedFault<Rule: PlantedFault>(
         _ type: Rule.Type = Rule.self, among rules: [Rule] = Array(Rule.allCases)
     ) -> Rule? {
@@ -70,12 +70,12 @@ public struct OptionReader: Sendable {
         return mutation.flatMap { name in rules.first { $0.name == name } }
     }
 
-    /// Refuses a choice that doesn't go with others, or with the system.
+    /// Rejects a value that conflicts with other options or with the system.
     public mutating func refuse(_ reason: OptionError) {
         error = error ?? reason
     }
 
-    /// Notes an option and returns the user's value, nil where there is none or none that will do.
+    /// Registers an option and returns the user's value; nil if it is absent or invalid.
     private mutating func declare(_ option: OptionSpecification) -> String? {
         if specifications.contains(where: { $0.name == option.name }) {
             contradictions.append("option \(option.name) is declared twice")
@@ -96,7 +96,7 @@ public struct OptionReader: Sendable {
 
     /// Ends the reading.
     ///
-    /// - Throws: what is wrong with the user's choice, unknown names included.
+    /// - Throws: ``OptionError`` for an invalid value or an unknown name.
     func finish(for system: String) throws(OptionError) {
         let names = specifications.map(\.name)
         if let unknown = given.values.first(where: { !names.contains($0.name) }) {
@@ -111,12 +111,12 @@ public struct OptionReader: Sendable {
 
 /// A system's options, declared and read in one place.
 public protocol SystemOptions: Sendable {
-    /// Declares the options and takes the user's choice of them.
+    /// Declares the options and reads the user's values.
     init(_ options: inout OptionReader)
 }
 
 extension SystemOptions {
-    /// The options of a user's choice.
+    /// Reads the options that a user chose.
     ///
     /// - Throws: ``OptionError`` naming the valid options where one is unknown or out of range.
     public init(
@@ -134,7 +134,7 @@ extension SystemOptions {
     }
 }
 
-/// Nothing can be chosen.
+/// The options of a system that has none.
 public struct NoOptions: SystemOptions {
     /// No options.
     public init(_ options: inout OptionReader) {}
@@ -155,7 +155,7 @@ extension PlantedFault {
 }
 
 extension SystemDescriptor {
-    /// A descriptor of a system whose options say for themselves what they are.
+    /// Creates a descriptor from the declarations in an options type.
     public init<Options: SystemOptions>(
         name: String, family: Family, summary: String, source: String, options: Options.Type, defaultNodes: Int,
         nodeRange: ClosedRange<Int>
@@ -168,7 +168,7 @@ extension SystemDescriptor {
         contradictions = reader.contradictions
     }
 
-    /// What is wrong with the description itself; a catalogue refuses such a system.
+    /// Inconsistencies in the descriptor. A catalogue rejects a system that has any.
     public var flaws: [String] {
         var flaws = contradictions
         if !nodeRange.contains(defaultNodes) {

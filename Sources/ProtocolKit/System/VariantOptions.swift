@@ -77,13 +77,13 @@ extension Substring {
 
 /// An option that a system has.
 public struct OptionSpecification: Sendable, Hashable {
-    /// What values it takes.
+    /// The type of an option's values.
     public enum Kind: Sendable, Hashable {
         /// A whole number in a range.
         case integer(ClosedRange<Int>)
         /// `on` or `off`.
         case toggle
-        /// One of some words.
+        /// One of a fixed set of words.
         case choice([String])
         /// Whole numbers in a range with `/` between them, or one word.
         case list(ClosedRange<Int>, or: String)
@@ -91,9 +91,9 @@ public struct OptionSpecification: Sendable, Hashable {
 
     /// Its name.
     public var name: String
-    /// What values it takes.
+    /// The type of its values.
     public var kind: Kind
-    /// The value where the user gives none.
+    /// The default value.
     public var defaultValue: String
     /// One line on what it does, with its unit.
     public var help: String
@@ -132,7 +132,7 @@ public struct OptionSpecification: Sendable, Hashable {
     }
 }
 
-/// What is wrong with a variant's text.
+/// An error in a variant's text.
 public enum OptionError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Not of the form `name[option=value,...]`.
     case malformed(String)
@@ -144,7 +144,7 @@ public enum OptionError: Error, Hashable, Sendable, CustomStringConvertible {
     case invalidValue(option: String, value: String, valid: String)
     /// The system has no such planted fault.
     case unknownMutation(String, valid: [String])
-    /// Options that don't go together, or not with the number of nodes; the text says which rule they break.
+    /// Options that conflict with each other or with the number of nodes; the text says which rule they break.
     case unsuitable(String, system: String)
 
     /// What is wrong and what would be right.
