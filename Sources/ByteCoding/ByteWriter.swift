@@ -6,8 +6,8 @@
 
 /// A growing output buffer with a single owner: bytes are appended at the end and consumed from the front.
 ///
-/// Messages are coded straight into the buffer that the socket is written from, so a message costs no buffer of its own.
-/// Integers are little-endian.
+/// Messages are coded straight into the buffer that the socket is written from, so a message costs no buffer of its
+/// own. Integers are little-endian.
 public struct ByteWriter: ~Copyable {
     @usableFromInline var base: UnsafeMutableRawPointer
     @usableFromInline var capacity: Int

@@ -11,8 +11,8 @@ enum PutTemplates {
 
     private static let made = Mutex<(valueBytes: Int, prefixBytes: Int, requests: [[UInt8]])>((0, 0, []))
 
-    /// The templates for these lengths of the value and of the keys' prefix. The last ones made are reused if both lengths
-    /// are the same.
+    /// The templates for these lengths of the value and of the keys' prefix. The last ones made are reused if both
+    /// lengths are the same.
     static func of(valueBytes: Int, prefixBytes: Int) -> [[UInt8]] {
         guard valueBytes <= largestValueBytes else { return [] }
         return made.withLock { made in
@@ -31,8 +31,8 @@ enum PutTemplates {
     }
 }
 
-/// The names of a load's keys, all in one piece of memory, each laid out as a request to read it: neither naming a key nor
-/// coding a read costs an allocation.
+/// The names of a load's keys, all in one piece of memory, each laid out as a request to read it: neither naming a key
+/// nor coding a read costs an allocation.
 struct KeyNames: Sendable {
     private let space: KeyValueNaming.Space
     private let prefix: [UInt8]

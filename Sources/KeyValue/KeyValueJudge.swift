@@ -9,7 +9,7 @@ import Workload
 public struct KeyValueJudge: HistoryJudge {
     /// The data retained while an operation was in flight.
     public typealias Note = KeyValueNote
-    /// What users get.
+    /// The type of the results that users receive.
     public typealias Result = KeyValueResponse
 
     private var operations = RunList<KeyValueOperation>()
@@ -32,7 +32,7 @@ public struct KeyValueJudge: HistoryJudge {
     /// The model that the history is checked against.
     public let promise: ConsistencyModel
 
-    /// Bytes of every piece that the load appends; nil where they differ.
+    /// Bytes of every piece that the load appends; nil if they differ.
     private let pieceBytes: Int64?
 
     /// A judge of a run.
@@ -45,13 +45,13 @@ public struct KeyValueJudge: HistoryJudge {
         }
     }
 
-    /// Number of operations taken down.
+    /// Number of operations recorded.
     public var count: Int { operations.count + countLetGo }
 
     /// Number of operations held.
     public var heldCount: Int { operations.count }
 
-    /// Takes down one ended operation.
+    /// Records a finished operation.
     public mutating func record(
         client: Int, user: Int, note: KeyValueNote, completion: Completion<KeyValueResponse>, sent: UInt64,
         received: UInt64
@@ -118,7 +118,7 @@ public struct KeyValueJudge: HistoryJudge {
         }
     }
 
-    /// Most keys that are read in a pause.
+    /// The maximum number of keys that are read in a pause.
     private static let mostPinned = 1 << 20
 
     /// Only linearizability is local to a key and to a piece. Lists that are appended to would be read whole.

@@ -17,7 +17,7 @@ public struct KeyValueRequest: Hashable, Sendable {
     @inlinable
     public var isRead: Bool { !payload.isEmpty && payload[0] == CommandTag.get }
 
-    /// Codes a command.
+    /// Encodes a command.
     public init(_ command: __shared KeyValueCommand) {
         switch command {
         case .get(let key):
@@ -140,9 +140,9 @@ public struct KeyValueRequest: Hashable, Sendable {
 }
 
 extension KeyValueRequest: ServiceRequest {
-    /// What users ask.
+    /// The type of the operations that users invoke.
     public typealias Operation = KeyValueCommand
-    /// What users get.
+    /// The type of the results that users receive.
     public typealias Response = KeyValueResponse
 
     /// Opens a session.
@@ -155,8 +155,8 @@ extension KeyValueRequest: ServiceRequest {
 }
 
 extension KeyValueRequest: PrefixedRequest {
-    /// Reads `GET`, `SET`, `DEL`, `CAS key expected new`, `SETNX`, `INCR`, `INCRBY`, `DECR`, `APPEND`, `SESSION.OPEN`, or
-    /// any of them after `SESSION id sequence acknowledged-below`.
+    /// Reads `GET`, `SET`, `DEL`, `CAS key expected new`, `SETNX`, `INCR`, `INCRBY`, `DECR`, `APPEND`, `SESSION.OPEN`,
+    /// or any of them after `SESSION id sequence acknowledged-below`.
     @inlinable
     public init(_ command: RESPCommand) throws(CommandError) {
         if command.matches("SESSION") {
@@ -264,7 +264,7 @@ extension KeyValueRequest: PrefixedRequest {
 }
 
 extension KeyValueView {
-    /// How many arguments the command has, its stamp's included; nil where it can't be written.
+    /// How many arguments the command has, its stamp's included; nil if it can't be written.
     fileprivate var argumentCount: Int? {
         let stampCount = stamp == nil ? 0 : SessionStamp.words
         switch tag {

@@ -7,13 +7,13 @@ where Node.Request: RequestEnvelope, Node.Request.Content == KeyValueRequest, No
 
 /// The key-value service: what `raft`, `unreplicated` and any Redis offer.
 public enum KeyValueService: Service {
-    /// What users ask.
+    /// The type of the operations that users invoke.
     public typealias Operation = KeyValueCommand
-    /// What users get.
+    /// The type of the results that users receive.
     public typealias Result = KeyValueResponse
     /// The data retained while an operation is in flight.
     public typealias Note = KeyValueNote
-    /// Makes the load.
+    /// Generates the load.
     public typealias Source = KeyValueSource
     /// Judges the history.
     public typealias Judge = KeyValueJudge

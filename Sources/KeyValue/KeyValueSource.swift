@@ -3,11 +3,11 @@ import ByteCoding
 import Verification
 import Workload
 
-/// Makes the key-value operations of one user: every written value is different from every other.
+/// Generates the key-value operations of one user: every written value is different from every other.
 public struct KeyValueSource: OperationSource {
-    /// What users ask.
+    /// The type of the operations that users invoke.
     public typealias Operation = KeyValueCommand
-    /// What users get.
+    /// The type of the results that users receive.
     public typealias Result = KeyValueResponse
 
     private enum Kind: Int {
@@ -29,7 +29,7 @@ public struct KeyValueSource: OperationSource {
     private let lists: KeyNames
     private var generator: SeededGenerator
     private var nextIdentity: UInt64
-    /// The identity that the user last saw in each register, for compare-and-set; empty where the mix has none.
+    /// The identity that the user last saw in each register, for compare-and-set; empty if the mix has none.
     private var lastSeen: [UInt64]
 
     /// The source of one user.
@@ -154,7 +154,7 @@ public struct KeyValueSource: OperationSource {
         return KeyValueNaming.value(identity: identity, size: options.valueSize.next(&sizes))
     }
 
-    /// The most keys that are loaded before a run, and read after it.
+    /// The maximum number of keys that are loaded before a run, and read after it.
     private static let visitedKeys = 1_000
 
     /// Every key that the load may have written is deleted.

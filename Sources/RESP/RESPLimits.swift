@@ -1,6 +1,6 @@
 /// Bounds on what a peer may make us read.
 public struct RESPLimits: Sendable {
-    /// Most arguments of a command, or elements of an array.
+    /// The maximum number of arguments of a command, or elements of an array.
     public var arguments: Int
     /// Longest bulk string in bytes.
     public var bulkBytes: Int

@@ -94,7 +94,7 @@ struct ByteWriterTests {
         #expect(writer.bytes().array == [0x7A, 0xAA, 0xBB, 0xCC, 0xDD])
     }
 
-    @Test("takes what a filler wrote and nothing when it failed")
+    @Test("fill keeps the bytes written, and none after an error")
     func fill() {
         var writer = ByteWriter(capacity: 64)
         let count = writer.fill(100) { room in
@@ -109,7 +109,7 @@ struct ByteWriterTests {
         #expect(writer.bytes().array == [0x2A])
     }
 
-    @Test("gives back room only when nothing waits")
+    @Test("only an empty buffer shrinks")
     func shrink() {
         var writer = ByteWriter(capacity: 64)
         writer.write(raw: Bytes([UInt8](repeating: 7, count: 10_000)))
@@ -122,7 +122,7 @@ struct ByteWriterTests {
         #expect(writer.bytes().array == [UInt8](repeating: 8, count: 2_000))
     }
 
-    @Test("keeps its room when emptied")
+    @Test("an emptied buffer keeps its capacity")
     func removeAll() {
         var writer = ByteWriter(capacity: 64)
         writer.write(raw: Bytes([UInt8](repeating: 7, count: 10_000)))

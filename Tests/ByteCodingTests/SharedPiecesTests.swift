@@ -6,7 +6,7 @@ import Testing
 struct SharedPiecesTests {
     private func piece(_ byte: UInt8, _ count: Int) -> Bytes { Bytes([UInt8](repeating: byte, count: count)) }
 
-    @Test("are referred to, and shorter ones are copied")
+    @Test("long byte strings are referenced and short ones copied")
     func memory() {
         var writer = ByteWriter(capacity: 1024)
         writer.shareLongPieces()
@@ -18,7 +18,7 @@ struct SharedPiecesTests {
         #expect(writer.count == SharedPieces.minimumBytes - 1)
     }
 
-    @Test("are sent in their place among the other bytes, however few are taken at a time", arguments: UInt64(1)...20)
+    @Test("shared pieces stay in order with other bytes under partial writes", arguments: UInt64(1)...20)
     func order(seed: UInt64) {
         var state = seed
         func draw(_ bound: Int) -> Int {

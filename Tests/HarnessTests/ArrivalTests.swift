@@ -21,7 +21,7 @@ struct ArrivalTests {
         return plan
     }
 
-    @Test("in bursts come so many at once, and at the mean rate all the same")
+    @Test("bursts have the given size and keep the mean rate")
     func bursts() throws {
         let starts = try starts(plan(.burst(size: 50, perSecond: 1_000)))
         #expect(starts.count == 3_000)
@@ -30,7 +30,7 @@ struct ArrivalTests {
         #expect(groups.keys.sorted().prefix(3) == [0, 50_000_000, 100_000_000])
     }
 
-    @Test("in bursts obey a shape")
+    @Test("bursts follow a rate shape")
     func shapedBursts() throws {
         var plan = try plan(.burst(size: 10, perSecond: 100))
         plan.shape = .steps([0.5, 2])
@@ -39,7 +39,7 @@ struct ArrivalTests {
         #expect(starts.count { $0 >= 2_000_000_000 } == 200)
     }
 
-    @Test("of a trace begin with the window, after a warm-up at its mean rate")
+    @Test("a trace begins with the window, after a warm-up at its mean rate")
     func trace() throws {
         let trace = try ArrivalTrace([7, 1_000_000_007, 1_000_000_007, 1_500_000_007])
         let reference = PlannedTrial.TraceReference(
@@ -49,7 +49,7 @@ struct ArrivalTests {
         #expect(throws: WorkloadError.self) { try self.starts(plan(.trace(reference))) }
     }
 
-    @Test("of a trace are planned with the trace's length, its rate and what is in the file")
+    @Test("a plan records a trace's length, rate and contents")
     func planned() throws {
         let folder = ScratchFolder()
         let path = "\(folder.path)/t.txt"
@@ -74,7 +74,7 @@ struct ArrivalTests {
     }
 
     @Test(
-        "that can't be are refused with what can",
+        "invalid arrival settings are refused with a hint",
         arguments: [
             ("arrival: burst", "burst:100"), ("arrival: 'burst:0', rate: 5", "from 1 to 1M"),
             ("arrival: 'burst:10'", "needs a rate"), ("arrival: 'trace:'", "a trace has a file"),
@@ -90,7 +90,7 @@ struct ArrivalTests {
         #expect(refusal?.contains(hint) == true, "\(refusal ?? "accepted")")
     }
 
-    @Test("keep a think time's law in the plan and in its record, and a plain one as before")
+    @Test("plans and records keep the distribution of think times")
     func thinkTime() throws {
         let plans = try ScenarioFixtures.plan(
             of: "raft", "think: [1ms, 'exponential:2ms', 'uniform:1ms..3ms']"
@@ -104,7 +104,7 @@ struct ArrivalTests {
         }
     }
 
-    @Test("fall on idle users in turn, whatever the order in which they come back")
+    @Test("idle users are reused in FIFO order")
     func idleUsers() {
         var idle = IdleUsers(all: 3)
         #expect(idle.popFirst() == 0)

@@ -17,7 +17,7 @@ struct CatalogueFlawTests {
         }
     }
 
-    @Test("one that does is refused with what is wrong")
+    @Test("an inconsistent descriptor is refused with its flaws")
     func contradictions() {
         let entry = CatalogueEntry(
             descriptor: SystemDescriptor(

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Harness
 
-@Suite("What the catalogue tells of a system")
+@Suite("The catalogue's listing")
 struct CatalogueListingTests {
     private func system(_ name: String) throws -> CatalogueListing.System {
         try #require(CatalogueListing(.all).only(name).systems.first)
@@ -26,14 +26,14 @@ struct CatalogueListingTests {
         }
     }
 
-    @Test("what is printed as JSON can be read again, and has the same facts")
+    @Test("the listing survives a JSON round trip")
     func json() throws {
         let listing = CatalogueListing(.all)
         let again = try JSONDecoder().decode(CatalogueListing.self, from: JSONEncoder().encode(listing))
         #expect(again.details == listing.details)
     }
 
-    @Test("a fault model is told in words")
+    @Test("a fault model is described in words")
     func words() {
         let raft = FaultModel(tolerated: 1, clocks: .steady, replacesNodes: true)
         #expect(raft.borne(nodes: 3).contains("the loss of 1 of 3 nodes"))

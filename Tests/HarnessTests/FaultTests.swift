@@ -10,7 +10,7 @@ struct FaultTests {
         "name: s\ntrials:\n  - systems: \(systems)\n    duration: 4s\n    faults: '\(fault)'\n\(more)"
     }
 
-    @Test("are planned in the order of their times")
+    @Test("faults are planned in chronological order")
     func planned() throws {
         let plan = try ScenarioFixtures.plan(
             "name: s\ntrials:\n  - systems: raft\n    duration: 4s\n    faults:\n      - 2s heal\n"
@@ -22,7 +22,7 @@ struct FaultTests {
     }
 
     @Test(
-        "that can't strike are refused with what is wrong",
+        "invalid faults are refused with the reason",
         arguments: [
             ("heal", "doesn't say when"), ("1s explode", "possible are"), ("1s loss 0.1", "simulate"),
             ("5s heal", "after the window's end"), ("1s kill 3", "there are 3"),
@@ -32,7 +32,7 @@ struct FaultTests {
         #expect(ScenarioFixtures.refusal(Self.scenario(fault))?.contains(hint) == true)
     }
 
-    @Test("start the node that was killed last where 'restart' names none")
+    @Test("a bare 'restart' starts the node that was killed last")
     func restartOfTheKilled() throws {
         let texts = ["1s kill leader", "2s kill 0", "3s restart", "4s restart"]
         let list = texts.map { "      - \($0)\n" }.joined()
@@ -44,7 +44,7 @@ struct FaultTests {
         #expect(ScenarioFixtures.refusal(Self.scenario("1s restart"))?.contains("none is down") == true)
     }
 
-    @Test("need nodes, and processes to be paused")
+    @Test("faults need nodes, and pauses need separate processes")
     func subjects() {
         #expect(
             ScenarioFixtures.refusal(Self.scenario("1s heal", systems: "mcs"))?.contains("no nodes") == true)
@@ -52,7 +52,7 @@ struct FaultTests {
         #expect(ScenarioFixtures.refusal(shared)?.contains("processes") == true)
     }
 
-    @Test("keep their place in the window when it is cut short for a quick look")
+    @Test("fault times scale with the window in a quick run")
     func shortened() throws {
         var scenario = try ScenarioFile.parse(Self.scenario("2s heal"), path: "s.yaml")
         scenario.shorten(to: QuickLimits())
@@ -71,7 +71,7 @@ struct AvailabilityLedgerTests {
         return AvailabilityLedger(plan, kinds: ["get", "put"])
     }
 
-    @Test("counts an operation where it began, by side")
+    @Test("an operation counts for its side in the period in which it began")
     func sides() throws {
         var ledger = try Self.ledger()
         let start = 10 * Self.second
@@ -98,7 +98,7 @@ struct AvailabilityLedgerTests {
         #expect(records[3].kinds[0].availability == 1)
     }
 
-    @Test("has one side where nothing separates clients")
+    @Test("there is one side if no partition separates clients")
     func oneSide() throws {
         var plan = try RecordExamples.plan()
         plan.faults = [try TimedFault(parsing: "1s kill leader")]

@@ -13,7 +13,7 @@ struct LockFailureTests {
     }
 
     @Test(
-        "a lone server keeps exclusion but for the loss of its data, and its tokens refuse the writes of late holders")
+        "a single server keeps exclusion unless it loses data, and fences off stale holders")
     func loneServer() throws {
         let found = try records("lock-server")
         #expect(found.count == LockFailureRecord.Case.allCases.count)
@@ -26,7 +26,7 @@ struct LockFailureTests {
             paused.overlaps > 0 && paused.staleWritesAccepted == 0 && paused.staleWritesRefused ?? 0 > 0, "\(paused)")
     }
 
-    @Test("only services of which clients are a part are asked")
+    @Test("failure cases apply only to lock services in which clients take part")
     func others() throws {
         #expect(try SystemCatalogue.all.lockFailures(try Variant(parsing: "raft")).isEmpty)
         #expect(try SystemCatalogue.all.lockFailures(try Variant(parsing: "lamport")).isEmpty)

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("A plan")
 struct PlanTests {
-    @Test("keeps compared systems side by side and turns their order round in every second repetition")
+    @Test("compared systems are adjacent, in reverse order in every second repetition")
     func order() throws {
         let plan = try ScenarioFixtures.plan(
             """
@@ -24,7 +24,7 @@ struct PlanTests {
         #expect(plan.trials.map(\.number) == Array(1...9))
     }
 
-    @Test("is the product of the lists, the last setting varying fastest")
+    @Test("a plan is the product of the lists, the last setting varying fastest")
     func product() throws {
         let plan = try ScenarioFixtures.plan(
             "trials: [{systems: raft, nodes: [1, 3], durability: [memory, synced], clients: [1, 2], in-flight: [1, 4]}]"
@@ -35,21 +35,21 @@ struct PlanTests {
                 == ["1memory 1x1", "1memory 1x4", "1memory 2x1", "1memory 2x4", "1synced 1x1"])
     }
 
-    @Test("gives repetitions seeds of their own and compared systems the same one")
+    @Test("each repetition has its own seed, shared by the compared systems")
     func seeds() throws {
         let plan = try ScenarioFixtures.plan("trials: [{systems: [raft, unreplicated], repetitions: 2, seed: 7}]")
         #expect(plan.trials.map(\.seed) == [7, 7, 8, 8])
         #expect(plan.trials.map(\.workload.seed) == [7, 7, 8, 8])
     }
 
-    @Test("does not multiply a trial by a setting that means nothing to it")
+    @Test("irrelevant settings don't multiply trials")
     func irrelevantSettings() throws {
         let plan = try ScenarioFixtures.plan(
             "trials: [{systems: [mcs, ring], durability: [memory, synced], in-flight: [1, 4], clients: [1, 8]}]")
         #expect(plan.trials.map(\.line) == ["mcs, 1 thread", "ring, 10 nodes, 100000 keys", "mcs, 8 threads"])
     }
 
-    @Test("has an open loop where a rate is given and a closed one where none is")
+    @Test("the loop is open with a rate and closed without one")
     func arrivals() throws {
         let plan = try ScenarioFixtures.plan(
             """
@@ -65,7 +65,7 @@ struct PlanTests {
             ])
     }
 
-    @Test("loads servers that run elsewhere where addresses are given")
+    @Test("addresses select external servers")
     func external() throws {
         let scenario = try Scenario(flags: [(.connect, ["127.0.0.1:7000,127.0.0.1:7001"])])
         let plan = try Plan([scenario], catalogue: .all)
@@ -89,7 +89,7 @@ struct PlanTests {
         return try Plan([scenario], catalogue: .all, servers: servers).trials
     }
 
-    @Test("names a server after what it says it is, and refuses what contradicts it")
+    @Test("a server is named as it reports itself, and contradicting settings are refused")
     func identities() throws {
         let redis = try servers(["redis_version": "7.0.15", "aof_enabled": "0"])
         #expect(try external([], redis).map(\.variant) == ["redis"])
@@ -109,7 +109,7 @@ struct PlanTests {
         #expect(trial.variant == "raft" && trial.durability == .synced && trial.subject == .external)
     }
 
-    @Test("keeps no password, and says where it belongs")
+    @Test("passwords are stripped from addresses, and invalid addresses are refused")
     func addresses() throws {
         var passwords = ServerPasswords(usual: "usual")
         #expect(passwords.takePassword(from: "redis://ann:se%3Acret@localhost/2") == "redis://ann:@localhost:6379/2")
@@ -136,14 +136,14 @@ struct PlanTests {
         let idle = try Scenario(flags: [(.systems, [system]), (setting, [value])])
         let error = #expect(throws: ScenarioError.self) { try Plan([idle], catalogue: .all) }
         #expect(error?.description == "--\(setting.flag): \(setting.rawValue) has no effect on \(system); leave it out")
-        // It is meant for the others.
+        // The flag is accepted if it affects another system.
         let (other, field): (String, TrialSetting) =
             setting == .valueSize ? ("raft", setting) : ("lock-server", setting)
         let mixed = try Scenario(flags: [(.systems, [system, other]), (field, [value])])
         #expect(try Plan([mixed], catalogue: .all).trials.count == 2)
     }
 
-    @Test("has the defaults that the help texts name", arguments: TrialSetting.allCases)
+    @Test("the defaults match the help texts", arguments: TrialSetting.allCases)
     func defaults(setting: TrialSetting) throws {
         guard let usual = setting.facts.usual?.split(separator: ",").first.map(String.init),
             ![.nodes, .mix, .arrival, .keyPrefix, .findMaxTolerance].contains(setting)
@@ -156,7 +156,7 @@ struct PlanTests {
         }
     }
 
-    @Test("comes back from the command that runs one of its trials again")
+    @Test("a trial's rerun command yields the same trial")
     func commands() throws {
         for flags in [
             [
@@ -183,7 +183,7 @@ struct PlanTests {
         }
     }
 
-    @Test("takes about as long as its windows, warm-ups and an allowance")
+    @Test("the estimated time is the sum of windows, warm-ups and an allowance")
     func duration() throws {
         let plan = try ScenarioFixtures.plan("trials: [{systems: raft, duration: 10s, warm-up: 2s, repetitions: 3}]")
         #expect(plan.estimatedNanoseconds == 2_000_000_000 + 3 * 13_000_000_000)
@@ -191,7 +191,7 @@ struct PlanTests {
     }
 
     @Test(
-        "of too many trials is refused, however it comes to them",
+        "a plan with too many trials is refused",
         arguments: [
             "trials: [{systems: raft, seed: [\((1...101).map(String.init).joined(separator: ","))], "
                 + "clients: [\((1...100).map(String.init).joined(separator: ","))]}]",
@@ -202,7 +202,7 @@ struct PlanTests {
         #expect(ScenarioFixtures.refusal(text)?.contains("more than 10000 trials") == true)
     }
 
-    @Test("names the flag that is wrong")
+    @Test("an error names the invalid flag")
     func flags() {
         #expect(
             throws: ScenarioError(
@@ -212,7 +212,7 @@ struct PlanTests {
         }
     }
 
-    @Test("obeys flags before the file, and defaults last")
+    @Test("flags override the file, which overrides defaults")
     func precedence() throws {
         var scenario = try ScenarioFile.parse(
             "defaults: {clients: 2, in-flight: 3}\ntrials: [{systems: raft, clients: 5}]", path: "s.yaml")
@@ -221,7 +221,7 @@ struct PlanTests {
         #expect([trial.clients, trial.inFlight, trial.nodes] == [5, 9, 5])
     }
 
-    @Test("of a quick look keeps every trial and shortens it")
+    @Test("a quick run keeps every trial and shortens it")
     func quick() throws {
         var scenario = try ScenarioFile.parse(
             "trials: [{systems: raft, clients: [1, 2], duration: [1s, 2s], repetitions: 5}]", path: "s.yaml")
@@ -235,7 +235,7 @@ struct PlanTests {
 
 @Suite("Running a plan")
 struct PlanRunTests {
-    /// Takes down what it is told; used from one thread.
+    /// Records progress calls; used from one thread.
     private final class Log: PlanProgress {
         var lines: [String] = []
         func began(_ plan: Plan) { lines.append("plan \(plan.trials.count)") }
@@ -266,7 +266,7 @@ struct PlanRunTests {
             ])
     }
 
-    @Test("interrupted keeps what was measured, the trial under way included")
+    @Test("an interrupted run keeps its results, including the current trial's")
     func interrupted() throws {
         let interruption = Interruption()
         let log = Log()
@@ -294,13 +294,13 @@ struct PlanRunTests {
         #expect(outcome.failure?.error is Broken)
     }
 
-    @Test("ends at once where a result can't be kept")
+    @Test("a run ends immediately if a result can't be saved")
     func unsaved() {
         let run = PlanRun<Int>(perform: { $0.number }, save: { _ in throw Broken() })
         #expect(throws: Broken.self) { try run.run(plan, interruption: Interruption(), progress: Log()) }
     }
 
-    @Test("tells everyone who waits for an interruption, also the one who comes late, once each")
+    @Test("each interruption handler runs once, even if it is registered late")
     func handlers() {
         let interruption = Interruption()
         let counts = Counter()

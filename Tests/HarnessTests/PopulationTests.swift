@@ -6,7 +6,7 @@ import Workload
 
 @Suite("Groups of users")
 struct PopulationTests {
-    @Test("have a mix, keys and a pause of their own, and are counted together")
+    @Test("each group has its own mix, keys and think time, and the totals add up")
     func planned() throws {
         let plan = try #require(
             try ScenarioFixtures.plan(
@@ -27,7 +27,7 @@ struct PopulationTests {
         for group in plan.population ?? [] { #expect(try UserGroup(parsing: "\(group)") == group) }
     }
 
-    @Test("are alike where none are named")
+    @Test("all clients are alike without groups")
     func alike() throws {
         let plan = try #require(try ScenarioFixtures.plan(of: "raft", "think: 2ms").trials.first)
         #expect(plan.population == nil)
@@ -36,7 +36,7 @@ struct PopulationTests {
     }
 
     @Test(
-        "that can't be are refused with the reason",
+        "invalid groups are refused with the reason",
         arguments: [
             ("population: ['many mix get']", "begins with a number of clients"),
             ("population: ['4']", "what they do: mix"), ("population: ['4 mix']", "'mix' has no value"),

@@ -51,7 +51,7 @@ struct SaturationTests {
         return (try run.run(plan, interruption: interruption, progress: Silent()).results, saved)
     }
 
-    @Test("runs as many trials as it takes, each saved and numbered, and its records alone give the answer")
+    @Test("a search saves and numbers each trial, and its result follows from the records")
     func steps() throws {
         let plan = try ScenarioFixtures.plan(of: "raft", "find-max: 'p99 < 5ms', find-max-tolerance: 2%")
         #expect(plan.trials.count == 1)
@@ -73,7 +73,7 @@ struct SaturationTests {
         #expect(RunJudgement(records, thresholds: [], isInterrupted: false) == .passed, "steps beyond may be bad")
     }
 
-    @Test("interrupted keeps what there is")
+    @Test("an interrupted search keeps its partial result")
     func interrupted() throws {
         let plan = try ScenarioFixtures.plan(of: "raft", "find-max: 'p99 < 5ms'")
         let (records, _) = try run(plan, stopAfter: 3)
@@ -83,7 +83,7 @@ struct SaturationTests {
         #expect(RunJudgement(records, thresholds: [], isInterrupted: true) == .interrupted)
     }
 
-    @Test("is done for every cell of the plan apart, and for every repetition")
+    @Test("each cell and repetition has its own search")
     func cells() throws {
         let plan = try ScenarioFixtures.plan(
             of: "raft", "find-max: 'p99 < 5ms', clients: [1, 2], rate: 500, arrival: poisson, repetitions: 2")
@@ -93,7 +93,7 @@ struct SaturationTests {
         #expect(outcomes.allSatisfy { $0.foundMaximum && $0.steps[0].record.plan.offeredPerSecond == 500 })
     }
 
-    @Test("that nothing meets fails, and one that the generator limits is inconclusive")
+    @Test("a search fails if no rate qualifies, and is inconclusive if the generator is the limit")
     func otherAnswers() throws {
         let never = try run(try ScenarioFixtures.plan(of: "raft", "find-max: 'p99 < 1us'")).records
         #expect(SaturationOutcome.all(in: never).first?.neverMet == true)
@@ -105,7 +105,7 @@ struct SaturationTests {
         #expect(RunJudgement(late, thresholds: [], isInterrupted: false) == .inconclusive)
     }
 
-    @Test("of a generator that shares busy processors with the servers blames none of the two")
+    @Test("a late generator isn't blamed when all processors are busy")
     func sharedProcessors() throws {
         var record = record(
             of: try ScenarioFixtures.plan(of: "raft", "find-max: 'p99 < 5ms'").trials[0], lateness: 5_000_000)
@@ -120,7 +120,7 @@ struct SaturationTests {
         #expect(SaturationStep(record, objective)?.isGeneratorLimited == false, "this machine can do no more")
     }
 
-    @Test("takes several conditions, of one kind or of all")
+    @Test("an objective can combine several conditions")
     func objectives() throws {
         let plan = try ScenarioFixtures.plan(of: "raft", "find-max: 'get.p99 < 5ms and error_share <= 1%'")
         let objective = try #require(plan.trials[0].search?.objective)
@@ -129,7 +129,7 @@ struct SaturationTests {
     }
 
     @Test(
-        "that can't be is refused with the reason",
+        "an invalid search is refused with the reason",
         arguments: [
             ("find-max: 'p98 < 5ms'", "no metric 'p98'"), ("find-max: 'p99 < 5'", "needs a unit"),
             ("find-max: 'p99 < 5ms and'", "not in 'ms and'"), ("find-max: 'clients > 5'", "setting of the trial"),
@@ -144,7 +144,7 @@ struct SaturationTests {
         #expect(refusal?.contains(hint) == true, "\(refusal ?? "accepted")")
     }
 
-    @Test("of threads is refused: nothing is offered to them at a rate")
+    @Test("a search on threads is refused because they have no offered rate")
     func threads() {
         let refusal = ScenarioFixtures.refusal("trials: [{systems: mcs, find-max: 'p99 < 5ms'}]")
         #expect(refusal?.contains("not offered operations at a rate") == true)

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("A scenario file")
 struct ScenarioFileTests {
-    @Test("gives its name, its summary and a matrix for each entry, with the defaults under it")
+    @Test("a file yields its name, its summary and one matrix per entry, with defaults applied")
     func reads() throws {
         let scenario = try ScenarioFile.parse(
             """
@@ -29,13 +29,13 @@ struct ScenarioFileTests {
         #expect(scenario.matrices[1].duration[0].place == .file(path: "demo.yaml", line: 9, column: 15))
     }
 
-    @Test("is called after the file where it names itself nothing")
+    @Test("an unnamed scenario is named after its file")
     func namelessFile() throws {
         #expect(try ScenarioFile.parse("trials: [{systems: raft}]", path: "a/b/locks.yaml").name == "locks")
     }
 
     @Test(
-        "is refused at the line and column of what is wrong, with what would be right",
+        "an invalid file is refused with line, column and a hint",
         arguments: [
             (
                 "trials:\n  - systems: raft\n    cleints: 4",
@@ -102,7 +102,7 @@ struct ScenarioFileTests {
     }
 
     @Test(
-        "as large, deep or repetitive as can be is refused, not followed",
+        "an oversized or deeply nested file is refused",
         arguments: [
             "trials: " + String(repeating: "[", count: 100_000),
             "trials:\n" + String(repeating: "- ", count: 20_000),
@@ -115,7 +115,7 @@ struct ScenarioFileTests {
         #expect(ScenarioFixtures.refusal(text) != nil)
     }
 
-    @Test("whose bytes are cut or changed is read or refused, and never traps")
+    @Test("a truncated or corrupted file never traps")
     func damage() {
         let whole = Array(
             "name: x\ndefaults: {duration: 2s}\ntrials:\n  - systems: [raft, mcs]\n    rate: 20k/s\n    mix: get=1,put=2\n"
@@ -135,7 +135,7 @@ struct ScenarioFileTests {
 @Suite("Numbers with units")
 struct ScenarioQuantityTests {
     @Test(
-        "are durations in nanoseconds",
+        "durations are parsed as nanoseconds",
         arguments: [
             ("10s", 10_000_000_000), ("500ms", 500_000_000), ("2m", 120_000_000_000), ("1.5s", 1_500_000_000),
             ("0.3s", 300_000_000), ("7us", 7000), ("9ns", 9), ("1h", 3_600_000_000_000), ("0", 0),
@@ -146,18 +146,18 @@ struct ScenarioQuantityTests {
     }
 
     @Test(
-        "without a unit, a number, or sense are refused",
+        "malformed durations are refused",
         arguments: ["10", "s", "-1s", "1e3s", "1..5s", "ms5", "1.5ns", "nan", ""])
     func noDurations(text: String) {
         #expect(Quantity.duration(text) == nil)
     }
 
-    @Test("are rates a second", arguments: [("5000", 5000.0), ("20k/s", 20_000), ("1.5M/s", 1.5e6), ("0.5/s", 0.5)])
+    @Test("rates are parsed", arguments: [("5000", 5000.0), ("20k/s", 20_000), ("1.5M/s", 1.5e6), ("0.5/s", 0.5)])
     func rates(text: String, expected: Double) {
         #expect(Quantity.rate(text) == expected)
     }
 
-    @Test("are counts and bytes")
+    @Test("counts and byte sizes are parsed")
     func countsAndBytes() {
         #expect(Quantity.count("10k") == 10_000)
         #expect(Quantity.count("1_000") == 1000)
@@ -168,7 +168,7 @@ struct ScenarioQuantityTests {
         #expect(Quantity.bytes("4 parsecs") == nil)
     }
 
-    @Test("are told to people in their own words")
+    @Test("durations are formatted in readable units")
     func described() {
         #expect(Quantity.describe(nanoseconds: 1_500_000_000) == "1.5 s")
         #expect(Quantity.describe(nanoseconds: 250_000_000) == "250 ms")
@@ -179,18 +179,18 @@ struct ScenarioQuantityTests {
 @Suite("The nearest name")
 struct ScenarioNearestNameTests {
     @Test(
-        "is what differs least",
+        "the closest name is suggested",
         arguments: [("raftt", "raft"), ("rfat", "raft"), ("unreplicate", "unreplicated"), ("un", "unreplicated")])
     func nearest(text: String, expected: String) {
         #expect(NearestName.candidates(for: text, among: ["raft", "unreplicated", "ring"]).first == expected)
     }
 
-    @Test("is none where nothing is near")
+    @Test("nothing is suggested if no name is close")
     func none() {
         #expect(NearestName.candidates(for: "zookeeper", among: ["raft", "ring"]) == [])
     }
 
-    @Test("counts single-character edits", arguments: [("", "abc", 3), ("kitten", "sitting", 3), ("same", "same", 0)])
+    @Test("the distance counts single-character edits", arguments: [("", "abc", 3), ("kitten", "sitting", 3), ("same", "same", 0)])
     func distance(left: String, right: String, expected: Int) {
         #expect(NearestName.distance(left, right) == expected)
         #expect(NearestName.distance(right, left) == expected)

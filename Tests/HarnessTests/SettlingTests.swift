@@ -23,7 +23,7 @@ struct SettlingTests {
     }
 
     @Test(
-        "are judged in pieces while the load rests, and the window leaves that out",
+        "a history is judged in pieces during pauses that the window excludes",
         arguments: ["", "rate: 3000", "mix: 'get=1,put=1,cas=1,delete=1,increment=1'"])
     func pieces(load: String) async throws {
         let record = try await Self.run(
@@ -39,7 +39,7 @@ struct SettlingTests {
         #expect((record.timeline?.count ?? 0) <= 4)
     }
 
-    @Test("of locks and transfers are judged in pieces", arguments: ["lock-server", "2pc"])
+    @Test("histories of locks and transfers are judged in pieces", arguments: ["lock-server", "2pc"])
     func others(system: String) async throws {
         let record = try await Self.run("systems: \(system), duration: 300ms, warm-up: 20ms, key-count: 6", piece: 100)
         #expect(record.windowNanoseconds == 300_000_000)
@@ -47,14 +47,14 @@ struct SettlingTests {
         #expect(record.verdicts.first?.verdict == .correct, "\(record.verdicts)")
     }
 
-    @Test("that can't be cut are given up when memory is full, and the verdict says so")
+    @Test("an indivisible history is discarded when memory is full, and the verdict says so")
     func givenUp() async throws {
         let record = try await Self.run("systems: zab, duration: 400ms, warm-up: 20ms", piece: 100, most: 150)
         #expect(record.windowNanoseconds == 400_000_000)
         #expect(record.verdict.reason?.contains("longer than memory has room for") == true, "\(record.verdicts)")
     }
 
-    @Test("that can't be cut are announced where they may outlast the memory")
+    @Test("a plan warns of indivisible histories that may outgrow the memory")
     func announced() throws {
         func limits(_ text: String) throws -> [String] {
             try Self.plan(text).judgingLimits(catalogue: .all) { _ in 10_000_000 }

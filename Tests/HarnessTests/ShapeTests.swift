@@ -7,20 +7,20 @@ import Workload
 struct ShapeTests {
     private static func text(_ more: String) -> String { "name: s\ntrials:\n  - systems: raft\n    \(more)\n" }
 
-    @Test("are planned beside the rate that they move")
+    @Test("a shape is planned together with its rate")
     func planned() throws {
         let plan = try ScenarioFixtures.plan(Self.text("{rate: 5k/s, shape: 'ramp:0.1..1'}".trimmed))
         #expect(plan.trials.map(\.shape) == [.ramp(from: 0.1, to: 1)])
     }
 
     @Test(
-        "are refused without a rate, and when they can't be read",
+        "a shape is refused if it is malformed or has no rate",
         arguments: [("shape: 'sine:0.5x3'", "needs a rate"), ("shape: wave", "ramp:0.1..1")])
     func refused(setting: String, hint: String) {
         #expect(ScenarioFixtures.refusal(Self.text(setting))?.contains(hint) == true)
     }
 
-    @Test("begin with the window: the warm-up runs at the rate with which it begins")
+    @Test("a shape begins with the window, and the warm-up runs at its initial rate")
     func warmUp() throws {
         var plan = try RecordExamples.plan()
         plan.warmUpNanoseconds = 1_000_000_000

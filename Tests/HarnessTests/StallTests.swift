@@ -9,8 +9,8 @@ import Workload
 @testable import Harness
 @testable import Records
 
-/// A server in virtual time that stands still once, a load's schedule and the recorder that trials use: what comes out is
-/// the same on every machine.
+/// A server in virtual time that stalls once. With the real schedule and recorder it gives the same results on every
+/// machine.
 private struct StalledServer {
     let stall: ClosedRange<UInt64>
     let service: UInt64
@@ -30,7 +30,7 @@ private struct StalledServer {
     }
 }
 
-@Suite("A server that stands still for a known time")
+@Suite("A server that stalls for a known time")
 struct StallTests {
     private static let second: UInt64 = 1_000_000_000
     private static let stall: UInt64 = 400_000_000
@@ -79,7 +79,7 @@ struct StallTests {
     }
 
     @Test(
-        "delays as many as theory says, by as much, in an open loop at a constant rate",
+        "a stall delays a constant-rate open loop as theory predicts",
         arguments: [(1_000.0, UInt64(1_000)), (1_000.0, UInt64(500_000)), (20_000.0, UInt64(10_000))])
     func openLoop(rate: Double, service: UInt64) throws {
         let recorder = try open(.constant(perSecond: rate), service: service)
@@ -99,7 +99,7 @@ struct StallTests {
         #expect(abs(delayed - theory.delayedShare) < 4 / (8 * rate) + 0.002)
     }
 
-    @Test("is seen once in service times, where it delayed hundreds")
+    @Test("a stall shows once in service times but hundreds of times in latencies")
     func serviceTime() throws {
         let recorder = try open(.constant(perSecond: 1_000), service: 1_000)
         #expect(recorder.kinds[0].service.count(above: 10_000) == 1)
@@ -107,7 +107,7 @@ struct StallTests {
         #expect(recorder.kinds[0].latency.count(above: 10_000) >= 399)
     }
 
-    @Test("is seen by Poisson arrivals just as by even ones, to within their scatter")
+    @Test("a stall affects Poisson arrivals like constant ones, within sampling error")
     func poisson() throws {
         let latency = try open(.poisson(perSecond: 5_000), service: 1_000).kinds[0].latency
         let theory = StallModel(stallNanoseconds: Double(Self.stall), windowNanoseconds: Double(8 * Self.second))
@@ -119,7 +119,7 @@ struct StallTests {
         }
     }
 
-    @Test("is met once by a closed loop: its percentiles know nothing of it")
+    @Test("a closed loop meets a stall only once, so its percentiles hide it")
     func closedLoop() throws {
         let plan = try plan(.closed(thinkNanoseconds: 1_000_000))
         var (server, recorder) = (server(service: 1_000), recorder(plan))

@@ -13,7 +13,7 @@ struct ThreadTrialTests {
         try #require(try ScenarioFixtures.plan(of: "mcs", settings).trials.first)
     }
 
-    @Test("have one lock, a short critical section and some work outside unless settings say otherwise")
+    @Test("the default load has one lock, a short critical section and some work outside it")
     func usual() throws {
         let load = ThreadLockRun.load(of: try plan("clients: 3"))
         #expect(load.threads == 3 && load.lockCount == 1 && load.sharedCacheLines == 1)
@@ -21,7 +21,7 @@ struct ThreadTrialTests {
         #expect(load.exceptions.isEmpty)
     }
 
-    @Test("take locks, guarded bytes, readers and times from the settings")
+    @Test("settings determine locks, guarded bytes, readers and times")
     func settings() throws {
         let load = ThreadLockRun.load(
             of: try plan(
@@ -34,7 +34,7 @@ struct ThreadTrialTests {
                 == ThreadBehaviour(criticalSectionNanoseconds: 1_000, thinkNanoseconds: 2_000, readShare: 0.75))
     }
 
-    @Test("can have a greedy thread")
+    @Test("a population can include a greedy thread")
     func greedy() throws {
         let load = ThreadLockRun.load(
             of: try plan("population: [1 mix acquire hold 5us, 2 mix acquire think 1us]"))
@@ -45,7 +45,7 @@ struct ThreadTrialTests {
     }
 
     @Test(
-        "that can't be are refused with the reason",
+        "invalid thread settings are refused with the reason",
         arguments: [
             ("clients: 0", "clients"), ("clients: 1000000", "clients"), ("clients: 2000", "at most 1024"),
             ("hold: 6s", "doesn't fit into a window of 5 s"), ("key-count: 2000", "at most 1024"),
@@ -60,7 +60,7 @@ struct ThreadTrialTests {
         #expect(refusal?.contains(hint) == true, "\(refusal ?? "accepted")")
     }
 
-    @Test("name both threads that were inside at once, and a reader's broken promise")
+    @Test("counterexamples name the overlapping threads and a violated reader bound")
     func counterexamples() throws {
         var load = ThreadLockLoad(threads: 4, window: .acquisitions(400), auditedAcquisitions: 100)
         load.behaviour.readShare = 0.5

@@ -37,7 +37,7 @@ struct UnservedTests {
         return record
     }
 
-    @Test("counts from its intended start to the window's end, or until it was given up where that was later")
+    @Test("an unserved operation counts until the window ends or it is abandoned, whichever is later")
     func lowerBounds() throws {
         var recorder = recorder()
         // Refused at once, a second after the start.
@@ -57,7 +57,7 @@ struct UnservedTests {
         for (bound, expected) in zip(bounds, [1.0, 3, 4, 5]) { #expect(abs(bound - expected) < 0.01) }
     }
 
-    @Test("counts with what its user would have begun, in a window in which nothing was served, too")
+    @Test("omitted operations are counted even in a window without any success")
     func silentWindow() throws {
         var recorder = recorder(users: 1)
         for number in 0..<5_000 as Range<UInt64> {
@@ -72,7 +72,7 @@ struct UnservedTests {
         #expect(try whole(recorder).unservedCount == 1_000)
     }
 
-    @Test("waited no longer than a window that was cut short")
+    @Test("an unserved operation's wait ends with a shortened window")
     func cutShort() throws {
         var recorder = recorder()
         end(&recorder, .failed(.rejected), intended: Self.start + Self.second, received: Self.start + Self.second)
@@ -82,7 +82,7 @@ struct UnservedTests {
         #expect(longest <= Self.second && longest > Self.second * 99 / 100)
     }
 
-    @Test("in a closed loop stands for all that its user would have begun meanwhile")
+    @Test("a stuck user in a closed loop counts for all operations that it would have started")
     func closedLoop() throws {
         var recorder = recorder(users: 8)
         // Eight users do a thousand operations a second each; after two seconds nothing is answered.
@@ -104,7 +104,7 @@ struct UnservedTests {
         #expect(p99.isLowerBound && p99.nanoseconds > 2 * Self.second)
     }
 
-    @Test("in a closed loop that refuses at once stands for itself")
+    @Test("an immediate refusal in a closed loop counts once")
     func refusedAtOnce() throws {
         var recorder = recorder(users: 1)
         for operation in 0..<1_000 as Range<UInt64> {
@@ -140,7 +140,7 @@ struct LowerBoundTests {
         return record
     }
 
-    @Test("is a lower bound, and the others count all that was offered")
+    @Test("percentiles count all offered operations, and are lower bounds among unserved ones")
     func percentiles() throws {
         let whole = try record().allOperations
         #expect(whole.servedShare == 0.4 && whole.errorCount == 6_000)
@@ -151,7 +151,7 @@ struct LowerBoundTests {
         #expect(whole.latency(atQuantile: 1)?.nanoseconds ?? 0 >= p99.nanoseconds)
     }
 
-    @Test("has no upper bound, and neither has the interval of one beside it")
+    @Test("intervals that reach unserved operations have no upper bound")
     func intervals() throws {
         let operation = try record().operations[0]
         #expect(operation.interval(ofQuantile: 0.99) == .unbounded)
@@ -164,7 +164,7 @@ struct LowerBoundTests {
     }
 
     @Test(
-        "never passes a threshold that its lower bound leaves open",
+        "a threshold fails if the lower bound can't decide it",
         arguments: [
             ("p99 > 5ms", false), ("p99 > 10s", false), ("p99 < 1ms", true), ("p50 > 5ms", false),
             ("put.p99 > 5ms", false), ("max > 3600s", false), ("errors > 10000", true), ("served_share < 50%", false),
@@ -175,7 +175,7 @@ struct LowerBoundTests {
         if text == "p99 > 10s" { #expect(result.words.contains("at least") && result.words.contains("fails")) }
     }
 
-    @Test("leaves a requirement unmet that its lower bound leaves open")
+    @Test("a requirement is unmet if the lower bound can't decide it")
     func requirements() throws {
         #expect(try !Threshold(parsing: "p99 < 10s").judge(try record(), as: .require).hasPassed)
         #expect(try Threshold(parsing: "p99 > 1s").judge(try record(), as: .require).hasPassed)

@@ -5,7 +5,7 @@ import Testing
 @testable import Harness
 @testable import Records
 
-@Suite("A trial is marked")
+@Suite("A trial's validity")
 struct ValidityTests {
     private func sound() throws -> TrialRecord {
         var record = try RecordExamples.record()
@@ -35,14 +35,14 @@ struct ValidityTests {
         return try JSONDecoder().decode(HostActivity.self, from: Data(text.utf8))
     }
 
-    @Test("valid where nothing is wrong")
+    @Test("a sound trial is valid")
     func valid() throws {
         let validity = try judged { _ in }
         #expect(validity.isValid)
         #expect(validity.notes.isEmpty, "\(validity.notes)")
     }
 
-    @Test("generator-limited where it woke late, or its loop was busy all the time; not where users were")
+    @Test("late wake-ups or a saturated loop make a trial generator-limited; busy users don't")
     func generatorLimited() throws {
         let late = try judged { $0.generator.wakeLateness = histogram(1_500_000) }
         #expect(!late.isValid && late.notes.contains { $0.hasPrefix("generator-limited: woke 15") })
@@ -56,7 +56,7 @@ struct ValidityTests {
         #expect(prompt.isValid)
     }
 
-    @Test("noisy host where the hypervisor takes processors, or other programs do while tasks wait")
+    @Test("steal time or contention from other programs marks a noisy host")
     func noisyHost() throws {
         let stolen = try judged {
             $0.hostActivity = try activity(total: 4_000, idle: 1_000, steal: 400, pressure: nil)
@@ -77,7 +77,7 @@ struct ValidityTests {
         #expect(try others(used: 400_000_000, waiting: 1_000_000_000).isValid, "the load itself fills the machine")
     }
 
-    @Test("not steady where throughput drifts, unless it was meant to")
+    @Test("unplanned drift in throughput marks a trial as not steady")
     func notSteady() throws {
         func drift(_ record: inout TrialRecord) {
             var timeline = Timeline(intervalNanoseconds: 100_000_000)
@@ -102,7 +102,7 @@ struct ValidityTests {
         }
     }
 
-    @Test("not valid where a server was lost, or it or the generator stood still, though no fault was planned")
+    @Test("an unplanned server loss or process stop invalidates a trial")
     func incidents() throws {
         let lost = try judged { $0.incidents = [IncidentRecord(node: 1, end: "it was killed by signal 9")] }
         #expect(!lost.isValid)
@@ -115,7 +115,7 @@ struct ValidityTests {
         #expect(try judged { $0.generator.stoppedNanoseconds = 0 }.isValid)
     }
 
-    @Test("not valid where a system never came back from a planned fault, and valid where it did")
+    @Test("a trial with a planned fault is valid only if the system recovers")
     func planned() throws {
         func afterFault(servedFor intervals: UInt64) throws -> Validity {
             try judged { record in
@@ -135,7 +135,7 @@ struct ValidityTests {
         #expect(try afterFault(servedFor: 20).isValid)
     }
 
-    @Test("with a note, and valid, where samples are too few for p99 or intervals for steadiness")
+    @Test("too few samples or intervals add a note but leave a trial valid")
     func tooFewSamples() throws {
         let few = try judged { record in
             record.operations = [OperationRecord(kind: "get", completed: 100, latency: LatencyHistogram())]
@@ -149,7 +149,7 @@ struct ValidityTests {
         #expect(short.isValid && short.notes.contains { $0.hasPrefix("too few samples: 0 intervals") })
     }
 
-    @Test("unbalanced where an operation is unaccounted for, with the sum in words")
+    @Test("an unaccounted operation marks a trial as unbalanced")
     func unbalanced() throws {
         let lost = try judged { $0.arrivals = ArrivalAccount(offered: 4_001, completed: 3_999, inFlightAtEnd: 1) }
         #expect(!lost.isValid)
@@ -157,7 +157,7 @@ struct ValidityTests {
         #expect(lost.notes.contains { $0.contains("1 unaccounted for") })
     }
 
-    @Test("by too many errors, by nothing completed, by values out of range, and by an interruption")
+    @Test("errors, no completions, out-of-range values and interruptions invalidate a trial")
     func others() throws {
         let failing = try judged { $0.arrivals = ArrivalAccount(offered: 4_000, completed: 3_900, timedOut: 100) }
         #expect(failing.notes.contains { $0.hasPrefix("errors: ") } && !failing.isValid)

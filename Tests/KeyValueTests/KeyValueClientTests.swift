@@ -16,7 +16,7 @@ private struct AbsentNode: ProtocolNode {
     var status: NodeStatus { NodeStatus(role: "absent", isLeader: false) }
 }
 
-/// A client with what it has asked for since the last look.
+/// A client and the effects of its latest step.
 private struct Bench {
     struct Sent: Equatable {
         var id: RequestID
@@ -72,7 +72,7 @@ private struct Bench {
         step(.response(response, to: id, from: NodeID(server)))
     }
 
-    /// Lets time pass to a moment, firing what comes due on the way; gathers what happens.
+    /// Advances time, fires the timers that come due and collects their effects.
     mutating func advance(to end: UInt64) {
         var allSent: [Sent] = []
         var allEnded: [String] = []
@@ -88,7 +88,7 @@ private struct Bench {
         ended = allEnded
     }
 
-    /// Lets 20 ms pass: the time after which what is held is tried again.
+    /// Advances time past the retry delay of 20 ms.
     mutating func retry() {
         advance(to: now + .milliseconds(25))
     }
@@ -142,7 +142,7 @@ struct KeyValueClientTests {
         #expect(next.server == 2)
     }
 
-    @Test("waits before it asks again where no leader is known or the redirect leads nowhere")
+    @Test("the client delays its retry if no leader is known or a redirect is invalid")
     func noLeader() throws {
         for refusal in [Refusal.noLeader, .redirect(NodeID(9))] {
             var bench = Bench()
@@ -157,7 +157,7 @@ struct KeyValueClientTests {
         }
     }
 
-    @Test("a redirect of a server to itself is no reason to hurry")
+    @Test("a server's redirect to itself isn't retried immediately")
     func selfRedirect() throws {
         var bench = Bench()
         let sent = try bench.invoke(1, put)
@@ -167,7 +167,7 @@ struct KeyValueClientTests {
         #expect(bench.sent.count == 1)
     }
 
-    @Test("a write whose connection ended may have happened, a read is asked again")
+    @Test("after a disconnection a write is indeterminate and a read is retried")
     func disconnected() throws {
         var bench = Bench()
         _ = try bench.invoke(1, put)
@@ -181,7 +181,7 @@ struct KeyValueClientTests {
         #expect(bench.ended == [], "an answer to the first sending is ignored")
     }
 
-    @Test("a connection to another server that ends is no matter")
+    @Test("a disconnection from another server has no effect")
     func otherDisconnected() throws {
         var bench = Bench()
         let sent = try bench.invoke(1, put)
@@ -201,7 +201,7 @@ struct KeyValueClientTests {
         #expect(bench.sent.map(\.server) == [1])
     }
 
-    @Test("past its time a sent operation is indeterminate, a held one failed")
+    @Test("on timeout a sent operation is indeterminate and an unsent one fails")
     func timeouts() throws {
         var bench = Bench()
         _ = try bench.invoke(1, put)
@@ -235,7 +235,7 @@ struct KeyValueClientTests {
     }
 
     @Test(
-        "refusals for good end the operation without effect",
+        "final refusals end the operation without effect",
         arguments: [
             (Refusal.overloaded, "overloaded"), (.rejected("no"), "rejected"), (.sessionExpired, "sessionExpired"),
         ])
@@ -298,7 +298,7 @@ struct KeyValueSessionClientTests {
         #expect(bench.ended == ["1 answered done"])
     }
 
-    @Test("what may have happened before is indeterminate when it is refused later")
+    @Test("a write that may have taken effect is indeterminate if its retry is refused")
     func refusedLater() throws {
         var (bench, _) = try opened()
         bench.step(.disconnected(NodeID(0)))
@@ -307,7 +307,7 @@ struct KeyValueSessionClientTests {
         #expect(bench.ended == ["1 indeterminate sessionExpired"])
     }
 
-    @Test("a write that was surely not applied in an expired session is sent in a new one, any other isn't")
+    @Test("only writes that were definitely not applied are retried in a new session")
     func expired() throws {
         var (bench, first) = try opened()
         bench.answer(.refused(.noLeader), to: first.id, from: 0)
@@ -324,7 +324,7 @@ struct KeyValueSessionClientTests {
         #expect(bench.ended == ["2 indeterminate sessionExpired"])
     }
 
-    @Test("a session that expired while its client only read costs the next write nothing but time")
+    @Test("a write succeeds after its idle session has expired")
     func expiredByReading() throws {
         var (bench, first) = try opened()
         bench.answer(.done, to: first.id, from: 0)
@@ -335,7 +335,7 @@ struct KeyValueSessionClientTests {
         #expect(bench.ended == ["2 answered done"])
     }
 
-    @Test("asks for a session where the leader is, and again when the connection ends")
+    @Test("a session request follows redirects and is retried after a disconnection")
     func sessionElsewhere() throws {
         var bench = Bench(usesSession: true)
         let opening = try bench.invoke(1, put)
@@ -350,7 +350,7 @@ struct KeyValueSessionClientTests {
         #expect(bench.ended.isEmpty)
     }
 
-    @Test("a server that doesn't answer a request for a session is given up for the next one")
+    @Test("a session request moves on to the next server if it gets no response")
     func silentServer() throws {
         var bench = Bench(usesSession: true)
         let opening = try bench.invoke(1, put)
@@ -367,7 +367,7 @@ struct KeyValueSessionClientTests {
         #expect(next.stamp?.session == SessionID(5), "the first session that was given stays")
     }
 
-    @Test("an operation that waits for its session in vain surely had no effect")
+    @Test("an operation that times out waiting for a session fails without effect")
     func noSession() throws {
         var bench = Bench(usesSession: true)
         _ = try bench.invoke(1, put)

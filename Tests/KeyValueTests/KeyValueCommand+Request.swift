@@ -3,7 +3,8 @@ import ByteCoding
 import ProtocolKit
 
 extension KeyValueCommand {
-    /// The command that a request codes, without its stamp; nil for the opening of a session and for what is malformed.
+    /// The command that a request encodes, without its stamp; nil for the opening of a session and for malformed
+    /// requests.
     init?(_ request: KeyValueRequest) {
         let command = request.payload.withUnsafeBytes { region -> KeyValueCommand? in
             guard let view = KeyValueView(region) else { return nil }

@@ -55,7 +55,7 @@ struct KeyValueRequestTests {
         #expect(try request(parsing: writer.readable) == original)
     }
 
-    @Test("a put that lies in memory as a request carries it is coded without a copy, and alike")
+    @Test("a put laid out as a request encodes to the same bytes without a copy")
     func laidOut() {
         let template = KeyValueRequest.putTemplate(keyBytes: 3, valueBytes: 4, filling: 7)
         let made = KeyValueRequest.put(key: "key", template: template) { $0[0] = 9 }
@@ -65,7 +65,7 @@ struct KeyValueRequestTests {
         guard case .put(let key, let value) = made else { return }
         func address(_ bytes: Bytes) -> UnsafeRawPointer? { bytes.withUnsafeBytes(\.baseAddress) }
         #expect(address(KeyValueRequest(made).payload).map { $0 + 5 } == address(key))
-        // Neighbours that are no request: another tag, another length, or not neighbours at all.
+        // Slices that don't form a request: wrong tag, wrong length, or not adjacent.
         let whole = Bytes([CommandTag.put, 3, 0, 0, 0] + Array("keyvalue".utf8))
         let mixed: [(Bytes, Bytes)] = [
             (whole[5..<7], whole[7..<13]), (whole[6..<8], whole[8..<13]), (key, whole[8..<13]), (value, key),
@@ -76,7 +76,7 @@ struct KeyValueRequestTests {
         }
     }
 
-    @Test("a get of a key that lies in memory as a request carries it is coded without a copy, and alike")
+    @Test("a get laid out as a request encodes to the same bytes without a copy")
     func laidOutGet() {
         var memory: [UInt8] = [CommandTag.get]
         let start = KeyValueRequest.layOutGet(in: &memory) { $0 += Array("key".utf8) }
@@ -88,14 +88,14 @@ struct KeyValueRequestTests {
         #expect(address(coded.payload).map { $0 + 5 } == address(key))
         let names = KeyNames.of(.register, count: 20)
         #expect(address(KeyValueRequest(.get(key: names[17])).payload).map { $0 + 5 } == address(names[17]))
-        // A part of the key, what stands before it, and a key after another tag.
+        // A part of the key, the bytes before it, and a key after another tag.
         let other = Bytes([CommandTag.put, 3, 0, 0, 0] + Array("key".utf8))
         for key in [whole[start..<start + 2], whole[start + 1..<whole.count], whole[0..<start], other[5..<8]] {
             #expect(KeyValueCommand(KeyValueRequest(.get(key: key))) == .get(key: key))
         }
     }
 
-    @Test("key names are the same whether kept or made", arguments: [KeyValueNaming.Space.register, .counter, .list])
+    @Test("cached and generated key names agree", arguments: [KeyValueNaming.Space.register, .counter, .list])
     func names(space: KeyValueNaming.Space) {
         let names = KeyNames.of(space, count: 1_200)
         for number in [0, 9, 10, 99, 100, 999, 1_199, 1_200, 54_321] {
@@ -115,7 +115,7 @@ struct KeyValueRequestTests {
         #expect(read.isRead)
     }
 
-    @Test("words of Redis mean what they do there")
+    @Test("Redis commands keep their meaning")
     func words() throws {
         #expect(try request("INCR", "n") == KeyValueRequest(.increment(key: "n", by: 1)))
         #expect(try request("decr", "n") == KeyValueRequest(.increment(key: "n", by: -1)))
@@ -124,7 +124,7 @@ struct KeyValueRequestTests {
     }
 
     @Test(
-        "what isn't a command is refused",
+        "an invalid command is refused",
         arguments: [
             ["NOSUCH"], ["GET"], ["GET", "a", "b"], ["SET", "k"], ["SET", "k", "v", "EX"], ["DEL"], ["DEL", "a", "b"],
             ["CAS", "k", "v"], ["SETNX", "k"], ["APPEND", "k"], ["INCR"], ["INCR", "n", "1"], ["INCRBY", "n"],
@@ -216,7 +216,7 @@ struct RefusalTests {
     }
 
     @Test(
-        "read back as written",
+        "a refusal survives encoding",
         arguments: [
             Refusal.redirect(NodeID(2)), .noLeader, .overloaded, .sessionExpired, .rejected("value is not an integer"),
         ])

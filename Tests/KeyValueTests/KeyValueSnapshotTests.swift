@@ -60,7 +60,7 @@ struct KeyValueSnapshotTests {
         }
     }
 
-    @Test("a restored store equals the one it was taken of", arguments: [1, 10, 100, 4_096, 1 << 20])
+    @Test("a restored store equals the original", arguments: [1, 10, 100, 4_096, 1 << 20])
     func roundTrip(bytes: Int) throws {
         let replica = filled()
         let pieces = chunks(replica.store.snapshot(), bytes: bytes)
@@ -69,7 +69,7 @@ struct KeyValueSnapshotTests {
         expectEqual(try restored(pieces), replica.store)
     }
 
-    @Test("a snapshot is frozen while the store goes on")
+    @Test("a snapshot is unaffected by later writes")
     func frozen() throws {
         var replica = filled()
         let before = replica.store

@@ -7,7 +7,7 @@ import Workload
 @testable import ProtocolKit
 
 extension KeyValueJudge {
-    /// Takes down an operation by its command.
+    /// Records an operation by its command.
     fileprivate mutating func record(
         client: Int, user: Int, operation: KeyValueCommand, completion: Completion<KeyValueResponse>, sent: UInt64,
         received: UInt64
@@ -50,7 +50,7 @@ struct KeyValueSourceTests {
         #expect(draw(4, try options(mix), 500) != one)
     }
 
-    @Test("with a prefix names no key without it, and all that it may write is in the list of removals")
+    @Test("all keys carry the prefix, and the removals cover them")
     func prefixed() throws {
         var options = try options("get=30,put=30,delete=5,cas=15,increment=10,append=10", keys: 20)
         let plain = draw(3, options, 500).map(KeyValueNote.init)
@@ -73,7 +73,7 @@ struct KeyValueSourceTests {
         #expect(draw(3, options, 500).map(KeyValueNote.init) == plain)
     }
 
-    @Test("no two written values are the same, whoever writes them", arguments: [16, 100])
+    @Test("written values are unique across users", arguments: [16, 100])
     func distinct(size: Int) throws {
         let options = try options("put=40,cas=30,append=30", sizes: .uniform(1...size))
         var identities = Set<UInt64>()
@@ -102,7 +102,7 @@ struct KeyValueSourceTests {
         #expect(counts[2] + counts[3] + counts[5] == 0)
     }
 
-    @Test("what a source keeps of an operation is what can be read out of its command", arguments: [32, 4])
+    @Test("a source's note matches the note derived from its command", arguments: [32, 4])
     func notes(size: Int) throws {
         let mix = "get=30,put=30,delete=5,cas=15,increment=10,append=10"
         var source = KeyValueSource(user: 3, users: 8, options: try options(mix, sizes: .fixed(size)))
@@ -180,7 +180,7 @@ struct KeyValueNamingTests {
         }
     }
 
-    @Test("a value is known again by its identity, whatever its size", arguments: [0, 16, 17, 300])
+    @Test("a value's identity is recovered at any size", arguments: [0, 16, 17, 300])
     func identity(size: Int) {
         for identity: UInt64 in [1, 0xABCDEF, ValueIdentity.largestWritten] {
             let value = KeyValueNaming.value(identity: identity, size: size)
@@ -198,7 +198,7 @@ struct KeyValueNamingTests {
         #expect(both != KeyValueNaming.identity(of: Bytes(two.array + one.array), isCounter: false))
     }
 
-    @Test("what nobody can have written is foreign, and no answer of a server traps")
+    @Test("values that no load writes are foreign and never trap")
     func foreign() {
         let values: [Bytes] = [
             "", "hello", "0000000000000000", "00000000000000zz", "0000000000000001x", "ffffffffffffffff",
@@ -255,7 +255,7 @@ struct KeyValueJudgeTests {
         #expect(verdict(try history(reading: identity))?.isViolated == true)
     }
 
-    @Test("says what the clients were given, whatever was promised")
+    @Test("the judge reports the observed consistency regardless of the promise")
     func consistency() throws {
         let stale = try history(reading: 1)
         let verdicts = stale.verdicts(budgetNanoseconds: .seconds(20))

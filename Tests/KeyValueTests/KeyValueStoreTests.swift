@@ -50,7 +50,7 @@ struct KeyValueStoreTests {
         #expect(replica.store.count == 0)
     }
 
-    @Test("compare-and-set changes only what is as expected")
+    @Test("compare-and-set writes only if the expected value matches")
     func compareAndSet() {
         var replica = Replica()
         #expect(replica.apply(.compareAndSet(key: "k", expected: "a", value: "b")) == .integer(0))
@@ -64,7 +64,7 @@ struct KeyValueStoreTests {
         #expect(replica.get("k") == .value("b"))
     }
 
-    @Test("increments start at zero and refuse what isn't an integer or would overflow")
+    @Test("increments start at zero and refuse non-integers and overflow")
     func increment() {
         var replica = Replica()
         #expect(replica.apply(.increment(key: "n", by: 5)) == .integer(5))
@@ -94,7 +94,7 @@ struct KeyValueStoreTests {
         #expect(replica.store.digest == digest)
     }
 
-    @Test("the digest follows the contents, not the way to them")
+    @Test("the digest depends on the contents, not on their history")
     func digest() {
         var one = Replica()
         var other = Replica()
@@ -128,7 +128,7 @@ struct KeyValueSessionTests {
         #expect(replica.get("n") == .value("3"))
     }
 
-    @Test("a refusal, too, is kept for the same command")
+    @Test("a repeated command gets its cached refusal")
     func refusals() {
         var replica = Replica()
         let session = replica.openSession()
@@ -140,7 +140,7 @@ struct KeyValueSessionTests {
         #expect(replica.get("n") == .absent)
     }
 
-    @Test("two sessions number their commands apart")
+    @Test("two sessions number their commands independently")
     func apart() {
         var replica = Replica()
         let one = replica.openSession()
@@ -162,7 +162,7 @@ struct KeyValueSessionTests {
         #expect(replica.get("n") == .value("6"))
     }
 
-    @Test("a command can't acknowledge itself away")
+    @Test("a command can't acknowledge its own answer")
     func selfAcknowledged() {
         var replica = Replica()
         let session = replica.openSession()
@@ -220,14 +220,14 @@ struct KeyValueSessionTests {
         #expect(replica.store.replicatedMilliseconds == 5_000)
     }
 
-    @Test("a session nobody opened is refused")
+    @Test("an unknown session is refused")
     func unknown() {
         var replica = Replica()
         #expect(replica.apply(increment, in: SessionID(7), 1) == .refused(.sessionExpired))
         #expect(replica.get("n") == .absent)
     }
 
-    @Test("there are only so many sessions")
+    @Test("the number of sessions is limited")
     func tooMany() {
         var table = SessionTable<KeyValueResponse>()
         for index in 1...SessionLimits.sessions {

@@ -57,7 +57,7 @@ struct KeyValueTableTests {
         _ = run(seed: seed, keys: 20 * Int(seed), steps: 3_000, check: true)
     }
 
-    @Test("its order follows from its history alone")
+    @Test("the order of items is deterministic")
     func order() {
         let one = run(seed: 5, keys: 200, steps: 2_000, check: false)
         let other = run(seed: 5, keys: 200, steps: 2_000, check: false)
@@ -65,7 +65,7 @@ struct KeyValueTableTests {
         #expect(one.items.map(\.key) == other.items.map(\.key))
     }
 
-    @Test("items stand in order of insertion, a removed one's place taken by the last")
+    @Test("items are in insertion order, and the last one replaces a removed one")
     func places() {
         var table = KeyValueTable()
         for key: Bytes in ["a", "b", "c", "d"] {
@@ -79,7 +79,7 @@ struct KeyValueTableTests {
         #expect(find(table, "b") == nil)
     }
 
-    @Test("keys with the same hash are told apart, also around the end of the index")
+    @Test("colliding keys stay distinct, even when probing wraps around")
     func collisions() {
         var table = KeyValueTable()
         let keys = (0..<40).map { Bytes("k\($0)") }

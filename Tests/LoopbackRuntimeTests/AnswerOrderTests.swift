@@ -71,7 +71,7 @@ struct AnswerOrderTests {
         #expect(output.replacing(">2\r\n$6\r\nnotice\r\n", with: "!") == "!a0;1;!b!c2;3;")
     }
 
-    @Test("notices wait up to a bound")
+    @Test("the queue of notices is bounded")
     func manyNotices() async throws {
         let taken = try await connection { connection in
             _ = connection.beginRequest()
@@ -82,14 +82,14 @@ struct AnswerOrderTests {
         #expect(taken == ClientBounds.inFlight)
     }
 
-    @Test("a second answer and one to no request are ignored")
+    @Test("duplicate and unsolicited answers are ignored")
     func ignored() async throws {
         let outputs = try await outputs(count: 3, order: [0, 0, 2, 3, 99, 0, 1, 1, 2])
         #expect(outputs.last == "0;1;2;")
         #expect(outputs[5] == "0;")
     }
 
-    @Test("what waits for tickets leaves in the order it came, when its ticket is durable")
+    @Test("held effects are released in order once their tickets are durable")
     func held() {
         var held = DueQueue<Int>()
         func pop(_ durable: UInt64) -> [Int] {

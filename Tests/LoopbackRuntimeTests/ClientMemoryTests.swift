@@ -28,9 +28,9 @@ extension ControlConnection {
     }
 }
 
-@Suite("What clients cost a node's memory", .timeLimit(.minutes(20)))
+@Suite("A node's memory for clients", .timeLimit(.minutes(20)))
 struct ClientMemoryTests {
-    @Test("answers that aren't read wait without a copy of their values, and others are served")
+    @Test("unread answers don't copy their values or block other clients")
     func silentReader() async throws {
         let (owed, buffers, answer) = try await withNode { address in
             let other = try ControlConnection(to: address)
@@ -65,7 +65,7 @@ struct ClientMemoryTests {
         #expect(answers.last == .bulk(Bytes(after)))
     }
 
-    @Test("a long request's buffer is given back")
+    @Test("a long request's buffer is freed")
     func givenBack() async throws {
         let buffers = try await withNode { address in
             let other = try ControlConnection(to: address)
@@ -75,7 +75,7 @@ struct ClientMemoryTests {
         #expect((0...4 << 20).contains(buffers), "\(buffers)")
     }
 
-    @Test("a client that keeps too much of what was overwritten from being freed is dropped when it stands still")
+    @Test("a stalled client that retains too many values is dropped")
     func values() async throws {
         var bounds = ClientMemoryBounds()
         bounds.valueBytes = 20 << 20
@@ -123,7 +123,7 @@ struct ClientMemoryTests {
         #expect(count == 4_000)
     }
 
-    @Test("many clients that each keep within their own bounds keep within the node's", arguments: [false, true])
+    @Test("the node's total limit holds with many small clients", arguments: [false, true])
     func manyClients(sendsHalfRequests: Bool) async throws {
         var bounds = ClientMemoryBounds()
         bounds.bufferBytes = 2 << 20
@@ -140,7 +140,7 @@ struct ClientMemoryTests {
                 if place % 10 == 9 { peak = max(peak, try other.number("client_buffer_bytes")) }
                 return client
             }
-            // Requests longer than what a connection may keep now still get through, as short ones do.
+            // Both short requests and those above the current per-connection limit still succeed.
             let answer = try other.ask(["INCR", "n"], timeoutNanoseconds: .seconds(20))
             try other.set("long", String(repeating: "l", count: 1_000_000))
             let long = try other.ask(["GET", "long"], timeoutNanoseconds: .seconds(20))
@@ -152,7 +152,8 @@ struct ClientMemoryTests {
             withExtendedLifetime(clients) {}
             return (peak, areDropped, answer, long)
         }
-        // Each connection may have a small part beside. Unbounded, they take 25 MB for requests, 100 MB for answers.
+        // Each connection may use a little on top of the limit. Unbounded, they take 25 MB for requests, 100 MB for
+        // answers.
         #expect(peak < 16 << 20, "\(peak)")
         #expect(areDropped)
         #expect(answer == .integer(1))

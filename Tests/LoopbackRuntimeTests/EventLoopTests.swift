@@ -17,7 +17,7 @@ private final class Gathered: @unchecked Sendable {  // confined to the loop's q
 
 @Suite("Event loop", .timeLimit(.minutes(20)))
 struct EventLoopTests {
-    @Test("runs what many threads ask for, all of it, each thread's in order")
+    @Test("closures from many threads all run, in each thread's order")
     func perform() async throws {
         let loop = try EventLoop(label: "test.perform")
         let gathered = Gathered()
@@ -67,7 +67,7 @@ struct EventLoopTests {
         try await onThread { loop.queue.sync { loop.stop() } }
     }
 
-    @Test("a turn ends after what was ready has run")
+    @Test("a pass ends after all ready work has run")
     func turns() async throws {
         let loop = try EventLoop(label: "test.turns")
         let gathered = Gathered()
@@ -84,7 +84,7 @@ struct EventLoopTests {
         try await onThread { loop.queue.sync { loop.stop() } }
     }
 
-    @Test("answers what it is asked, in the midst of its work and when it is stopped")
+    @Test("a loop answers queries both while busy and after it has stopped")
     func asked() async throws {
         let loop = try EventLoop(label: "test.asked")
         let gathered = Gathered()
@@ -113,7 +113,7 @@ struct EventLoopTests {
             } >= later)
     }
 
-    @Test("what is asked of a stopped loop is dropped, and touches no file that has its descriptors' numbers")
+    @Test("a stopped loop drops work and never writes to a reused descriptor")
     func stopped() async throws {
         let loop = try EventLoop(label: "test.stopped")
         let folder = TemporaryFolder()
@@ -139,7 +139,7 @@ struct EventLoopTests {
 
 @Suite("Channels and connections that fail")
 struct FailedConnectionTests {
-    /// How often a descriptor was closed behind its owner's back while `body` ran many times beside others that open.
+    /// Counts the descriptors of another thread that were wrongly closed while `body` ran repeatedly.
     private func lostDescriptors(_ body: @escaping @Sendable () -> Void) async throws -> Int {
         let isDone = Flag()
         async let lost = onThread {
@@ -190,7 +190,7 @@ private final class Flag: Sendable {
 
 @Suite("Addresses")
 struct SocketAddressTests {
-    @Test("read back as written", arguments: ["127.0.0.1:7000", "0.0.0.0:0", "10.1.2.3:65535"])
+    @Test("an address survives parsing and formatting", arguments: ["127.0.0.1:7000", "0.0.0.0:0", "10.1.2.3:65535"])
     func roundTrip(text: String) throws {
         #expect(try SocketAddress(parsing: text).description == text)
     }
@@ -201,7 +201,7 @@ struct SocketAddressTests {
     }
 
     @Test(
-        "what isn't one is refused",
+        "a malformed address is refused",
         arguments: ["", "127.0.0.1", "127.0.0.1:", ":80", "127.0.0.1:65536", "127.0.0.1:x", "nowhere:80", "1.2.3:4"])
     func invalid(text: String) {
         #expect(throws: RuntimeError.invalidAddress(text)) { try SocketAddress(parsing: text) }

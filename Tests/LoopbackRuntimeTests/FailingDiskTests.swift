@@ -11,7 +11,7 @@ import Testing
 /// others, "Can Applications Recover from fsync Failures?", ATC 2020).
 @Suite("A disk that fails", .timeLimit(.minutes(20)))
 struct FailingDiskTests {
-    /// A number of several sectors' length.
+    /// A number padded to the length of several sectors.
     private func text(_ number: Int64) -> String {
         let digits = "\(number)"
         return String(repeating: "0", count: 3000 - digits.count) + digits
@@ -59,7 +59,7 @@ struct FailingDiskTests {
     }
 
     @Test(
-        "halts its node, which acknowledges nothing that isn't there afterwards",
+        "a disk failure halts the node without losing acknowledged writes",
         arguments: [
             (LogFaults(writesUntilFull: 20), Durability.synced, "No space"),
             (LogFaults(writesUntilFull: 20), .buffered, "No space"),
@@ -75,7 +75,7 @@ struct FailingDiskTests {
             "\(acknowledged) were acknowledged, \(found) is there")
     }
 
-    @Test("halts a node that can be restarted in the same process")
+    @Test("a node halted by a disk failure can restart in the same process")
     func restarted() async throws {
         let folder = TemporaryFolder()
         var configuration = NodeConfiguration(

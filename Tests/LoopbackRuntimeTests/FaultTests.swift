@@ -11,7 +11,7 @@ struct FaultTests {
         nodes.first { (try? cluster.info(of: $0))?["is_leader"] == "1" }
     }
 
-    @Test("a leader that is cut off is replaced by the others, and gives way when the cut is healed")
+    @Test("a partitioned leader is replaced, and steps down when the partition heals")
     func partition() async throws {
         let system = try RaftSystem(options: VariantOptions())
         let (isReplaced, isWhole, links) = try await onCluster(of: system, .inMemory(nodes: 3, cluster: 21)) {
@@ -36,7 +36,7 @@ struct FaultTests {
         #expect(isWhole)
     }
 
-    @Test("what only the simulator can do is refused in words")
+    @Test("unsupported faults are refused with an explanation")
     func unsupported() async throws {
         let system = try UnreplicatedSystem(options: VariantOptions())
         let errors = try await onCluster(of: system, .inMemory(nodes: 1, cluster: 22)) { cluster in
@@ -55,7 +55,7 @@ struct FaultTests {
     }
 
     @Test(
-        "the words of a cut are read back", arguments: [PeerCut.none, PeerCut(sendingTo: [1, 2], receivingFrom: [0])])
+        "a cut survives its control line", arguments: [PeerCut.none, PeerCut(sendingTo: [1, 2], receivingFrom: [0])])
     func words(cut: PeerCut) {
         #expect(PeerCut(words: cut.words.split(separator: " ")) == cut)
     }

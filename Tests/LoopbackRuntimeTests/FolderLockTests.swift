@@ -6,7 +6,7 @@ import Testing
 
 @Suite("The lock of a log's folder")
 struct FolderLockTests {
-    @Test("a second log on a folder is refused and told who holds it, until the first is closed")
+    @Test("a folder in use is refused with its holder's name until it is released")
     func second() throws {
         let bench = LogBench()
         let first = try bench.open()
@@ -23,7 +23,7 @@ struct FolderLockTests {
         #expect(try bench.recovered().records.count == 1)
     }
 
-    @Test("is free once it is released, though a process that is being started has a copy of its descriptor")
+    @Test("a released lock is free even if a child process has a copy of its descriptor")
     func copied() throws {
         let folder = TemporaryFolder()
         let lock = try FolderLock(folder: folder.path, holder: "a test")

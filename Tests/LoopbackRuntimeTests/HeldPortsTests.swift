@@ -6,7 +6,7 @@ import Testing
 
 @Suite("The ports of a node that is down")
 struct HeldPortsTests {
-    @Test("are found taken by others, and free by the node itself")
+    @Test("a held port is unavailable to others but available to its node")
     func held() throws {
         let (first, address) = try Socket.listen(on: SocketAddress(host: "127.0.0.1", port: 0))
         #expect(Socket.hold(address) == nil, "something listens there")

@@ -5,7 +5,7 @@ import Testing
 
 @testable import LoopbackRuntime
 
-/// A node's log folder, opened and looked at.
+/// A node's log folder, with helpers to open and inspect it.
 struct LogBench {
     static let identity = LogFormat.Identity(cluster: 7, node: 1)
     let folder = TemporaryFolder()
@@ -32,7 +32,7 @@ struct LogBench {
         return log.recovered
     }
 
-    /// The error of a start on the log; nil where the log is accepted.
+    /// The error of a start on the log; nil if the log is accepted.
     var refusal: RuntimeError? {
         do throws(RuntimeError) {
             _ = try recovered()
@@ -42,7 +42,7 @@ struct LogBench {
         }
     }
 
-    /// Forgets how far the log went, so that a cut can be one that a crash has made.
+    /// Resets the synced mark, so that a truncation looks like the result of a crash.
     func forgetEnd() throws {
         _ = try SyncedMark(folder: folder.path, synced: .beginning, written: .beginning, isSynced: false)
     }

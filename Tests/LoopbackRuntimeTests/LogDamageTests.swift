@@ -66,7 +66,7 @@ struct LogDamageTests {
         #expect(try bench.recovered().records.count == 2)
     }
 
-    @Test("a flipped bit in a record in the middle is refused with path and place")
+    @Test("a flipped bit in a record in the middle is refused with path and offset")
     func middle() throws {
         let (bench, contents, offsets) = try written([20, 30, 40])
         for place in offsets[0]..<offsets[1] {
@@ -90,7 +90,7 @@ struct LogDamageTests {
         }
     }
 
-    @Test("a byte behind the last record is refused in its sector, and dropped in a later one as a torn batch's")
+    @Test("a stray byte is refused in the last record's sector, and dropped as a torn batch in a later one")
     func stray() throws {
         let (bench, contents, offsets) = try written([20, 30, 40])
         var stray = contents
@@ -103,7 +103,7 @@ struct LogDamageTests {
         #expect(try bench.recovered().records.count == 3)
     }
 
-    @Test("whatever sectors of the batch under way a power cut lets through, the log starts", arguments: UInt64(1)...60)
+    @Test("the log recovers from a power cut that keeps any sectors of the last batch", arguments: UInt64(1)...60)
     func powerCut(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let bench = LogBench()
@@ -132,7 +132,7 @@ struct LogDamageTests {
         #expect(try bench.recovered().records.count == found.count + 1)
     }
 
-    @Test("a sector that is missing or exchanged before the last batch is refused, though the end is forgotten")
+    @Test("a missing or swapped sector before the last batch is refused even without the synced mark")
     func syncedSectors() throws {
         let bench = LogBench()
         let log = try bench.open(durability: .synced)
@@ -159,7 +159,7 @@ struct LogDamageTests {
         }
     }
 
-    @Test("a record in a segment that others follow can't be torn")
+    @Test("a torn record in a closed segment is refused")
     func closedSegment() throws {
         let (bench, contents, offsets) = try written([20, 30, 1500])
         try bench.session { $0.append(LogBench.record(4)) }
@@ -205,7 +205,7 @@ struct LogDamageTests {
         }
     }
 
-    @Test("a segment whose header never reached the disk is made anew")
+    @Test("a segment whose header never reached the disk is recreated")
     func emptySegment() throws {
         let (bench, _, _) = try written([20, 30, 40])
         try bench.overwrite(bench.path(2), [UInt8](repeating: 0, count: 4096))
@@ -276,7 +276,7 @@ struct LogDamageTests {
         }
     }
 
-    @Test("names that aren't segments' are left alone, and one that can't be is refused")
+    @Test("unrelated files are ignored, and an impossible segment number is refused")
     func names() throws {
         let (bench, _, _) = try written([20, 30, 40])
         try bench.overwrite("\(bench.folder.path)/wal-notes", [1])
@@ -363,7 +363,7 @@ struct SnapshotFileTests {
         #expect(!(try LogFolder.names(in: folder.path).contains("snapshot.part")))
     }
 
-    @Test("beginning anew gives up what was begun")
+    @Test("beginning a snapshot discards the uncommitted one")
     func anew() throws {
         let writing = file()
         try writing.begin(mark, number: 1)

@@ -5,8 +5,8 @@ import Testing
 
 @testable import LoopbackRuntime
 
-/// Damage that leaves files which are sound in themselves: records, segments or snapshots that are simply gone.
-@Suite("A log that lost what it held")
+/// Damage that leaves each file valid in itself: missing records, segments or snapshots.
+@Suite("A log that has lost data")
 struct LostRecordsTests {
     enum Loss: CaseIterable {
         case cut, emptied, zeroed, deleted
@@ -21,7 +21,7 @@ struct LostRecordsTests {
         }
     }
 
-    /// The file that a start misses something in, or nil where the log is accepted.
+    /// The file in which recovery finds data missing; nil if the log is accepted.
     private func lossyFile(_ bench: LogBench) -> String? {
         switch bench.refusal {
         case nil: return nil
@@ -42,7 +42,7 @@ struct LostRecordsTests {
     }
 
     @Test(
-        "is refused after a clean stop, whatever became of its last segment", arguments: Loss.allCases,
+        "any loss in the last segment is detected after a clean stop", arguments: Loss.allCases,
         [Durability.buffered, .synced])
     func lastSegment(loss: Loss, durability: Durability) throws {
         for sessions in 1...2 {
@@ -59,7 +59,7 @@ struct LostRecordsTests {
     }
 
     @Test(
-        "is refused after a crash, and accepted when the crash took nothing", arguments: [Durability.buffered, .synced])
+        "a loss is detected after a crash, and an intact log is accepted", arguments: [Durability.buffered, .synced])
     func afterCrash(durability: Durability) throws {
         let bench = LogBench()
         let log = try bench.open(durability: durability)
@@ -74,7 +74,7 @@ struct LostRecordsTests {
         }
     }
 
-    @Test("is refused where a segment that others follow ends early, though at the end of a record")
+    @Test("a closed segment truncated at a record boundary is refused")
     func earlierSegment() throws {
         let bench = LogBench()
         try bench.session { log in for index in UInt64(1)...5 { log.append(LogBench.record(index)) } }
@@ -88,7 +88,7 @@ struct LostRecordsTests {
         #expect(reason.contains("ends at byte \(end)"))
     }
 
-    @Test("is refused where its first segment is gone and no later one has entries")
+    @Test("a missing first segment is detected even if no later one has entries")
     func firstSegment() throws {
         let bench = LogBench()
         try bench.session { log in for index in UInt64(1)...5 { log.append(LogBench.record(index)) } }
@@ -101,17 +101,17 @@ struct LostRecordsTests {
         #expect(reason.contains("first segments are missing"))
     }
 
-    @Test("is refused where only a segment without records is left")
+    @Test("a log with only an empty segment left is refused")
     func emptySegment() throws {
         let bench = LogBench()
         try bench.session { $0.append(LogBench.record(1)) }
-        // As a start that was killed leaves it.
+        // A node killed during start-up leaves such a segment.
         try bench.overwrite(bench.path(2), [UInt8](repeating: 0, count: 4096))
         unlink(bench.path(1))
         #expect(lossyFile(bench) == bench.path(1))
     }
 
-    @Test("is refused where the mark of its end is gone or damaged")
+    @Test("a missing or damaged synced mark is refused")
     func mark() throws {
         let bench = LogBench()
         try bench.session { $0.append(LogBench.record(1)) }
@@ -130,7 +130,7 @@ struct LostRecordsTests {
         #expect(try bench.recovered().records.count == 1)
     }
 
-    @Test("is refused where its snapshot is gone, or an older one is in its place", arguments: [true, false])
+    @Test("a missing or outdated snapshot is refused", arguments: [true, false])
     func snapshot(discards: Bool) throws {
         let bench = LogBench()
         let path = "\(bench.folder.path)/snapshot"
@@ -157,7 +157,7 @@ struct LostRecordsTests {
         #expect(try bench.recovered().snapshotNumber == 2, "every segment says so anew")
     }
 
-    @Test("starts where the machine was restarted and took what was only written")
+    @Test("a log recovers after a reboot has lost its unsynced writes")
     func restartedMachine() throws {
         let bench = LogBench()
         try bench.session { log in for index in UInt64(1)...5 { log.append(LogBench.record(index)) } }
@@ -165,7 +165,7 @@ struct LostRecordsTests {
         #expect(try bench.recovered().records.isEmpty)
     }
 
-    @Test("starts again wherever a start was cut off", arguments: [Durability.buffered, .synced])
+    @Test("a log recovers from a crash at any point of start-up", arguments: [Durability.buffered, .synced])
     func interruptedStart(durability: Durability) throws {
         let bench = LogBench()
         try bench.session(durability: durability) { log in
@@ -210,7 +210,7 @@ struct LogReplacementTests {
             replaces: true)
     }
 
-    @Test("remembers nothing, says so until it has stored something, and keeps the old files aside")
+    @Test("a replacement starts empty, stays flagged until its first write, and keeps the old files")
     func replaced() throws {
         let bench = LogBench()
         for _ in 0..<3 { try bench.session { $0.writeHardState("promises") } }
@@ -237,7 +237,7 @@ struct LogReplacementTests {
         #expect(try LogFolder.names(in: bench.folder.path).contains("replaced-2"))
     }
 
-    @Test("overwrites no files that are aside, though the first of them were removed")
+    @Test("a replacement never overwrites saved files, even if the oldest were removed")
     func removed() throws {
         let bench = LogBench()
         for _ in 0..<2 { try replace(bench).close() }
@@ -250,7 +250,7 @@ struct LogReplacementTests {
         withExtendedLifetime(elsewhere) {}
     }
 
-    @Test("goes on at the next start if it was cut off")
+    @Test("an interrupted replacement resumes at the next start")
     func interrupted() throws {
         let bench = LogBench()
         try bench.session { $0.writeHardState("promises") }

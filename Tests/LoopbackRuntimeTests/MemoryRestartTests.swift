@@ -5,13 +5,13 @@ import Testing
 
 @testable import LoopbackRuntime
 
-/// A node that keeps everything in memory has forgotten its promises when it starts again, and must be told so: it could
-/// vote twice in a term otherwise.
+/// A node that keeps everything in memory has forgotten its promises when it starts again, and must be told so: it
+/// could vote twice in a term otherwise.
 @Suite("A node restarted in memory", .timeLimit(.minutes(20)), .serialized)
 struct MemoryRestartTests {
     private static let configuration = NodeConfiguration.inMemory(nodes: 3, cluster: 31)
 
-    @Test("is given its vote in raft again by a change of the membership, and then a part of every quorum")
+    @Test("raft readmits a restarted node as a voter through a membership change")
     func raft() async throws {
         let system = try RaftSystem(options: VariantOptions())
         let (isAdmitted, answer) = try await onCluster(of: system, Self.configuration) { cluster in
@@ -34,7 +34,7 @@ struct MemoryRestartTests {
         #expect(answer == .integer(2))
     }
 
-    @Test("keeps copies and never votes again in systems that have no way to readmit it")
+    @Test("a restarted node replicates but never votes in systems that can't readmit it")
     func neverVotes() async throws {
         let paxos = try await roleAfterRestart(try MultiPaxosSystem(options: VariantOptions()))
         #expect(paxos == "learner")
@@ -52,7 +52,7 @@ struct MemoryRestartTests {
         }
     }
 
-    @Test("begins anew where it is the only node")
+    @Test("a single-node cluster starts afresh")
     func alone() async throws {
         let system = try RaftSystem(options: VariantOptions())
         let answers = try await onCluster(of: system, .inMemory(nodes: 1, cluster: 31)) { cluster in
@@ -65,7 +65,7 @@ struct MemoryRestartTests {
         #expect(answers == [.ok, .ok])
     }
 
-    @Test("leaves every other replicated system serving, whichever node it is")
+    @Test("the other replicated systems keep serving when their leader restarts")
     func others() async throws {
         try await serves(try ZabSystem(options: VariantOptions()))
         try await serves(try ABDSystem(options: VariantOptions()))

@@ -17,7 +17,7 @@ private enum Scripts {
     /// Port 1 of the loopback is reserved, and nothing listens there.
     static let ready = "echo ready 127.0.0.1:1 127.0.0.1:1; "
 
-    /// Looks at a cluster until a condition holds.
+    /// Polls a cluster until a condition holds.
     static func waitFor(_ cluster: ProcessCluster, _ condition: ([NodeIncident]) -> Bool) {
         while !condition(cluster.incidents()) { Pause.milliseconds(5) }
     }
@@ -30,7 +30,7 @@ private enum Scripts {
 
 @Suite("A cluster's parent process", .timeLimit(.minutes(20)))
 struct NodeIncidentTests {
-    @Test("reads from the status of wait(2) what happened to a child")
+    @Test("the status of wait(2) is decoded")
     func statuses() {
         #expect(ProcessChange(status: 0xFFFF) == .continued)
         #expect(ProcessChange(status: SIGSTOP << 8 | 0x7F) == .stopped)
@@ -95,16 +95,16 @@ struct NodeIncidentTests {
         }
     }
 
-    @Test("kills nodes that don't end when they are told to, all at the same time")
+    @Test("nodes that ignore a stop request are killed concurrently")
     func stubborn() async throws {
         try await onThread {
             let cluster = try Scripts.cluster(Scripts.ready + "exec sleep 1000", count: 3)
             let processes = cluster.processes
-            // One that is stopped doesn't notice anything.
+            // A stopped process doesn't notice the request.
             kill(processes[0], SIGSTOP)
             let start = MonotonicClock.now()
             cluster.stop(withinNanoseconds: 100_000_000)
-            // One after the other took 10 s each.
+            // Stopping them sequentially used to take 10 s each.
             #expect(MonotonicClock.now() - start < 25_000_000_000)
             for process in processes { #expect(kill(process, 0) != 0) }
         }

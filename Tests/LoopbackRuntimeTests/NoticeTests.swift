@@ -18,7 +18,7 @@ private func withNode<Value: Sendable>(
     }
 }
 
-@Suite("Messages that no request asked for", .timeLimit(.minutes(20)))
+@Suite("Unsolicited notices", .timeLimit(.minutes(20)))
 struct NoticeTests {
     @Test(
         "HELLO chooses the protocol as in Redis",
@@ -67,7 +67,7 @@ struct NoticeTests {
         let (isDropped, other) = try await withNode { address in
             let silent = try RawClient(address)
             silent.send("HELLO 3\r\nTELL 40000 x\r\n")
-            // The node takes a while for so many.
+            // The node needs a while to produce this many notices.
             let other = try ControlConnection(to: address, timeoutNanoseconds: .seconds(30))
             let patience = Patience(nanoseconds: .seconds(30))
             let isDropped = try becomesTrue { try other.info(patience: patience)["dropped_clients"] == "1" }
@@ -78,7 +78,7 @@ struct NoticeTests {
         #expect(other == .bulk("x"))
     }
 
-    @Test("a protocol client is told")
+    @Test("a protocol client receives notices")
     func hosted() async throws {
         let told = try await withNode { address in
             let loop = try EventLoop(label: "test.notices")
@@ -106,7 +106,7 @@ struct NoticeTests {
 
 @Suite("Named crash points", .timeLimit(.minutes(20)))
 struct CrashPointTests {
-    @Test("a node ends where the fault waits for it: what comes before has left, what follows never does")
+    @Test("a node killed at a crash point sends the effects before it and none after it")
     func crash() async throws {
         try await onThread {
             let cluster = try ToldNode.cluster()
@@ -132,7 +132,7 @@ struct CrashPointTests {
         }
     }
 
-    @Test("a process that ends at its point is no incident, and can be restarted")
+    @Test("a process killed at a crash point isn't an incident and can be restarted")
     func process() async throws {
         try await onThread {
             let script =

@@ -5,7 +5,7 @@ import Testing
 
 @testable import LoopbackRuntime
 
-/// Redis clients rely on it that the commands of a connection take effect in the order in which they were sent.
+/// Redis clients assume that the commands of a connection take effect in the order in which they were sent.
 @Suite("Pipelined commands on sockets", .timeLimit(.minutes(20)))
 struct PipelineTests {
     @Test(
@@ -69,12 +69,12 @@ private struct ReadModes: SystemRegistry {
         return isServed ? wrong : ["no node has served all pipelines"]
     }
 
-    /// The answers of a node that contradict the order of the commands; nil where it refuses some.
+    /// The answers of a node that contradict the order of the commands; nil if it refuses some.
     private static func wrongAnswers(of client: RawClient, keys: String) throws -> [String]? {
         let expected: [RESPValue] = [.null, .ok, .bulk("1"), .bulk("1"), .ok, .bulk("2")]
         var wrong: [String] = []
         for round in 0..<100 {
-            // Two keys, so that the commands for the second come while writes of the first are under way.
+            // Two keys, so that the commands for the second come while writes of the first are in flight.
             let pair = ["\(keys)-\(round)-a", "\(keys)-\(round)-b"]
             for key in pair {
                 client.send("GET \(key)\r\nSET \(key) 1\r\nGET \(key)\r\nGET \(key)\r\nSET \(key) 2\r\nGET \(key)\r\n")

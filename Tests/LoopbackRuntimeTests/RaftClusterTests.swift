@@ -19,7 +19,7 @@ struct RaftClusterTests {
         }
     }
 
-    @Test("a write is read back, also after the leader's end")
+    @Test("a write is still readable after the leader is killed")
     func failover() async throws {
         let (first, read, after, counted) = try await withCluster { cluster, leader in
             let first = try cluster.askLeader(["SET", "k", "v"])
@@ -51,7 +51,7 @@ struct RaftClusterTests {
         #expect(isRedirected)
     }
 
-    @Test("strangers on the peer port are shut out and harm nobody")
+    @Test("invalid greetings on the peer port are rejected without harm")
     func strangers() async throws {
         let (answer, ended) = try await withCluster { cluster, _ in
             let address = cluster.addresses[2].peer
@@ -78,7 +78,7 @@ struct RaftClusterTests {
         #expect(answer == .ok)
     }
 
-    @Test("one who greets like a peer and then sends nonsense is shut out, and the real peer comes back")
+    @Test("an impostor that sends garbage is disconnected, and the real peer reconnects")
     func impostor() async throws {
         let answer = try await withCluster { cluster, _ in
             for nonsense: [UInt8] in [[0xFF, 0xFF, 0xFF, 0xFF], [3, 0, 0, 0, 0xFE, 0xFE, 0xFE], [0, 0, 0, 0]] {
@@ -92,7 +92,7 @@ struct RaftClusterTests {
         #expect(answer == .ok)
     }
 
-    @Test("those who say nothing don't pile up")
+    @Test("silent connections on the peer port don't accumulate")
     func silent() async throws {
         let (answer, isEnded) = try await withCluster { cluster, _ in
             let first = try RawClient(cluster.addresses[0].peer)

@@ -5,7 +5,7 @@ import RESP
 
 @testable import LoopbackRuntime
 
-/// A blocking socket that sends what it is told, well-formed or not. Used on threads of the tests' own.
+/// A blocking socket that sends arbitrary bytes, well-formed or not. Used on threads of the tests' own.
 final class RawClient {
     private let fd: Int32
     private var inbound = ByteWriter()
@@ -62,7 +62,7 @@ final class RawClient {
     }
 }
 
-/// Looks at a condition until it holds; false when it doesn't within half a minute. On a thread of the test's own.
+/// Polls a condition until it holds; false when it doesn't within half a minute. On a thread of the test's own.
 func becomesTrue(_ condition: () throws -> Bool) throws -> Bool {
     let deadline = MonotonicClock.now() + 30_000_000_000
     while MonotonicClock.now() < deadline {

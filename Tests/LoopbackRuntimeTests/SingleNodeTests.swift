@@ -81,7 +81,7 @@ struct SingleNodeTests {
     }
 
     @Test(
-        "malformed bytes get an error and end the connection, and the others live on",
+        "malformed bytes get an error and close only their own connection",
         arguments: [
             "*1\r\n:1\r\n", "*x\r\n", "*99999999\r\n", "*1\r\n$99999999\r\n", "*2\r\n$3\r\nGET\r\n$-1\r\n",
             "*1\r\n$4\r\nPINGxx",
@@ -103,7 +103,7 @@ struct SingleNodeTests {
         #expect(other == .bulk("v"))
     }
 
-    @Test("an inline command without an end is refused, not gathered forever")
+    @Test("an unterminated inline command is refused, not buffered forever")
     func endless() async throws {
         let (error, isEnded) = try await withNode { cluster in
             let client = try RawClient(cluster.addresses[0].client)
@@ -144,7 +144,7 @@ struct SingleNodeTests {
         #expect(answers == [.ok, .ok, nil])
     }
 
-    @Test("more clients than allowed are told so and shut out")
+    @Test("clients above the limit get an error and are disconnected")
     func maximumClients() async throws {
         let (error, isEnded, other, later) = try await withNode(maximumClients: 1) { cluster in
             let address = cluster.addresses[0].client
@@ -185,7 +185,7 @@ struct SingleNodeTests {
         #expect(count == 300)
     }
 
-    @Test("INFO tells who the node is and what it has done")
+    @Test("INFO reports the node's identity and counters")
     func info() async throws {
         let folder = TemporaryFolder()
         let facts = try await withNode(durability: .synced, folder: folder.path) { cluster in
@@ -205,7 +205,7 @@ struct SingleNodeTests {
         }
     }
 
-    @Test("what was answered is there after a restart", arguments: [Durability.buffered, .synced])
+    @Test("acknowledged writes survive a restart", arguments: [Durability.buffered, .synced])
     func restart(durability: Durability) async throws {
         let folder = TemporaryFolder()
         let answers = try await withNode(durability: durability, folder: folder.path) { cluster in
@@ -255,7 +255,7 @@ struct SingleNodeTests {
         }
     }
 
-    @Test("asking where nobody listens is an error")
+    @Test("connecting to a closed port is an error")
     func nobody() async throws {
         let (fd, address) = try Socket.listen(on: .anyLoopback)
         close(fd)

@@ -52,7 +52,7 @@ struct SlowPeerTests {
         return fd
     }
 
-    @Test("loses its link when too much waits for it")
+    @Test("a link is closed when its backlog exceeds the limit")
     func link() async throws {
         let (mostOwed, isLost, owedAfterwards) = try await onThread {
             let (listener, address) = try Socket.listen(on: .anyLoopback)

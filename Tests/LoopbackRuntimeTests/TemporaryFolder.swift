@@ -1,6 +1,6 @@
 import Foundation
 
-/// A folder that is gone with its owner.
+/// A temporary folder that is deleted on deinitialisation.
 final class TemporaryFolder: Sendable {
     let path: String
 

@@ -24,7 +24,8 @@ func onCluster<System: ClusterSystem, Value: Sendable>(
 }
 
 extension SharedCluster {
-    /// Asks the leader until it answers without an error: leadership may change while a busy machine keeps nodes waiting.
+    /// Asks the leader until it answers without an error: leadership may change while a busy machine keeps nodes
+    /// waiting.
     func askLeader(_ words: [String], down: Set<Int> = []) throws -> RESPValue {
         var answer = RESPValue.null
         _ = try becomesTrue {

@@ -8,7 +8,7 @@ import Workload
 
 @Suite("Write-ahead log")
 struct WriteAheadLogTests {
-    @Test("what was written is found again", arguments: [Durability.buffered, .synced])
+    @Test("written records are recovered", arguments: [Durability.buffered, .synced])
     func roundTrip(durability: Durability) throws {
         let bench = LogBench()
         let records = (1...50).map { LogBench.record($0, bytes: Int($0) * 5, tag: $0 / 10) }
@@ -24,7 +24,7 @@ struct WriteAheadLogTests {
         #expect(found.droppedBytes == 0)
     }
 
-    @Test("a stored snapshot is read in parts, and one that can't be read is an error, not an end")
+    @Test("a snapshot is read in parts, and a failed read is an error")
     func snapshotReads() async throws {
         let bench = LogBench()
         let log = try bench.open(durability: .buffered)
@@ -138,7 +138,7 @@ struct WriteAheadLogTests {
             for offset in UInt64(1)...10 { log.append(LogBench.record(round * 10 + offset, bytes: 200)) }
             let error = await withCheckedContinuation { continuation in
                 log.submit { continuation.resume(returning: $0) }
-                // Gathered while the batch is under way.
+                // The staging buffer is empty while the batch is in flight.
                 #expect(!log.hasStaged)
             }
             log.reclaim()
@@ -177,7 +177,7 @@ struct WriteAheadLogTests {
         log.close()
     }
 
-    @Test("a power cut takes what wasn't synced and leaves what was")
+    @Test("a power cut leaves synced data intact")
     func powerCut() throws {
         let bench = LogBench()
         try bench.session(durability: .synced) { $0.append(LogBench.record(1, bytes: 700)) }

@@ -3,20 +3,20 @@ import Testing
 
 @Suite("The text of faults")
 struct FaultTextTests {
-    @Test("is read back as it is written", arguments: Fault.forms)
+    @Test("a fault survives formatting and parsing", arguments: Fault.forms)
     func roundTrip(form: String) throws {
         let fault = try Fault(parsing: form)
         #expect(try Fault(parsing: "\(fault)") == fault)
     }
 
-    @Test("says what is possible where it isn't understood")
+    @Test("the error for an unknown fault lists the valid forms")
     func unknown() throws {
         let error = #expect(throws: FaultTextError.self) { try Fault(parsing: "explode 3") }
         #expect(error?.description.contains("'kill 0'") == true)
     }
 
     @Test(
-        "is refused with the form that is meant",
+        "the error for a malformed fault shows the intended form",
         arguments: [
             ("kill", "kill 0"), ("kill x", "node's number"), ("partition 0,1", "partition 0,c1|rest"),
             ("loss 2", "0 to 1"),

@@ -15,7 +15,7 @@ struct RunListTests {
         var more = SIMD64<UInt64>(repeating: 0)
     }
 
-    @Test("holds what was added, in order, over the bounds of its pieces", arguments: [0, 1, 2, 3])
+    @Test("a list keeps its elements in order across chunks", arguments: [0, 1, 2, 3])
     func order(pieces: Int) {
         let count = max(1, RunList<Large>.pieceCount * pieces + pieces - 1)
         var list = RunList<Large>()
@@ -26,7 +26,7 @@ struct RunListTests {
         #expect(list.indices.allSatisfy { list[$0].number == $0 })
     }
 
-    @Test("has no elements at first")
+    @Test("a new list is empty")
     func empty() {
         #expect(RunList<Large>().isEmpty && RunList<Large>().all.isEmpty)
     }

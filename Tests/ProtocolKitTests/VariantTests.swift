@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Variants of a system")
 struct VariantTests {
-    @Test("read back as written", arguments: ["raft", "raft[batch=64]", "raft[batch=64,reads=lease]", "a-b[c=d=e]"])
+    @Test("a variant survives parsing and formatting", arguments: ["raft", "raft[batch=64]", "raft[batch=64,reads=lease]", "a-b[c=d=e]"])
     func roundTrip(text: String) throws {
         #expect(try Variant(parsing: text).description == text)
     }
@@ -19,7 +19,7 @@ struct VariantTests {
     }
 
     @Test(
-        "what isn't one is refused",
+        "a malformed variant is refused",
         arguments: [
             "", "[a=b]", "raft[", "raft]", "raft[]", "raft[a]", "raft[a=]", "raft[=b]", "raft[a=b", "raft[a=b]x",
             "raft[a=b,]", "raft[,a=b]",
@@ -60,7 +60,7 @@ struct DescriptorCheckTests {
         try check("sample[reads=lease,batch=64,fast=on]", mutation: "skip-sync")
     }
 
-    @Test("an unknown option is refused with those that there are")
+    @Test("the error for an unknown option lists the valid ones")
     func unknown() {
         #expect(throws: OptionError.unknownOption("size", system: "sample", valid: ["batch", "fast", "reads"])) {
             try check("sample[size=1]")
@@ -68,7 +68,7 @@ struct DescriptorCheckTests {
     }
 
     @Test(
-        "a value out of range is refused with those that are valid",
+        "the error for a value out of range lists the valid ones",
         arguments: [
             ("batch", "0", "1...64"), ("batch", "65", "1...64"), ("batch", "x", "1...64"), ("fast", "yes", "on, off"),
             ("reads", "index", "log, lease"),
@@ -79,7 +79,7 @@ struct DescriptorCheckTests {
         }
     }
 
-    @Test("a planted fault that there isn't is refused with those that there are")
+    @Test("the error for an unknown planted fault lists the valid ones")
     func mutation() {
         let error = #expect(throws: OptionError.self) { try check("sample", mutation: "none") }
         #expect(error == .unknownMutation("none", valid: ["skip-sync"]))

@@ -78,7 +78,7 @@ struct RESPCommandTests {
     }
 
     @Test(
-        "what isn't a command is refused",
+        "a malformed command is refused",
         arguments: [
             "*x\r\n", "*\r\n", "*-\r\n", "*1\r\n:1\r\n", "*1\r\n$\r\n", "*1\r\n$-1\r\n", "*1\r\n$x\r\n",
             "*1\r\n$1\r\nabc",
@@ -145,7 +145,7 @@ struct DecimalTests {
     }
 
     @Test(
-        "what isn't one, or lies beyond, isn't",
+        "malformed and out-of-range integers are refused",
         arguments: [
             "", "-", "+", "9223372036854775808", "-9223372036854775809", "18446744073709551616", "99999999999999999999",
             "1 ", " 1", "1.5", "0x1", "--1", "000000000000000000001", "１",
@@ -164,7 +164,7 @@ struct DecimalTests {
     }
 }
 
-/// Reproducible draws; the codec's rooms depend on no generator.
+/// A reproducible random source, since the codec's targets don't depend on a generator.
 struct Draws {
     private var state: UInt64
 
@@ -177,7 +177,7 @@ struct Draws {
         return Int(state >> 33) % bound
     }
 
-    /// Bytes made of what the protocol is made of, so that many get far into the parser.
+    /// Random bytes from the protocol's alphabet, so that many get far into the parser.
     mutating func bytesLikeRESP(upTo count: Int) -> Bytes {
         let alphabet = Array("*$+-:0123459\r\n\r\n ab".utf8) + [0, 0xFF]
         return Bytes((0..<below(count)).map { _ in alphabet[below(alphabet.count)] })

@@ -27,7 +27,7 @@ struct RESPValueTests {
     }
 
     @Test(
-        "a number as a bulk string has as many digits as it says", arguments: [0, 9, 10, -1, -10, 99, 100, .max, .min])
+        "a number as a bulk string has the right length prefix", arguments: [0, 9, 10, -1, -10, 99, 100, .max, .min])
     func decimals(number: Int) throws {
         var writer = ByteWriter()
         writer.writeBulk(decimal: number)
@@ -46,7 +46,7 @@ struct RESPValueTests {
         }
     }
 
-    @Test("what follows a value is left alone")
+    @Test("bytes after a value aren't consumed")
     func consumed() throws {
         let parsed = try #require(try parse("+OK\r\n:1\r\n"))
         #expect(parsed.value == .ok)
@@ -79,7 +79,7 @@ struct RESPValueTests {
     }
 
     @Test(
-        "what isn't a value is refused",
+        "a malformed value is refused",
         arguments: [
             "?\r\n", "x1\r\n", ":\r\n", ":1x\r\n", ":9223372036854775808\r\n", "$x\r\n", "$-2\r\n", "$1\r\nabc",
             "*-2\r\n",
@@ -112,7 +112,7 @@ struct RESPValueTests {
         #expect(throws: Never.self) { try parse(Bytes(String(text.prefix(30))), limits) }
     }
 
-    @Test("random bytes never trap, and what is read takes no more than there is", arguments: UInt64(1)...20)
+    @Test("random bytes never trap or cause a read past the end", arguments: UInt64(1)...20)
     func random(seed: UInt64) {
         var draws = Draws(seed)
         for _ in 0..<1_000 {

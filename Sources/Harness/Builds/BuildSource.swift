@@ -42,7 +42,7 @@ package enum BuildSource: Sendable, Hashable, CustomStringConvertible {
 
 package struct BuiltProgram: Sendable, Hashable {
     package var executable: String
-    /// A title for people: `git:HEAD~1 (0123456789ab)`.
+    /// A title for display: `git:HEAD~1 (0123456789ab)`.
     package var title: String
     package var version: String
 }

@@ -14,7 +14,7 @@ enum ChildProgram {
     /// - Parameters:
     ///   - log: the file for both outputs; the returned output is then empty.
     ///   - seconds: the timeout after which it is killed; nil for none.
-    /// - Throws: ``BuildError/toolMissing(_:reason:)`` where it can't be started.
+    /// - Throws: ``BuildError/toolMissing(_:reason:)`` if it can't be started.
     static func run(
         _ words: [String], log: String? = nil, seconds: Int? = nil, interruption: Interruption? = nil
     ) throws(BuildError) -> Ended {

@@ -13,7 +13,7 @@ package enum NodeInterface {
     ///
     /// - Parameters:
     ///   - system: the system with its options.
-    ///   - title: the program's name for people.
+    ///   - title: the program's name for display.
     /// - Returns: the program's version.
     /// - Throws: ``BuildError/incompatible(title:reason:)`` with the reason.
     @discardableResult

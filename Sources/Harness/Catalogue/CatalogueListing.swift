@@ -1,7 +1,7 @@
 import ProtocolKit
 import Records
 
-/// The catalogue as `coordbench list` shows it: a table for people, a value for programs.
+/// The catalogue as `coordbench list` shows it: a table for display, a value for programs.
 package struct CatalogueListing: Codable, Sendable {
     package struct System: Codable, Sendable {
         package var name: String
@@ -11,7 +11,7 @@ package struct CatalogueListing: Codable, Sendable {
         package var summary: String
         package var source: String
         package var service: String
-        /// The promise to clients with default options; nil where nothing is replicated.
+        /// The promise to clients with default options; nil if nothing is replicated.
         package var promise: String?
         package var kinds: [String]
         package var defaultMix: String

@@ -5,7 +5,7 @@ extension ClusterEntry {
     /// Checks that nodes can be started as replacements of themselves.
     ///
     /// - Parameter flag: the flag that asks for it.
-    /// - Throws: `ScenarioError` where the system can't replace them, or not that many.
+    /// - Throws: `ScenarioError` if the system can't replace them, or not that many.
     package func checkReplacement(
         of replaced: [Int], nodes: Int, _ options: VariantOptions, flag: String
     ) throws {

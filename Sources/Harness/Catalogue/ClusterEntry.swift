@@ -104,7 +104,7 @@ public struct ClusterEntry: Sendable {
         try ClusterTrial(self, plan, environment)
     }
 
-    /// Runs a whole cluster until a stop is asked for.
+    /// Runs a whole cluster until a stop is requested.
     ///
     /// - Parameters:
     ///   - announce: called with the nodes once they serve.

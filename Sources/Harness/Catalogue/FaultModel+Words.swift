@@ -1,7 +1,7 @@
 import ProtocolKit
 
 extension FaultModel {
-    /// The failures that the algorithm tolerates, for people.
+    /// The failures that the algorithm tolerates, for display.
     func borne(nodes: Int) -> [String] {
         var failures: [String] = []
         if tolerated > 0 { failures.append("the loss of \(tolerated) of \(nodes) nodes") }
@@ -17,7 +17,7 @@ extension FaultModel {
         return failures
     }
 
-    /// The assumptions of the algorithm, for people.
+    /// The assumptions of the algorithm, for display.
     var premises: [String] {
         var premises: [String] = []
         if !restarts, tolerated == 0 { premises.append("nodes never crash") }

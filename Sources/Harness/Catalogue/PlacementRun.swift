@@ -32,7 +32,7 @@ enum PlacementRun {
     /// Rounds of cold lookups; each empties the processor's caches first, which takes some milliseconds.
     private static let coldRounds = 25
 
-    /// - Throws: `PlacementError` where the plan can't be carried out by the function.
+    /// - Throws: `PlacementError` if the plan can't be carried out by the function.
     static func run(
         _ entry: PlacementEntry, _ plan: PlannedTrial, in environment: TrialEnvironment
     ) throws -> TrialRecord? {

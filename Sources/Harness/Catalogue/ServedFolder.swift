@@ -4,8 +4,8 @@ import Records
 
 /// The folder for the logs of a cluster that `coordbench serve` runs: one that the user names, or a temporary one.
 ///
-/// It is locked while the cluster runs. A temporary folder is removed at the end; one whose server was killed is removed
-/// by the next server that needs a temporary folder.
+/// It is locked while the cluster runs. A temporary folder is removed at the end; one whose server was killed is
+/// removed by the next server that needs a temporary folder.
 package final class ServedFolder {
     package let path: String
     private let lock: FolderLock
@@ -14,12 +14,12 @@ package final class ServedFolder {
     /// The names of temporary folders begin with this and end with six random characters.
     private static let temporaryPrefix = "coordbench-serve-"
 
-    /// Makes the folder where there is none, and locks it.
+    /// Makes the folder if there is none, and locks it.
     ///
     /// - Parameters:
     ///   - named: the folder that the user names, or nil.
     ///   - system: the system's name, shown to other processes that find the folder locked.
-    /// - Throws: `RuntimeError.inUse` where another process serves from it, `RecordError` where it can't be made.
+    /// - Throws: `RuntimeError.inUse` where another process serves from it, `RecordError` if it can't be made.
     package init(_ named: String?, serving system: String) throws {
         isTemporary = named == nil
         let parent = Self.temporaryParent

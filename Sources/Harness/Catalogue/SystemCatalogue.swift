@@ -41,7 +41,7 @@ public struct SystemCatalogue: Sendable {
 
     /// The cluster system of this name, for commands that start nodes.
     ///
-    /// - Throws: ``CatalogueError`` where there is none or it has no nodes to start.
+    /// - Throws: ``CatalogueError`` if there is none or it has no nodes to start.
     package func cluster(named name: String) throws(CatalogueError) -> ClusterEntry {
         guard let cluster = try entry(named: name).cluster else {
             throw .noCluster(name, valid: entries.filter { $0.cluster != nil }.map(\.descriptor.name))

@@ -24,7 +24,8 @@ extension CatalogueListing {
     }
 }
 
-/// Everything about a system: some facts, and tables under their captions. A terminal and the documentation show the same.
+/// Everything about a system: some facts, and tables under their captions. A terminal and the documentation show the
+/// same.
 private struct SystemPage {
     struct Table {
         var caption: String

@@ -27,7 +27,7 @@ enum ThreadLockRun {
         }
     }
 
-    /// - Throws: `ThreadLockError` where the load isn't valid or the system refuses a thread.
+    /// - Throws: `ThreadLockError` if the load isn't valid or the system refuses a thread.
     static func run(
         _ entry: ThreadLockEntry, _ plan: PlannedTrial, in environment: TrialEnvironment
     ) throws -> TrialRecord? {

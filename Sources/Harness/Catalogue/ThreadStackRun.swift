@@ -13,7 +13,7 @@ extension CatalogueEntry {
 
 /// Runs a planned trial of the lock-free stack, and makes its record.
 enum ThreadStackRun {
-    /// - Throws: `ThreadLockError` where the load isn't valid or the system refuses a thread.
+    /// - Throws: `ThreadLockError` if the load isn't valid or the system refuses a thread.
     static func run(_ plan: PlannedTrial, in environment: TrialEnvironment) throws -> TrialRecord? {
         guard !environment.interruption.isRequested else { return nil }
         var record = environment.record(of: plan)

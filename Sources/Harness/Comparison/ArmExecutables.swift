@@ -9,7 +9,7 @@ struct ArmExecutables {
     private let paths: [PairedPlace.Arm: String]
     private let folder: String?
 
-    /// - Throws: ``BuildError`` where a build can't be copied.
+    /// - Throws: ``BuildError`` if a build can't be copied.
     init(_ design: PairedDesign, under dataFolder: String) throws {
         guard design.comparesBuilds else {
             paths = Dictionary(uniqueKeysWithValues: PairedPlace.Arm.allCases.map { ($0, design.a.executable) })

@@ -52,7 +52,7 @@ package struct PairedDesign: Sendable, Codable {
     /// Whether a block before the first is run and left out of the analysis.
     package var hasWarmUpBlock = true
 
-    /// The most blocks that a design may have.
+    /// The maximum number of blocks that a design may have.
     package static let mostBlocks = 1_000
     /// The shortest and longest turns that make sense, nanoseconds: ten milliseconds to ten seconds.
     package static let possibleTurns: ClosedRange<UInt64> = 10_000_000...10_000_000_000
@@ -60,7 +60,7 @@ package struct PairedDesign: Sendable, Codable {
     /// A design that compares the trials of two plans, the first of one with the first of the other, and so on.
     ///
     /// - Parameter comparesBuilds: whether A and B are two programs; nil to infer it from the sides.
-    /// - Throws: ``PairedDesignError`` where the plans can't be compared.
+    /// - Throws: ``PairedDesignError`` if the plans can't be compared.
     package init(
         a: Side, _ first: [PlannedTrial], b: Side, _ second: [PlannedTrial], length: Length, seed: UInt64,
         comparesBuilds: Bool? = nil

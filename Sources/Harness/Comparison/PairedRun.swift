@@ -39,8 +39,8 @@ package struct PairedRun {
 
     /// Runs it on the calling thread.
     ///
-    /// - Throws: `RecordError` where results can't be kept, `MeasurementError` where the machine can't be measured,
-    ///   ``BuildError`` where a build can't be copied.
+    /// - Throws: `RecordError` if results can't be kept, `MeasurementError` if the machine can't be measured,
+    ///   ``BuildError`` if a build can't be copied.
     package func run(interruption: Interruption, progress: some PairedProgress) throws -> BenchmarkRun.Outcome {
         let place = try place ?? RunPlace(at: folder)
         defer { if self.place == nil { place.leave() } }
@@ -105,7 +105,7 @@ struct BlockLoop<Result> {
     let now: () -> UInt64
     /// Runs a cell's trials in turns; nil for those that were stopped before they had measured.
     let together: ([PlannedTrial]) throws(TurnTaking.Failure) -> [Result?]
-    /// Runs a trial by itself; nil where it was stopped before it had measured.
+    /// Runs a trial by itself; nil if it was stopped before it had measured.
     let perform: (PlannedTrial) throws -> Result?
     let save: (PlannedTrial, Result) throws -> Void
 

@@ -47,7 +47,7 @@ package struct BenchmarkRun {
 
     /// Runs it on the calling thread.
     ///
-    /// - Throws: `RecordError` where results can't be kept, `MeasurementError` where the machine can't be measured.
+    /// - Throws: `RecordError` if results can't be kept, `MeasurementError` if the machine can't be measured.
     package func run(interruption: Interruption, progress: some PlanProgress<TrialRecord>) throws -> Outcome {
         let place = try place ?? RunPlace(at: folder)
         defer { if self.place == nil { place.leave() } }
@@ -129,7 +129,7 @@ extension SystemCatalogue {
 package enum RunJudgement: Sendable, Hashable {
     /// A checker found a violation, or an operation doesn't cost what its paper says.
     case violated
-    /// A stop was asked for; what was measured is saved.
+    /// A stop was requested; what was measured is saved.
     case interrupted
     case thresholdFailed
     /// A verdict is unknown or a trial is not valid.

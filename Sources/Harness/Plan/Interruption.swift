@@ -29,7 +29,7 @@ package final class Interruption: Sendable {
         return taken != nil
     }
 
-    /// Runs `handler` once when a stop is asked for; at once if it already was.
+    /// Runs `handler` once when a stop is requested; at once if it already was.
     package func onRequest(_ handler: @escaping @Sendable () -> Void) {
         let isLate = handlers.withLock { list -> Bool in
             if isRequested { return true }
@@ -39,7 +39,7 @@ package final class Interruption: Sendable {
         if isLate { handler() }
     }
 
-    /// How long each wait may still take after a stop was asked for, in nanoseconds.
+    /// How long each wait may still take after a stop was requested, in nanoseconds.
     static let graceNanoseconds: UInt64 = 200_000_000
 
     /// Returns a timeout that a stop request cancels. After a stop request it is at most ``graceNanoseconds``.
@@ -49,7 +49,7 @@ package final class Interruption: Sendable {
             : Patience(nanoseconds: nanoseconds, isCancelled: { self.isRequested })
     }
 
-    /// Runs `look` on the calling thread, ten times a second, until a stop is asked for.
+    /// Runs `look` on the calling thread, ten times a second, until a stop is requested.
     ///
     /// - Throws: what `look` throws, which ends the waiting.
     package func wait(lookingAt look: () throws -> Void) rethrows {

@@ -2,13 +2,13 @@ import LoopbackRuntime
 import ProtocolKit
 import RESP
 
-/// The facts that a server that runs elsewhere reports about itself.
+/// The facts that an external server reports about itself.
 package struct ServerIdentity: Sendable, Hashable {
     /// The name of the program in result rows: `redis`, `valkey`, or one of coordbench's own systems.
     package var system: String
     /// Its version; nil for coordbench's own nodes.
     package var version: String?
-    /// How durable its answers are; nil where it doesn't say.
+    /// How durable its answers are; nil if it doesn't say.
     package var durability: Durability?
 
     /// Servers that identify as Redis for compatibility and also report their own name.
@@ -51,7 +51,7 @@ package struct KnownServers: Sendable {
 
     /// Asks all servers that scenarios name.
     ///
-    /// - Throws: ``TrialError`` where one doesn't answer or refuses the login, `RuntimeError` for an invalid address.
+    /// - Throws: ``TrialError`` if one doesn't answer or refuses the login, `RuntimeError` for an invalid address.
     package init(of scenarios: [Scenario], passwords: ServerPasswords) throws {
         for address in scenarios.flatMap(\.matrices).flatMap(\.connect).map(\.value) where identities[address] == nil {
             identities[address] = try Self.ask(address, passwords)

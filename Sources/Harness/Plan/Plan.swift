@@ -17,7 +17,7 @@ package struct Plan: Sendable, Codable {
     /// The trials in the order in which they are run.
     package var trials: [PlannedTrial]
 
-    /// The most trials that a plan may have.
+    /// The maximum number of trials that a plan may have.
     package static let mostTrials = 10_000
 
     /// Makes the plan of some scenarios, one after the other.

@@ -7,7 +7,7 @@ import Records
 package struct PlanRun<Result: Sendable> {
     package struct Outcome {
         package var results: [Result]
-        /// Whether a stop was asked for: trials are missing, or the last one was cut short.
+        /// Whether a stop was requested: trials are missing, or the last one was cut short.
         package var isInterrupted: Bool
         /// The first trial that couldn't be run, and why; no further one was tried.
         package var failure: (trial: PlannedTrial, error: any Error)?

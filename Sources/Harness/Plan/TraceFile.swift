@@ -4,7 +4,7 @@ import Workload
 enum TraceFile {
     /// The trace of a file.
     ///
-    /// - Throws: `RecordError` where it can't be read or is too large, `WorkloadError` at the line that is wrong.
+    /// - Throws: `RecordError` if it can't be read or is too large, `WorkloadError` at the line that is wrong.
     static func read(_ path: String) throws -> ArrivalTrace {
         guard let size = AtomicFile.size(of: path) else {
             throw RecordError.unreadable(
@@ -33,7 +33,7 @@ enum TraceFile {
         return (reference, trace.spanNanoseconds + max(1, gap))
     }
 
-    /// The trace that a trial replays, scaled; nil where it replays none.
+    /// The trace that a trial replays, scaled; nil if it replays none.
     ///
     /// - Throws: `TrialError.traceChanged` if the file has changed since planning.
     static func trace(of plan: PlannedTrial) throws -> ArrivalTrace? {

@@ -36,7 +36,7 @@ package struct RunRequest: Sendable {
     ///
     /// - Parameters:
     ///   - quick: limits of a trial, for a quick look.
-    ///   - servers: the identities of servers that already run.
+    ///   - servers: the identities of external servers.
     /// - Throws: ``ScenarioError``.
     package func plan(
         catalogue: SystemCatalogue, quick: QuickLimits? = nil, servers: KnownServers = .none
@@ -56,7 +56,7 @@ package struct RunRequest: Sendable {
 extension ScenarioFile {
     /// Reads a file from disk.
     ///
-    /// - Throws: ``ScenarioError`` where it can't be read or is wrong.
+    /// - Throws: ``ScenarioError`` if it can't be read or is wrong.
     package static func read(_ path: String) throws(ScenarioError) -> Scenario {
         try parse(try text(of: path), path: path)
     }

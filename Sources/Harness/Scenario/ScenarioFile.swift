@@ -15,7 +15,7 @@ import Yams
 ///
 /// Every entry of `trials` is a matrix: a list makes a trial of each of its values. `defaults` hold for every entry.
 package struct ScenarioFile {
-    /// The most bytes that a file may have.
+    /// The maximum number of bytes that a file may have.
     package static let largestBytes = 256 << 10
     package static let mostEntries = 1000
 

@@ -5,8 +5,8 @@ import Workload
 /// Lists of settings that yield one trial per combination: one entry of a scenario's `trials`, or the flags of a
 /// command line.
 ///
-/// An empty list stands for the default, which may differ from system to system. How each setting gets in here, and from here
-/// into a trial, is the table in ``SettingReading``.
+/// An empty list stands for the default, which may differ from system to system. How each setting gets in here, and
+/// from here into a trial, is the table in ``SettingReading``.
 package struct TrialMatrix: Sendable {
     /// The heading of its rows in reports; nil for the scenario's name.
     package var group: Placed<String>?
@@ -44,13 +44,13 @@ package struct TrialMatrix: Sendable {
     package var timeout: [Placed<UInt64>] = []
     /// Faults during the window, with their times.
     package var faults: [Placed<TimedFault>] = []
-    /// Groups of clients that do different things; empty where all are alike.
+    /// Groups of clients that do different things; empty if all are alike.
     package var population: [Placed<UserGroup>] = []
     /// The objectives of a search for the highest rate that meets them all; empty for no search.
     package var findMax: [Placed<SaturationObjective>] = []
     /// The search's tolerance, as a fraction of the rate.
     package var findMaxTolerance: Placed<Double>?
-    /// The most trials of such a search; nil for the usual bound.
+    /// The maximum number of trials of such a search; nil for the usual bound.
     var mostSearchSteps: Int?
     /// The number of repetitions of each trial, if given.
     var givenRepetitions: Placed<Int>?
@@ -100,7 +100,7 @@ extension TrialMatrix {
 
     /// All combinations, as matrices with one value per setting.
     ///
-    /// - Throws: ``ScenarioError`` where there are more than a plan may have.
+    /// - Throws: ``ScenarioError`` if there are more than a plan may have.
     func combinations() throws(ScenarioError) -> [TrialMatrix] {
         // Concurrency varies fastest, so consecutive trials differ in it.
         let fastest: [TrialSetting] = [.clients, .inFlight]

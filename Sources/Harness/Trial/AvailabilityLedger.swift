@@ -63,7 +63,7 @@ struct AvailabilityLedger {
         }
     }
 
-    /// Takes down one ended operation of the load.
+    /// Records a finished operation of the load.
     mutating func ended(kind: Int, client: Int, ending: Ending, sent: UInt64, received: UInt64) {
         guard sent >= windowStart, let begun = periods.lastIndex(where: { $0.from <= sent }) else { return }
         let side = sideOfClient[client]

@@ -10,7 +10,7 @@ extension ClusterTrial {
     /// How long the judge may take to settle, nanoseconds.
     private static var settlingNanoseconds: UInt64 { 20_000_000_000 }
 
-    /// Makes load on the calling thread: in one stretch, or in several, between which the judge settles. The window
+    /// Generates load on the calling thread: in one stretch, or in several, between which the judge settles. The window
     /// leaves the pauses out.
     func take(_ turn: LoadTurn) throws -> Bool {
         var stretch = turn

@@ -161,9 +161,9 @@ final class ClusterTrial {
         (.seconds(10), .seconds(1), .seconds(1))
     }
 
-    /// Removes the load's data from servers that belong to others, once.
+    /// Removes the load's data from external servers, once.
     ///
-    /// - Returns: the command that removes the data that is left; nil where nothing is left.
+    /// - Returns: the command that removes the data that is left; nil if nothing is left.
     private func removeWrites() -> String? {
         guard plan.subject == .external, !hasRemovedWrites else { return nil }
         hasRemovedWrites = true
@@ -234,7 +234,7 @@ extension ClusterTrial: HeldTrial {
         FileTree.remove(folder)
     }
 
-    /// Makes load without a pause on the calling thread.
+    /// Generates load without a pause on the calling thread.
     func takeStretch(_ turn: LoadTurn) throws -> Bool {
         guard phases.wait(for: .rest, inTurn: turns) else {
             if let failure = session.loop.queue.sync(execute: { session.failure }) { throw failure }

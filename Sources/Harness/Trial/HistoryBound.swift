@@ -39,8 +39,8 @@ struct HistoryBound {
 }
 
 extension PlannedTrial {
-    /// Whether the load can pause within the window. It can if the load stays the same all the time, and nothing is planned
-    /// for a certain moment.
+    /// Whether the load can pause within the window. It can if the load stays the same all the time, and nothing is
+    /// planned for a certain moment.
     var canRest: Bool { faults.isEmpty && requests == nil && isSteadyLoad }
 }
 
@@ -66,7 +66,7 @@ extension PlannedTrial {
     /// The assumed maximum rate of a closed loop, in operations per second.
     private static let highestRate = 1_000_000.0
 
-    /// A sentence on how long the trial can be judged; nil where that is longer than its window.
+    /// A sentence on how long the trial can be judged; nil if that is longer than its window.
     fileprivate func judgingLimit(operations: Int) -> String? {
         if let requests, requests < operations { return nil }
         if case .trace = arrival, offeredPerSecond == nil { return nil }

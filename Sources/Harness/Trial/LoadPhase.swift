@@ -1,5 +1,5 @@
-/// The stages of a trial's load. From `rest` to `drain` is a turn; after one the load rests again, until it is told to
-/// take another turn or to finish.
+/// The stages of a trial's load. From `rest` to `drain` is a turn; after one the load is paused again, until it is told
+/// to take another turn or to finish.
 enum LoadPhase: Int, Sendable, Comparable {
     /// Accounts are opened, values loaded.
     case prologue
@@ -9,7 +9,7 @@ enum LoadPhase: Int, Sendable, Comparable {
     case warmUp
     /// Load, measured.
     case window
-    /// No new operations are offered; those under way end.
+    /// No new operations are offered; those in flight end.
     case drain
     /// The final state is read for the judge.
     case epilogue

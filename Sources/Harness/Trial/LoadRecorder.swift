@@ -32,7 +32,7 @@ struct LoadRecorder {
         /// The part of ``latency`` that was declined.
         var declined = LatencyHistogram()
         var timeline = Timeline()
-        /// Operations that were never sent, and those that were still under way when the drain ended.
+        /// Operations that were never sent, and those that were still in flight when the drain ended.
         var dropped: UInt64 = 0
         var leftOver: UInt64 = 0
         var unserved = UnservedOperations()
@@ -128,7 +128,7 @@ struct LoadRecorder {
         }
     }
 
-    /// Takes down an arrival that is never sent, because no user was free for it.
+    /// Records an arrival that is never sent, because no user was free for it.
     mutating func dropped(kind: Int, intended: UInt64, at now: UInt64) {
         guard isCounted(intended) else { return }
         account.dropped &+= 1
@@ -136,7 +136,7 @@ struct LoadRecorder {
         notServed(kind: kind, intended: intended, at: now)
     }
 
-    /// Takes down an operation that is still under way when the drain ends.
+    /// Records an operation that is still in flight when the drain ends.
     mutating func leftOver(kind: Int, intended: UInt64, at now: UInt64) {
         guard isCounted(intended) else { return waited(kind: kind, since: intended, until: now) }
         account.inFlightAtEnd &+= 1

@@ -2,7 +2,7 @@ import Dispatch
 import Measurement
 import ProtocolKit
 
-/// The deletion of all that a load has written to servers that belong to others.
+/// The deletion of all that a load has written to external servers.
 struct Removal {
     /// The first operation ID for deletions, above those of users and scripts.
     static var firstID: UInt64 { 1 << 48 }
@@ -32,7 +32,7 @@ struct Removal {
 
     var isOver: Bool { isDone || failures >= Self.mostFailures }
 
-    /// The next deletion and the client to send it; nil while enough are under way.
+    /// The next deletion and the client to send it; nil while enough are in flight.
     ///
     /// Every client deletes one key first. A server answers a connection's commands in their order, so by then the
     /// client's unanswered writes have been applied and can't follow the other deletions.
@@ -63,8 +63,8 @@ struct Removal {
 }
 
 extension LoadSession {
-    /// Removes what the load has written to servers that belong to others. The load is over then, whatever state it was in.
-    /// Waits on the calling thread.
+    /// Removes what the load has written to external servers. The load is over then, whatever state it was in. Waits on
+    /// the calling thread.
     ///
     /// - Parameter isLate: decides whether to give up, given the nanoseconds elapsed in total and since the last
     ///   response.

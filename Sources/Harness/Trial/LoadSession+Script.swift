@@ -12,7 +12,7 @@ struct OperationScript {
         case epilogue
     }
 
-    /// Most operations of a script under way at once; a short script is done strictly in order.
+    /// The maximum number of operations of a script under way at once; a short script is done strictly in order.
     static var depth: Int { 32 }
     private static var tries: Int { 50 }
 

@@ -11,17 +11,17 @@ extension LoadSession {
         if held >= historyBound.most {
             giveUpHistory()
         } else if held >= historyBound.settling, backlog.isEmpty || held >= historyBound.most / 2 {
-            // A pause lets the backlog drain, and an overloaded system would look better than it is. So the pause is put off
-            // while arrivals wait, as long as memory allows.
+            // A pause lets the backlog drain, and an overloaded system would look better than it is. So the pause is
+            // put off while arrivals wait, as long as memory allows.
             pause(now)
         }
     }
 
-    /// Whether the judge has to settle, and can: the load rests, and nothing is under way.
+    /// Whether the judge has to settle, and can: the load is paused, and nothing is under way.
     func isSettlingDue() -> Bool {
         guard phase == .rest, let held = heldRecords, held >= historyBound.settling else { return false }
         if users.allSatisfy({ !$0.isBusy }), delayed.isEmpty { return true }
-        // An operation that is still under way would belong to two pieces. So the judge settles after the next piece.
+        // An operation that is still in flight would belong to two pieces. So the judge settles after the next piece.
         historyBound.beginPiece(holding: held)
         return false
     }

@@ -5,7 +5,7 @@ import ProtocolKit
 import Records
 import Workload
 
-/// Makes a trial's load on one event loop: users who each do one thing at a time, on shared connections.
+/// Generates a trial's load on one event loop: users who each do one thing at a time, on shared connections.
 ///
 /// A closed loop starts a user's next operation when the last has ended. An open loop starts operations at times fixed
 /// beforehand and measures latency from these: an operation that finds no free user waits, and its wait counts.
@@ -30,7 +30,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     }
 
     let plan: PlannedTrial
-    /// The plan with the times and the seed of the turn under way.
+    /// The plan with the times and the seed of the turn in progress.
     private var turn: PlannedTrial
     private var isInterrupted = false
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
@@ -111,23 +111,23 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) { isMissing() }
     /// Reports the operations still in flight to the judge.
     func giveUpOperations(at now: UInt64) { isMissing() }
-    /// Records that the judge holds; nil where nothing is judged.
+    /// Records that the judge holds; nil if nothing is judged.
     var heldRecords: Int? { isMissing() }
     /// Discards the history, which can't be judged any more.
     func giveUpHistory() { isMissing() }
-    /// Lets the judge settle on the calling thread, while the load rests.
+    /// Lets the judge settle on the calling thread, while the load is paused.
     func settle(budgetNanoseconds: UInt64) { isMissing() }
     func takeJudge() -> FinishedHistory { isMissing() }
-    /// The cleanup of servers that belong to others: the number of deletions, and shell commands that print them.
+    /// The cleanup of external servers: the number of deletions, and shell commands that print them.
     func prepareRemoval() -> (count: Int, shellCommands: [String]) { isMissing() }
     func sendRemoval(_ place: Int, client: Int, _ id: OperationID, at now: UInt64) { isMissing() }
-    /// Cuts a client off from servers, in place of an earlier cut.
+    /// Cuts a client off from servers, replacing any earlier cut.
     func cut(_ client: Int, from servers: [Int]) { isMissing() }
     func stopClients() { isMissing() }
 
     // MARK: Controlling the load
 
-    /// Begins with the prologue; then the load rests.
+    /// Begins with the prologue; then the load is paused.
     func begin() {
         loop.perform { [self] in
             script = OperationScript(count: prepare(.prologue), mustSucceed: true)
@@ -152,7 +152,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// The drain time, which allows for clients checking their deadlines only about twenty times per timeout.
     private static func drainNanoseconds(timeout: UInt64) -> UInt64 { timeout + timeout / 16 }
 
-    /// Reads the final state for the judge and ends. Only called while the load rests.
+    /// Reads the final state for the judge and ends. Only called while the load is paused.
     ///
     /// The reads share one time-out with the operations that the window left under way.
     func finish() {
@@ -170,14 +170,14 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         }
     }
 
-    /// Ends the turn's window now; operations under way have as much time to end as after any window.
+    /// Ends the turn's window now; operations in flight have as much time to end as after any window.
     func endWindow() {
         loop.perform { [self] in
             if phase == .window { cutShort() }
         }
     }
 
-    /// Ends everything soon, as after Ctrl-C: the window closes now, and operations under way have hardly any time to
+    /// Ends everything soon, as after Ctrl-C: the window closes now, and operations in flight have hardly any time to
     /// end.
     func interrupt() {
         loop.perform { [self] in
@@ -186,7 +186,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         }
     }
 
-    /// Closes the window for a while; operations under way end.
+    /// Closes the window for a while; operations in flight end.
     func pause(_ now: UInt64) {
         nanosecondsLeft = recorder.windowEnd - min(recorder.windowEnd, now)
         recorder.windowEnd -= nanosecondsLeft
@@ -307,7 +307,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         startNext(user, intended, now)
     }
 
-    /// Takes down an operation that is about to be sent.
+    /// Records an operation that is about to be sent.
     @inline(__always)
     func noteStart(_ user: Int, kind: Int, intended: UInt64, at now: UInt64) {
         busyUsers += 1

@@ -13,7 +13,7 @@ struct LoadTurn {
 ///
 /// One thread at a time may use it.
 protocol HeldTrial: Sendable {
-    /// Makes load on the calling thread.
+    /// Generates load on the calling thread.
     ///
     /// - Returns: whether anything has been measured so far; false if a stop was requested first.
     func take(_ turn: LoadTurn) throws -> Bool

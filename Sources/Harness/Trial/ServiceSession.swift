@@ -21,7 +21,7 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
     private let clients: ClientHost<System.Client>
     private var work: ContiguousArray<Work> = []
     private var judge: ProvidedService.Judge?
-    /// How many operations had been taken down when the history became too long to be held; nil where it didn't.
+    /// How many operations had been recorded when the history became too long to be held; nil if it didn't.
     private var historyGivenUpAfter: Int?
     private var droppedSource: ProvidedService.Source?
     private var scripted: [ProvidedService.Operation] = []

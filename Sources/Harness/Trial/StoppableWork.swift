@@ -16,7 +16,7 @@ final class StoppableWork<Result: Sendable>: Sendable {
         }
     }
 
-    /// Waits for the work's result; nil if a stop was asked for and the work didn't end soon after.
+    /// Waits for the work's result; nil if a stop was requested and the work didn't end soon after.
     static func result(_ interruption: Interruption, of work: @escaping @Sendable () -> Result) -> Result? {
         let work = StoppableWork(work)
         if !work.isDone(interruption.patience(nanoseconds: .max)) {

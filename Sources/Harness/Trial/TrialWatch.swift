@@ -17,7 +17,7 @@ final class TrialWatch {
 
     /// The total time for which processes were stopped other than by injected faults, in nanoseconds.
     private struct Stops {
-        /// The generator; nil where that isn't known.
+        /// The generator; nil if that isn't known.
         var generator: UInt64?
         /// The nodes, by their number.
         var nodes: [Int: UInt64]
@@ -26,7 +26,7 @@ final class TrialWatch {
     private let addresses: [SocketAddress]
     private let isShared: Bool
     private let interruption: Interruption
-    /// The cluster that the servers belong to; nil where they run elsewhere.
+    /// The cluster that the servers belong to; nil if they run elsewhere.
     private let cluster: (any RunningCluster)?
     private let standstill: StandstillWatch?
     /// External servers that were found to have exited or restarted.

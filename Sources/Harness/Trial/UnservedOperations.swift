@@ -10,7 +10,7 @@ struct UnservedOperations {
 
     /// The lower bounds of the latencies.
     private(set) var latency = LatencyHistogram()
-    /// How many started in each slot of the window under way; empty where none did.
+    /// How many started in each slot of the window in progress; empty if none did.
     private var slots: ContiguousArray<UInt64> = []
     private var slotNanoseconds: UInt64 = 1
 
@@ -75,7 +75,8 @@ struct MissingOperations {
         waited += end - start
     }
 
-    /// Hands out the operations that are missing from a window: how many, of which kind, and when they would have begun.
+    /// Hands out the operations that are missing from a window: how many, of which kind, and when they would have
+    /// begun.
     ///
     /// - Parameter served: how many operations were served in the window, from which their pace follows.
     mutating func take(

@@ -61,10 +61,11 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
         step(place, .invoke(id, operation), now)
     }
 
-    /// Cuts a client off from servers, in place of an earlier cut: its connections to them end, and new ones aren't made.
+    /// Cuts a client off from servers, replacing any earlier cut: its connections to them end, and new ones aren't
+    /// made.
     public func cut(_ place: Int, from servers: [Int]) { links.cut(place, from: servers) }
 
-    /// Closes all connections; operations under way never complete.
+    /// Closes all connections; operations in flight never complete.
     public func stop() { links.stop() }
 
     private func step(_ place: Int, _ input: consuming ClientInput<Client>, _ now: UInt64) {

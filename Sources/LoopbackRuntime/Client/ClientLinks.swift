@@ -60,7 +60,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
                 cutOff: Array(repeating: false, count: addresses.count)))
     }
 
-    /// Cuts a client off from servers, in place of an earlier cut.
+    /// Cuts a client off from servers, replacing any earlier cut.
     func cut(_ place: Int, from servers: [Int]) {
         for server in addresses.indices {
             seats[place].cutOff[server] = servers.contains(server)

@@ -124,8 +124,8 @@ public final class ControlConnection {
         return try Self.facts(try receive(patience))
     }
 
-    /// Asks several nodes for their `INFO` at the same time, so that all together take no longer than the slowest. A node
-    /// that fails or doesn't answer in time has nil, and so has a connection that is nil.
+    /// Asks several nodes for their `INFO` at the same time, so that all together take no longer than the slowest. A
+    /// node that fails or doesn't answer in time has nil, and so has a connection that is nil.
     public static func infos(of connections: [ControlConnection?], patience: Patience) -> [[String: String]?] {
         let asked = connections.map { connection in
             (try? connection?.send(["INFO"], patience)) == nil ? nil : connection

@@ -7,7 +7,7 @@ public enum NodeControl {
     /// Runs a node until standard input ends (or says `stop`), on a thread of the caller's own.
     ///
     /// - Returns: why the node halted, nil when it was told to stop.
-    /// - Throws: ``RuntimeError`` where the node can't start, or halts because of a system error.
+    /// - Throws: ``RuntimeError`` if the node can't start, or halts because of a system error.
     @inlinable
     public static func run<System: ClusterSystem>(
         _ system: System, configuration: NodeConfiguration

@@ -137,10 +137,10 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         say("members " + members.map { "\($0.peer),\($0.client)" }.joined(separator: " "))
     }
 
-    /// Cuts the node off from peers, in place of an earlier cut.
+    /// Cuts the node off from peers, replacing any earlier cut.
     func cut(_ cut: PeerCut) { say(cut.words) }
 
-    /// Has the node end itself when it next reaches a named point; nil calls it off.
+    /// Has the node end itself when it next reaches a named point; nil cancels this.
     func kill(at point: String?) {
         isToCrash = point != nil
         say("crash \(point ?? "")")
@@ -158,7 +158,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         Glibc.kill(process, isPaused ? SIGSTOP : SIGCONT)
     }
 
-    /// The process's unplanned end, or the time for which it was stopped; nil where there was neither.
+    /// The process's unplanned end, or the time for which it was stopped; nil if there was neither.
     ///
     /// The kernel tells a parent when a child is stopped, continued or has ended. However busy the machine is, it never
     /// says so of a process that only waits for a processor.
@@ -190,7 +190,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         reap()
     }
 
-    /// Asks the process to end in good order; ``awaitEnd(by:)`` waits for it.
+    /// Asks the process to end gracefully; ``awaitEnd(by:)`` waits for it.
     func askToStop() {
         guard isRunning else { return }
         // A stopped process would not notice that its input has ended.

@@ -81,7 +81,7 @@ public final class ProcessCluster: RunningCluster {
         members.withLock { for process in $0.running { process?.kill() } }
     }
 
-    /// Where the members are.
+    /// The members' addresses.
     public var addresses: [MemberAddress] { members.withLock { $0.addresses } }
 
     /// The members' processes; 0 for one that was ended.
@@ -94,7 +94,7 @@ public final class ProcessCluster: RunningCluster {
         members.withLock { $0.drop(node) }
     }
 
-    /// Ends a member with SIGKILL when it next reaches a named point of its algorithm; nil calls it off.
+    /// Ends a member with SIGKILL when it next reaches a named point of its algorithm; nil cancels this.
     public func kill(_ node: Int, at point: String?) throws(RuntimeError) {
         members.withLock { $0.running[node]?.kill(at: point) }
     }
@@ -116,12 +116,12 @@ public final class ProcessCluster: RunningCluster {
         }
     }
 
-    /// Cuts a member off from others, in place of an earlier cut.
+    /// Cuts a member off from others, replacing any earlier cut.
     public func cut(_ node: Int, _ cut: PeerCut) throws(RuntimeError) {
         members.withLock { $0.running[node]?.cut(cut) }
     }
 
-    /// Stops a member's process from running, its connections kept, or lets it run again.
+    /// Pauses or resumes a member's process, keeping its connections open.
     public func setPaused(_ node: Int, _ isPaused: Bool) throws(RuntimeError) {
         members.withLock { $0.running[node]?.setPaused(isPaused) }
     }

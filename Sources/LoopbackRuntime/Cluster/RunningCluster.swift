@@ -3,19 +3,19 @@ import ProtocolKit
 
 /// A running cluster, in this process or in others, as load generators and fault injectors see it.
 public protocol RunningCluster: AnyObject, Sendable {
-    /// Where the members are.
+    /// The members' addresses.
     var addresses: [MemberAddress] { get }
     /// The members' process IDs; the current process's ID for members that run in it.
     var processes: [Int32] { get }
     /// Ends a member at once, as SIGKILL does.
     func kill(_ node: Int) throws(RuntimeError)
-    /// Ends a member when it next reaches a named point of its algorithm, as SIGKILL does; nil calls it off.
+    /// Ends a member when it next reaches a named point of its algorithm, as SIGKILL does; nil cancels this.
     func kill(_ node: Int, at point: String?) throws(RuntimeError)
     /// Restarts a killed member from its folder.
     func restart(_ node: Int) throws(RuntimeError)
-    /// Cuts a member off from others, in place of an earlier cut.
+    /// Cuts a member off from others, replacing any earlier cut.
     func cut(_ node: Int, _ cut: PeerCut) throws(RuntimeError)
-    /// Stops a member from running, its connections kept, or lets it run again.
+    /// Pauses or resumes a member, keeping its connections open.
     func setPaused(_ node: Int, _ isPaused: Bool) throws(RuntimeError)
     /// Unplanned events of members since the cluster began.
     func incidents() -> [NodeIncident]
@@ -42,8 +42,8 @@ extension Fault {
 extension RunningCluster {
     /// Applies a fault to the nodes. The load generator handles the clients that a partition cuts off.
     ///
-    /// - Throws: ``RuntimeError/unsupportedFault(fault:reason:)`` for what only the simulator can do, and the failures
-    ///   of starting a node.
+    /// - Throws: ``RuntimeError/unsupportedFault(fault:reason:)`` for faults that only the simulator supports, and the
+    ///   failures of starting a node.
     public func apply(_ fault: Fault) throws(RuntimeError) {
         func place(_ node: NodeID) throws(RuntimeError) -> Int {
             let place = Int(node.rawValue)

@@ -56,7 +56,7 @@ public final class SharedCluster: RunningCluster {
         for (node, host) in started.enumerated() { start(host, node) }
     }
 
-    /// Where the members are.
+    /// The members' addresses.
     public var addresses: [MemberAddress] { members.withLock { $0.map(\.address) } }
 
     /// The current process's ID, once per member.
@@ -69,12 +69,12 @@ public final class SharedCluster: RunningCluster {
         members.withLock { $0[node].held = HeldPorts(of: $0[node].address) }
     }
 
-    /// Ends a member when it next reaches a named point of its algorithm; nil calls it off.
+    /// Ends a member when it next reaches a named point of its algorithm; nil cancels this.
     public func kill(_ node: Int, at point: String?) throws(RuntimeError) {
         members.withLock { $0[node].host }?.crash(at: point)
     }
 
-    /// Starts a member anew at its former addresses.
+    /// Restarts a member at its former addresses.
     public func restart(_ node: Int) throws(RuntimeError) {
         // A member that halted by itself still holds its folder.
         if ended.contains(node) { try kill(node) }
@@ -101,7 +101,7 @@ public final class SharedCluster: RunningCluster {
     /// The members that have halted, for example after a disk failure.
     public func incidents() -> [NodeIncident] { ended.incidents }
 
-    /// Cuts a member off from others, in place of an earlier cut.
+    /// Cuts a member off from others, replacing any earlier cut.
     public func cut(_ node: Int, _ cut: PeerCut) throws(RuntimeError) {
         members.withLock { $0[node].host }?.cut(cut)
     }
@@ -115,7 +115,7 @@ public final class SharedCluster: RunningCluster {
             reason: "its nodes share a process; run each in one of its own")
     }
 
-    /// Ends all members; each finishes the work under way, which nothing can cut short within a process.
+    /// Ends all members; each finishes the work in progress, which nothing can cut short within a process.
     public func stop(withinNanoseconds limit: UInt64) {
         for node in addresses.indices { members.withLock { $0[node].host.take() }?.stop() }
     }

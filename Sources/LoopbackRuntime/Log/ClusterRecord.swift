@@ -14,7 +14,7 @@ package struct ClusterRecord: Equatable, Sendable {
 
     private static func path(in folder: String) -> String { "\(folder)/cluster" }
 
-    /// The record of a folder; nil where there is none.
+    /// The record of a folder; nil if there is none.
     package static func read(folder: String) throws(RuntimeError) -> ClusterRecord? {
         let path = path(in: folder)
         guard access(path, F_OK) == 0 else { return nil }
@@ -47,7 +47,7 @@ package struct ClusterRecord: Equatable, Sendable {
     /// The record of a cluster that is about to be served from a folder; a new folder gets one.
     ///
     /// - Parameter replaced: the nodes that start as replacements, whose logs may be gone.
-    /// - Throws: ``RuntimeError`` where the folder is another cluster's or the log of a node is gone.
+    /// - Throws: ``RuntimeError`` if the folder is another cluster's or the log of a node is gone.
     package static func claim(
         folder: String, system: String, nodes: Int, replaced: [Int]
     ) throws(RuntimeError) -> ClusterRecord {

@@ -16,7 +16,7 @@ package final class FolderLock {
     /// Takes the lock.
     ///
     /// - Parameter holder: the description shown to a process that finds the lock taken, without the process ID.
-    /// - Throws: ``RuntimeError/inUse(path:holder:)`` where another process, or another log of this one, holds it.
+    /// - Throws: ``RuntimeError/inUse(path:holder:)`` if another process, or another log of this one, holds it.
     package init(folder: String, holder: String) throws(RuntimeError) {
         path = Self.path(in: folder)
         fd = try LogFolder.open(writing: path, flags: O_CREAT)
@@ -67,8 +67,8 @@ package final class FolderLock {
         fd = -1
     }
 
-    /// Closing alone isn't enough: a process that is being started has copies of its parent's descriptors, which hold the
-    /// lock until it runs its own program.
+    /// Closing alone isn't enough: a process that is being started has copies of its parent's descriptors, which hold
+    /// the lock until it runs its own program.
     private static func unlock(_ fd: Int32) {
         flock(fd, LOCK_UN)
         close(fd)
@@ -76,7 +76,7 @@ package final class FolderLock {
 
     /// Waits until a folder's lock is free: nodes whose parent was killed need a moment to notice and end.
     ///
-    /// - Returns: false where it is still held after that time.
+    /// - Returns: false if it is still held after that time.
     @discardableResult
     package static func awaitRelease(of folder: String, nanoseconds: UInt64) -> Bool {
         let fd = Glibc.open(path(in: folder), O_RDWR | O_CLOEXEC)

@@ -15,7 +15,7 @@ enum LogReplacement {
 
     /// Moves the folder's contents aside if a replacement is requested or was interrupted.
     ///
-    /// - Returns: an incarnation that no earlier start of the node has exceeded; nil where nothing is replaced.
+    /// - Returns: an incarnation that no earlier start of the node has exceeded; nil if nothing is replaced.
     static func begin(
         folder: String, identity: LogFormat.Identity, isAsked: Bool
     ) throws(RuntimeError) -> UInt64? {

@@ -11,7 +11,7 @@ public enum PowerCut {
     ///
     /// - Parameters:
     ///   - folder: the folder of a node that doesn't run.
-    ///   - survives: whether the next unsynced sector reached the disk all the same. A disk writes them in any order.
+    ///   - survives: whether the next unsynced sector reached the disk anyway. A disk writes them in any order.
     /// - Returns: bytes that were lost.
     @discardableResult
     public static func strike(folder: String, survives: () -> Bool = { false }) throws(RuntimeError) -> Int {

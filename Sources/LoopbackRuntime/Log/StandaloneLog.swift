@@ -4,9 +4,9 @@ import ProtocolKit
 public final class StandaloneLog {
     private let log: WriteAheadLog
 
-    /// Opens the log in a folder, creating the folder where there is none.
+    /// Opens the log in a folder, creating the folder if there is none.
     ///
-    /// - Throws: ``RuntimeError`` where the folder can't be written, or holds a log that is damaged or not this one's.
+    /// - Throws: ``RuntimeError`` if the folder can't be written, or holds a log that is damaged or not this one's.
     public init(
         folder: String, durability: Durability, segmentBytes: Int = WriteAheadLog.defaultSegmentBytes
     ) throws(RuntimeError) {

@@ -67,7 +67,7 @@ final class SyncedMark {
     /// Syncs the mark itself. If that fails, an earlier end stays there, which is a lower bound as well.
     func sync() { msync(mapping, Self.bytes, MS_SYNC) }
 
-    /// The published ends that are still valid; nil where there is no file.
+    /// The published ends that are still valid; nil if there is no file.
     static func read(folder: String) throws(RuntimeError) -> (synced: End, written: End)? {
         let path = path(in: folder)
         guard access(path, F_OK) == 0 else { return nil }

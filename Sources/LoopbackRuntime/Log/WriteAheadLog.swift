@@ -61,7 +61,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
         }
     }
 
-    /// Opens a node's folder, creating it where there is none, and counts the start as a new incarnation, durably.
+    /// Opens a node's folder, creating it if there is none, and counts the start as a new incarnation, durably.
     ///
     /// - Parameter replaces: whether to move the folder's contents aside and start as an empty replacement.
     init(
@@ -256,7 +256,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
         inFlight = nil
     }
 
-    /// Writes the gathered records at once, on the caller's thread; only while no submitted batch is under way.
+    /// Writes the staged records at once, on the caller's thread; only while no submitted batch is under way.
     func write() -> RuntimeError? {
         endBatch()
         let error = queue.sync { Self.outcome { () throws(RuntimeError) in try writer.perform(staged) } }
@@ -273,7 +273,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
         }
     }
 
-    /// Reads a part of the stored snapshot on the log's queue; nil where there is no such part.
+    /// Reads a part of the stored snapshot on the log's queue; nil if there is no such part.
     func readSnapshot(
         transfer: UInt64, offset: UInt64, maximumBytes: Int,
         completion: @escaping @Sendable (Result<SnapshotPart?, RuntimeError>) -> Void

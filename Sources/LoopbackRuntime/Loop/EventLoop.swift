@@ -104,7 +104,8 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
             guard !mailbox.isClosed else { return }
             mailbox.letters.append(body)
             guard mailbox.letters.count == 1 else { return }
-            // Under the lock, so that the descriptor can't be closed, and its number used again, before it is written to.
+            // Under the lock, so that the descriptor can't be closed, and its number used again, before it is written
+            // to.
             var one: UInt64 = 1
             write(event, &one, 8)
         }

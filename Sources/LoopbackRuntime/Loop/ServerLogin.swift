@@ -1,13 +1,13 @@
-/// A client's login at a server that runs elsewhere: its user, password and database.
+/// A client's login at an external server: its user, password and database.
 public struct ServerLogin: Hashable, Sendable {
     /// The user's name; nil for the server's default user.
     public var user: String?
-    /// The password; nil where none is given.
+    /// The password; nil if none is given.
     public var password: String?
     /// The number of the database.
     public var database: Int
 
-    /// A login of its parts.
+    /// Creates a login.
     public init(user: String? = nil, password: String? = nil, database: Int = 0) {
         self.user = user
         self.password = password

@@ -6,10 +6,10 @@ public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     public let host: String
     /// The port.
     public let port: UInt16
-    /// The client's login; nil where none is needed.
+    /// The client's login; nil if none is needed.
     public var login: ServerLogin?
 
-    /// An address of its parts.
+    /// Creates an address.
     public init(host: String, port: UInt16) {
         self.host = host
         self.port = port
@@ -103,7 +103,7 @@ package enum Socket {
         return (fd, SocketAddress(host: address.host, port: UInt16(bigEndian: bound.sin_port)))
     }
 
-    /// Binds a port without listening there; nil where it is taken.
+    /// Binds a port without listening there; nil if it is taken.
     static func hold(_ address: SocketAddress) -> Int32? {
         guard let fd = try? make() else { return nil }
         allowReuse(fd)

@@ -5,8 +5,8 @@ package struct ClientMemoryBounds: Sendable {
     /// The limit on bytes of incomplete requests and encoded responses. Above it, connections that hold more than a few
     /// kilobytes aren't read. One at a time may continue a long request, up to 1.5 times the limit.
     package var bufferBytes = 256 << 20
-    /// Most bytes of stored values that answers refer to. Values that haven't been overwritten count too, although they
-    /// cost nothing, so this bound is the larger one.
+    /// The maximum number of bytes of stored values that answers refer to. Values that haven't been overwritten count
+    /// too, although they cost nothing, so this bound is the larger one.
     package var valueBytes = 1 << 30
     /// How long a client may stall while a limit is exceeded before it is disconnected.
     package var patienceNanoseconds: UInt64 = .seconds(10)
@@ -28,7 +28,7 @@ struct ClientMemory {
     let readBound = ReadBound()
     /// The limit on a connection's unsent response bytes, above which it isn't read.
     private(set) var owedBound = ClientBounds.owedBytes
-    /// Most encoded bytes of a connection before further answers wait.
+    /// The maximum number of encoded bytes of a connection before further answers wait.
     private(set) var encodedBound = ClientBounds.encodedBytes
     var nextLook = UInt64.max
     /// The one connection that may go on with a long request while memory is short.

@@ -7,7 +7,7 @@ public struct NodeConfiguration: Sendable {
     public var id: NodeID
     /// All members, 0 ..< n in order.
     public var members: [NodeID]
-    /// The system's name, for people.
+    /// The system's name, for display.
     public var system = "a system without a name"
     /// The cluster's number: nodes and logs of different clusters refuse each other.
     public var cluster: UInt64
@@ -21,7 +21,7 @@ public struct NodeConfiguration: Sendable {
     public var peerAddress: SocketAddress
     /// Where it listens for clients; port 0 for any.
     public var clientAddress: SocketAddress
-    /// Most client connections.
+    /// The maximum number of client connections.
     public var maximumClients: Int
     /// Bounds of the node's memory for all clients together.
     package var clientMemory = ClientMemoryBounds()

@@ -36,8 +36,8 @@ extension NodeHost {
 
     /// Whether a paused connection can resume, which requires it to be below half of each limit.
     ///
-    /// Requests that wait in its buffer are served even while memory is short. Its client may be waiting for their answers
-    /// and send nothing more.
+    /// Requests that wait in its buffer are served even while memory is short. Its client may be waiting for their
+    /// answers and send nothing more.
     func mayRead(_ client: ClientConnection) -> Bool {
         guard client.inFlight < ClientBounds.inFlight / 2, client.owedBytes < clientMemory.owedBound / 2 else {
             return false
@@ -62,8 +62,8 @@ extension NodeHost {
         }
     }
 
-    /// Lets one connection go on with a long request while memory is short: without that, many unfinished requests could
-    /// block each other for good.
+    /// Lets one connection go on with a long request while memory is short: without that, many unfinished requests
+    /// could block each other permanently.
     private func admitNext(among count: Int) {
         guard clientMemory.admitted == nil else { return }
         for _ in 0..<min(count, clients.count) {

@@ -25,7 +25,7 @@ extension NodeHost {
 
     private static func place(of connection: ConnectionID) -> Int { Int(connection.rawValue & 0xF_FFFF) }
 
-    /// A client's connection; nil where it is gone.
+    /// A client's connection; nil if it is gone.
     private func client(_ connection: ConnectionID) -> ClientConnection? {
         let place = Self.place(of: connection)
         guard place < clients.count, let client = clients[place], client.id == connection else { return nil }

@@ -33,7 +33,7 @@ extension PeerCut {
 }
 
 extension NodeHost {
-    /// Cuts the node off from peers, in place of an earlier cut. As with a cut wire, neither side is notified. A link
+    /// Cuts the node off from peers, replacing any earlier cut. As with a cut wire, neither side is notified. A link
     /// that is no longer cut is reconnected, so that its ends learn that messages may be lost.
     public func cut(_ cut: PeerCut) {
         loop.perform { [self] in

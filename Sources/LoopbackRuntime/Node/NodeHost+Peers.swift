@@ -18,7 +18,7 @@ struct Peer {
 
 extension NodeHost {
     private static var redialDelay: UInt64 { .milliseconds(20) }
-    /// The most accepted connections that haven't identified themselves.
+    /// The maximum number of accepted connections that haven't identified themselves.
     static var maximumStrangers: Int { 64 }
 
     /// Of two peers the one with the lower number dials.

@@ -174,7 +174,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
 
     // MARK: Shutdown
 
-    /// Ends the node: sockets closed, log closed. Waits for a sync under way.
+    /// Ends the node: sockets closed, log closed. Waits for a sync in progress.
     public func stop() {
         loop.queue.sync {
             shutDown()
@@ -210,7 +210,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
         onHalt(reason)
     }
 
-    /// Ends the node as SIGKILL does when it next reaches a named point of its algorithm; nil calls it off.
+    /// Ends the node as SIGKILL does when it next reaches a named point of its algorithm; nil cancels this.
     public func crash(at point: String?) {
         loop.perform { [self] in
             crashPoint = point

@@ -1,8 +1,8 @@
 import Glibc
 import Measurement
 
-/// A slowdown of known size, planted in a node so that gates can be tested against it: `500ns` of processor time for every
-/// request, or `2ms/500`, a pause of 2 ms after every 500th.
+/// A slowdown of known size, planted in a node so that gates can be tested against it: `500ns` of processor time for
+/// every request, or `2ms/500`, a pause of 2 ms after every 500th.
 public struct PlantedDelay: Sendable, Hashable, CustomStringConvertible {
     /// Nanoseconds of delay.
     public var nanoseconds: UInt64
@@ -10,7 +10,7 @@ public struct PlantedDelay: Sendable, Hashable, CustomStringConvertible {
     public var every: UInt64
     private var pending: UInt64 = 0
 
-    /// A delay of its parts.
+    /// Creates a delay.
     public init(nanoseconds: UInt64, every: UInt64 = 1) {
         self.nanoseconds = nanoseconds
         self.every = max(1, every)

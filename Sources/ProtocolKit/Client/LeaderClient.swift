@@ -3,19 +3,19 @@
 ///
 /// Without a session a command that may have arrived is never sent again: its outcome is reported as indeterminate.
 ///
-/// A session that has expired is replaced. Commands that surely had no effect in it are sent in the new one.
+/// A session that has expired is replaced. Commands that definitely had no effect in it are sent in the new one.
 public struct LeaderClient<Node: ProtocolNode>: RetryingClient
 where
     Node.Request: RequestEnvelope, Node.Request.Content: ServiceRequest, Node.Request.Content.Response == Node.Response
 {
     /// The service's request type.
     public typealias Request = Node.Request.Content
-    /// What users ask.
+    /// The type of the operations that users invoke.
     public typealias Operation = Request.Operation
-    /// What users get.
+    /// The type of the results that users receive.
     public typealias Result = Request.Result
 
-    /// The operations under way.
+    /// The operations in flight.
     public var requests: RequestTable<SessionCommand<Request>>
     /// The request that opens a session; nil if the client uses no session.
     private let openSession: Request?

@@ -119,7 +119,7 @@ public struct RequestTable<Content: Sendable>: Sendable {
         effects.complete(entries[slot].operation, completion)
     }
 
-    /// Ends an operation without an answer: it has failed if it surely had no effect.
+    /// Ends an operation without an answer: it has failed if it definitely had no effect.
     public mutating func fail<Client>(
         _ slot: Int, _ error: OperationError, _ effects: inout ClientEffects<Client>
     ) {
@@ -134,7 +134,7 @@ public struct RequestTable<Content: Sendable>: Sendable {
         effects.setTimer(.patrol, at: now.monotonic &+ max(timeout / 20, 1))
     }
 
-    /// Sets the patrol's timer again while operations are under way.
+    /// Sets the patrol's timer again while operations are in flight.
     mutating func endPatrol<Client>(_ now: Now, _ effects: inout ClientEffects<Client>) {
         isPatrolSet = false
         if entries.contains(where: \.isUnderWay) { setPatrol(now, &effects) }

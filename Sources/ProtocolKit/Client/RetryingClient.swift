@@ -1,7 +1,7 @@
 /// A client that sends one request per operation and retries it when that is safe.
 ///
-/// - A request that was refused temporarily, or never sent because its server can't be reached, surely had no effect.
-///   It is retried until the operation times out.
+/// - A request that was refused temporarily, or never sent because its server can't be reached, definitely had no
+///   effect. It is retried until the operation times out.
 /// - A request whose connection closed may have taken effect. It is retried only if it is repeatable; otherwise its
 ///   outcome is indeterminate.
 /// - The client switches to the next server if the current one knows no leader, is silent or is unreachable. It follows
@@ -12,15 +12,15 @@ public protocol RetryingClient: ProtocolClient {
     /// The state stored for an operation in flight, typically its request.
     associatedtype Content: Sendable
 
-    /// The operations under way.
+    /// The operations in flight.
     var requests: RequestTable<Content> { get set }
 
-    /// Codes an operation.
+    /// Encodes an operation.
     ///
     /// - Throws: the error with which the operation fails before it is sent.
     func content(for operation: Operation) throws(OperationError) -> Content
 
-    /// Whether a request may be sent again although it may have had its effect.
+    /// Whether a request may be sent again although it may have taken effect.
     func isRepeatable(_ content: Content) -> Bool
 
     /// Sends a waiting operation's request, or leaves it waiting.
@@ -58,7 +58,7 @@ extension RetryingClient {
     /// Does nothing, since other servers may be reachable.
     public mutating func noteUnsent(_ slot: Int) {}
 
-    /// Ends the operation as failed if it surely had no effect.
+    /// Ends the operation as failed if it definitely had no effect.
     public mutating func giveUp(
         _ slot: Int, _ error: OperationError, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {

@@ -2,14 +2,14 @@
 ///
 /// Its binary form begins with a byte below 128, so that it can carry a ``SessionStamp`` (``StampedCommand``).
 public protocol ServiceRequest: ReplicatedRequest, RequestEnvelope where Content == Self {
-    /// What users ask.
+    /// The type of the operations that users invoke.
     associatedtype Operation: Sendable
     /// The type of the servers' responses.
     associatedtype Response: ClientResponse
-    /// What users get.
+    /// The type of the results that users receive.
     associatedtype Result: Sendable = Response
 
-    /// Codes an operation.
+    /// Encodes an operation.
     init(_ operation: Operation)
 
     /// Converts a response other than a refusal to the user's result; nil if it doesn't match this request.

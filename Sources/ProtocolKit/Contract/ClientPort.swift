@@ -28,7 +28,7 @@ public protocol ClientResponse: Sendable {
     init?(_ value: RESPValue)
     /// Appends the value; never called on a refusal.
     func encode(into writer: inout ByteWriter)
-    /// Bytes of the stored values that the response refers to; 0 where it is always short.
+    /// Bytes of the stored values that the response refers to; 0 if it is always short.
     var valueBytes: Int { get }
 }
 

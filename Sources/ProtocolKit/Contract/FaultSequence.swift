@@ -13,7 +13,7 @@ public struct FaultSequence: Sendable {
 
     /// Reads the next fault.
     ///
-    /// - Throws: `FaultTextError` where the text isn't a fault, or restarts a node and none is down.
+    /// - Throws: `FaultTextError` if the text isn't a fault, or restarts a node and none is down.
     public mutating func read(_ text: String) throws(FaultTextError) -> Fault {
         let fault: Fault
         if text.split(separator: " ") == ["restart"] {

@@ -1,6 +1,6 @@
 /// An error in a fault's text, with a hint at the valid forms.
 public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible {
-    /// What is wrong and what is possible.
+    /// The error message, with a hint at valid input.
     public let description: String
     init(_ text: String, _ wanted: String) {
         description = "'\(text)' isn't a fault: \(wanted)"

@@ -5,7 +5,7 @@ public protocol ProtocolClient: Sendable {
     associatedtype Node: ProtocolNode
     /// The type of the operations that users invoke.
     associatedtype Operation: Sendable
-    /// What users get.
+    /// The type of the results that users receive.
     associatedtype Result: Sendable
 
     /// Whether servers may send it unsolicited notices (``ClientInput/notice(_:from:)``). Its connections then speak
@@ -46,7 +46,7 @@ public enum ClientInput<Client: ProtocolClient> {
 public enum Completion<Result: Sendable>: Sendable {
     /// It was answered.
     case answered(Result)
-    /// It surely had no effect.
+    /// It definitely had no effect.
     case failed(OperationError)
     /// It may have taken effect, or may still do so.
     case indeterminate(OperationError)
@@ -88,7 +88,7 @@ public enum OperationError: UInt8, CaseIterable, Sendable, Error {
 
 /// An action that a client asks the runtime to perform.
 public enum ClientEffect<Client: ProtocolClient> {
-    /// Send a request to a server, connecting first where there is no connection.
+    /// Send a request to a server, connecting first if there is no connection.
     case request(Client.Node.Request, id: RequestID, to: NodeID)
     /// End an operation.
     case complete(OperationID, Completion<Client.Result>)
@@ -115,7 +115,7 @@ public struct ClientEffects<Client: ProtocolClient> {
         list.removeAll(keepingCapacity: true)
     }
 
-    /// Sends a request to a server, connecting first where there is no connection.
+    /// Sends a request to a server, connecting first if there is no connection.
     @inlinable
     public mutating func request(_ request: consuming Client.Node.Request, id: RequestID, to server: NodeID) {
         list.append(.request(request, id: id, to: server))

@@ -98,7 +98,7 @@ public struct LogRecord: Hashable, Sendable {
     public let kind: UInt8
     /// The content.
     public let payload: Bytes
-    /// A record of its parts.
+    /// Creates a record.
     @inlinable
     public init(index: LogIndex, tag: UInt64, kind: UInt8, payload: Bytes) {
         self.index = index
@@ -114,7 +114,7 @@ public struct SnapshotMark: Hashable, Sendable, BitwiseCopyable {
     public let index: LogIndex
     /// The tag (Raft's term) of the record there.
     public let tag: UInt64
-    /// A mark of its parts.
+    /// Creates a mark.
     @inlinable
     public init(index: LogIndex, tag: UInt64) {
         self.index = index
@@ -165,7 +165,7 @@ public struct NodeStatus: Sendable {
     public var leader: NodeID?
     /// Further facts in order: (`term`, `3`) ...
     public var facts: [(name: String, value: String)]
-    /// A status of its parts.
+    /// Creates a status.
     public init(role: String, isLeader: Bool, leader: NodeID? = nil, facts: [(name: String, value: String)] = []) {
         self.role = role
         self.isLeader = isLeader

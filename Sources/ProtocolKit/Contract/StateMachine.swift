@@ -69,7 +69,7 @@ public struct SessionNotice<Response: ClientResponse>: Sendable {
     public var session: SessionID
     /// The content of the notice.
     public var notice: Response
-    /// A notice of its parts.
+    /// Creates a notice.
     @inlinable
     public init(to session: SessionID, _ notice: Response) {
         self.session = session

@@ -144,7 +144,7 @@ public struct RequestToken: Hashable, Sendable, BitwiseCopyable {
     public let connection: ConnectionID
     /// The request's sequence number on the connection, from 0.
     public let sequence: UInt64
-    /// A token of its parts.
+    /// Creates a token.
     @inlinable
     public init(connection: ConnectionID, sequence: UInt64) {
         self.connection = connection

@@ -62,14 +62,14 @@ public enum LogFormat {
     /// The header fields that describe the preceding segments. They are written after those segments have reached their
     /// final durability.
     public struct Predecessor: Equatable, Sendable {
-        /// Where the records of the segment before end; 0 where there was none.
+        /// Where the records of the segment before end; 0 if there was none.
         public var end: UInt64
         /// The last checksum in it.
         public var chain: UInt32
         /// The highest entry in any earlier segment. Those segments may be deleted only after it is discarded.
         public var highestIndex: LogIndex
 
-        /// A predecessor of its parts.
+        /// Creates a predecessor.
         public init(end: UInt64, chain: UInt32, highestIndex: LogIndex) {
             self.end = end
             self.chain = chain
@@ -86,7 +86,7 @@ public enum LogFormat {
         public var cluster: UInt64
         /// The node's number.
         public var node: UInt32
-        /// An identity of its parts.
+        /// Creates an identity.
         public init(cluster: UInt64, node: UInt32) {
             self.cluster = cluster
             self.node = node

@@ -78,7 +78,7 @@ public struct LogScanner {
 
     /// Ends the reading: drops the entries of the discarded prefix.
     ///
-    /// - Throws: ``LogDamage`` where entries are missing.
+    /// - Throws: ``LogDamage`` if entries are missing.
     public mutating func finish() throws(LogDamage) {
         let discarded = log.discardedThrough
         guard removed.highestIndex <= discarded else {
@@ -171,7 +171,8 @@ public struct LogScanner {
     /// Whether the bytes at `place` had been synced, as proved by a batch that starts after them.
     private func wasSynced(_ region: UnsafeRawBufferPointer, from place: Int) -> Bool {
         guard let base = region.baseAddress else { return false }
-        // The record that ends a batch begins with its length. Most other bytes are zeros, which are passed over quickly.
+        // The record that ends a batch begins with its length. Most other bytes are zeros, which are passed over
+        // quickly.
         let length = Int32(LogFormat.batchEndBytes - LogFormat.recordHeaderBytes)
         var next = place
         while let found = memchr(base + next, length, region.count - next) {

@@ -6,15 +6,15 @@ import Workload
 ///
 /// The same service serves every runtime: the harness drives it on sockets, the simulator in virtual time.
 public protocol Service: Sendable {
-    /// What users ask.
+    /// The type of the operations that users invoke.
     associatedtype Operation: Sendable
-    /// What users get.
+    /// The type of the results that users receive.
     associatedtype Result: Sendable
     /// The data retained while an operation is in flight: the operation itself, or the part that source and judge need.
     associatedtype Note: Sendable = Operation
     /// The guarantee that clients get.
     associatedtype Promise: ServicePromise = ConsistencyModel
-    /// Makes the load.
+    /// Generates the load.
     associatedtype Source: OperationSource
     where Source.Operation == Operation, Source.Result == Result, Source.Note == Note
     /// Judges the history.
@@ -32,7 +32,8 @@ public protocol Service: Sendable {
     static func note(of operation: Operation) -> Note
     /// The outcome of an answered operation, if outcomes differ in cost: `committed`, `aborted`.
     static func outcome(of result: Result) -> String?
-    /// Whether the answer says that nothing was done, as when a transaction aborts. Latencies are recorded apart for these.
+    /// Whether the answer says that nothing was done, as when a transaction aborts. Latencies are recorded apart for
+    /// these.
     static func isDeclined(_ result: Result) -> Bool
 }
 
@@ -71,7 +72,7 @@ public struct WorkloadOptions: Sendable, Hashable, Codable {
     /// The prefix of all keys; nil if the load has the servers to itself.
     public var keyPrefix: String?
 
-    /// A load of its parts.
+    /// Creates a load.
     public init(
         mix: OperationMix, keys: KeyDistribution = .uniform, keyCount: Int = 1_000,
         valueSize: SizeDistribution = .fixed(256), holdNanoseconds: UInt64 = 0,
@@ -88,11 +89,11 @@ public struct WorkloadOptions: Sendable, Hashable, Codable {
     }
 }
 
-/// Makes the operations of one user, who does one thing at a time: a client with a depth of 16 has 16 users.
+/// Generates the operations of one user, who does one thing at a time: a client with a depth of 16 has 16 users.
 public protocol OperationSource: Sendable {
-    /// What users ask.
+    /// The type of the operations that users invoke.
     associatedtype Operation: Sendable
-    /// What users get.
+    /// The type of the results that users receive.
     associatedtype Result: Sendable
     /// The data retained while an operation is in flight.
     associatedtype Note: Sendable = Operation
@@ -145,14 +146,14 @@ extension OperationSource {
     public static func pins(options: WorkloadOptions) -> [Operation] { [] }
 }
 
-/// Takes down a run's history and judges it. Operations are kept in at most 48 bytes each.
+/// Records a run's history and judges it. Operations are kept in at most 48 bytes each.
 ///
 /// A long run is checked incrementally if the promise allows it. The load pauses periodically, the source's
 /// ``OperationSource/pins(options:)`` are read, and the judge settles. The verdict still covers every operation.
 public protocol HistoryJudge: Sendable {
     /// The data retained while an operation was in flight.
     associatedtype Note: Sendable
-    /// What users get.
+    /// The type of the results that users receive.
     associatedtype Result: Sendable
     /// The guarantee that the history is checked against.
     associatedtype Promise: ServicePromise = ConsistencyModel
@@ -165,7 +166,7 @@ public protocol HistoryJudge: Sendable {
     mutating func record(
         client: Int, user: Int, note: Note, completion: Completion<Result>, sent: UInt64, received: UInt64)
 
-    /// Number of operations taken down.
+    /// Number of operations recorded.
     var count: Int { get }
 
     /// Number of records held in memory. It falls when the judge settles.
@@ -180,7 +181,7 @@ public protocol HistoryJudge: Sendable {
     /// indeterminate. If a check exceeds the budget, the judge keeps the records that it needs for that check.
     mutating func settle(budgetNanoseconds: UInt64)
 
-    /// The verdict on everything taken down, settled or not.
+    /// The verdict on everything recorded, settled or not.
     ///
     /// - Parameter budgetNanoseconds: about how long judging may take; past it the verdict is `unknown`.
     func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty]
@@ -223,7 +224,7 @@ public struct JudgedProperty: Sendable, Hashable, Codable {
     public var verdict: Verdict
     /// A description of the checked data: `1,204,331 operations on 1,000 keys`.
     public var basis: String
-    /// A property of its parts.
+    /// Creates a property.
     public init(property: String, verdict: Verdict, basis: String) {
         self.property = property
         self.verdict = verdict

@@ -11,7 +11,7 @@ public struct SessionStamp: Hashable, Sendable, BitwiseCopyable {
     /// The client has the answers to all commands below this number and won't ask for them again.
     public let acknowledgedBelow: UInt64
 
-    /// A stamp of its parts.
+    /// Creates a stamp.
     @inlinable
     public init(session: SessionID, sequence: UInt64, acknowledgedBelow: UInt64) {
         self.session = session
@@ -54,7 +54,7 @@ public struct StampedCommand {
     /// The remaining bytes, not copied.
     public let arguments: UnsafeRawBufferPointer
 
-    /// Finds the parts of a command; nil where a part is missing.
+    /// Finds the parts of a command; nil if a part is missing.
     @inlinable
     public init?(_ region: UnsafeRawBufferPointer) {
         guard let first = region.first else { return nil }

@@ -15,8 +15,8 @@ public enum SessionLimits {
 /// The client sessions of a replicated state machine (Ongaro's thesis, section 6.3). Each session caches a window of
 /// responses, so a retried command is answered without being applied again, even with many commands in flight.
 ///
-/// A state machine applies a command with a ``SessionStamp`` only where ``answer(to:now:)`` has none for it, and gives the
-/// new answer to ``keep(_:for:)``.
+/// A state machine applies a command with a ``SessionStamp`` only where ``answer(to:now:)`` has none for it, and gives
+/// the new answer to ``keep(_:for:)``.
 public struct SessionTable<Response: ClientResponse>: Sendable {
     /// One session.
     public struct Session: Sendable {
@@ -36,7 +36,7 @@ public struct SessionTable<Response: ClientResponse>: Sendable {
     /// No sessions.
     public init() {}
 
-    /// Opens a session named after the log position of its registration; nil where there are too many.
+    /// Opens a session named after the log position of its registration; nil if there are too many.
     public mutating func open(at index: LogIndex, now: UInt64) -> SessionID? {
         guard sessions.count < SessionLimits.sessions else { return nil }
         let id = SessionID(index.rawValue)

@@ -17,7 +17,7 @@ public protocol ClusterSystem: Sendable {
 
     /// The system with a user's choice of options and, for tests of the checkers, a planted fault.
     ///
-    /// - Throws: ``OptionError`` naming the valid options where one is unknown or out of range.
+    /// - Throws: ``OptionError`` naming the valid options if one is unknown or out of range.
     init(options: VariantOptions, mutation: String?) throws(OptionError)
 
     /// Checks that the chosen options are valid for a number of nodes in the descriptor's range.
@@ -76,7 +76,8 @@ public protocol ClusterSystem: Sendable {
     /// The places in the algorithm at which a fault can stop a node (``Effects/reach(_:)``).
     static var crashPoints: [CrashPoint] { get }
 
-    /// Options that make rare paths common, for a simulation's seed to choose: tiny thresholds for snapshots and batches.
+    /// Options that make rare paths common, for a simulation's seed to choose: tiny thresholds for snapshots and
+    /// batches.
     static func rareOptions(seed: UInt64) -> VariantOptions
 
     /// Properties to be checked after every step of a simulation.
@@ -128,7 +129,7 @@ public struct CrashPoint: Sendable, Hashable {
     public var name: String
     /// A description of the algorithm's state at this point.
     public var meaning: String
-    /// A point of its parts.
+    /// Creates a point.
     public init(_ name: String, _ meaning: String) {
         self.name = name
         self.meaning = meaning
@@ -168,7 +169,7 @@ public struct SystemDescriptor: Sendable {
     /// Inconsistencies in the option declarations.
     var contradictions: [String] = []
 
-    /// A descriptor of its parts.
+    /// Creates a descriptor.
     public init(
         name: String, family: Family, summary: String, source: String, options: [OptionSpecification] = [],
         defaultNodes: Int, nodeRange: ClosedRange<Int>, mutations: [Mutation] = []
@@ -190,7 +191,7 @@ public struct Mutation: Sendable, Hashable {
     public var name: String
     /// The rule that is broken.
     public var breaks: String
-    /// A mutation of its parts.
+    /// Creates a mutation.
     public init(name: String, breaks: String) {
         self.name = name
         self.breaks = breaks
@@ -202,12 +203,13 @@ public struct Mutation: Sendable, Hashable {
 public struct OperationCost: Sendable, Hashable, Codable {
     /// The kind of operation, as the service names it.
     public var kind: String
-    /// The outcome that this cost applies to, as the service names it (``Service/outcome(of:)``); nil where all cost
-    /// the same.
+    /// The outcome that this cost applies to, as the service names it (``Service/outcome(of:)``); nil if all cost the
+    /// same.
     public var outcome: String?
     /// Message delays from the client's request to its reply, both counted.
     public var messageDelays: Int
-    /// Messages between nodes; those that only make links reliable aren't counted (``ProtocolNode/isLinkOverhead(_:)``).
+    /// Messages between nodes; those that only make links reliable aren't counted
+    /// (``ProtocolNode/isLinkOverhead(_:)``).
     public var messages: Int
     /// Requests and answers between the client and all nodes; nil for one request and its answer.
     public var clientMessages: Int?
@@ -217,7 +219,7 @@ public struct OperationCost: Sendable, Hashable, Codable {
     public var syncs: Int
     /// Disks that sync at once on the critical path.
     public var disksBusy: Int
-    /// A cost of its parts.
+    /// Creates a cost.
     public init(
         kind: String, outcome: String? = nil, messageDelays: Int, messages: Int, clientMessages: Int? = nil,
         syncDelays: Int, syncs: Int, disksBusy: Int = 1

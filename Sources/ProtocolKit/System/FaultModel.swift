@@ -36,7 +36,7 @@ public struct FaultModel: Sendable, Hashable {
     public var clocks: Clocks
     /// How long messages and steps take.
     public var delays: Delays
-    /// Whether a node that has crashed can start again from its log. Otherwise it is down for good.
+    /// Whether a node that has crashed can start again from its log. Otherwise it is down permanently.
     public var restarts: Bool
     /// Whether a node that has lost its disk can be started again under its name: it is told so by
     /// ``Recovery/isReplacement``. It doesn't count until it is up to date, and in some systems it never counts again.
@@ -45,7 +45,7 @@ public struct FaultModel: Sendable, Hashable {
     /// own.
     public var includesClients: Bool
 
-    /// A model of its parts.
+    /// Creates a model.
     public init(
         tolerated: Int, largerSets: [Set<Int>] = [], links: Links = .lossy, clocks: Clocks = .any,
         delays: Delays = .any, restarts: Bool = true, replacesNodes: Bool = false, includesClients: Bool = false

@@ -1,8 +1,8 @@
 /// A safety property over the states of all nodes, checked after every step of a simulation.
 ///
-/// A check runs after every step of every node. So it looks only at what the step may have changed, remembers what it has
-/// seen, and reads fields in place: `nodes[changed].term`. Binding a node to a name (`let node = nodes[changed]`) copies it
-/// with a retain for everything that it refers to, which takes longer than the step itself.
+/// A check runs after every step of every node. So it looks only at what the step may have changed, remembers what it
+/// has seen, and reads fields in place: `nodes[changed].term`. Binding a node to a name (`let node = nodes[changed]`)
+/// copies it with a retain for everything that it refers to, which takes longer than the step itself.
 public protocol Invariant<Node>: Sendable {
     associatedtype Node: ProtocolNode
     /// The property's name in the paper.
@@ -84,9 +84,9 @@ extension NodeStates {
     }
 }
 
-/// An invariant as a simulation calls it: a closure that is formed where the invariant's type is known, so that the check
-/// of a generic invariant is compiled for its node. Through `any Invariant` it would be the unspecialised one, which takes
-/// several times as long as the step that it checks.
+/// An invariant as a simulation calls it: a closure that is formed where the invariant's type is known, so that the
+/// check of a generic invariant is compiled for its node. Through `any Invariant` it would be the unspecialised one,
+/// which takes several times as long as the step that it checks.
 public struct InvariantCheck<Node: ProtocolNode> {
     /// The property's name in the paper.
     public let name: String

@@ -118,7 +118,7 @@ public protocol SystemOptions: Sendable {
 extension SystemOptions {
     /// Reads the options that a user chose.
     ///
-    /// - Throws: ``OptionError`` naming the valid options where one is unknown or out of range.
+    /// - Throws: ``OptionError`` naming the valid options if one is unknown or out of range.
     public init(
         _ chosen: VariantOptions, mutation: String? = nil, for descriptor: SystemDescriptor
     ) throws(OptionError) {
@@ -140,8 +140,8 @@ public struct NoOptions: SystemOptions {
     public init(_ options: inout OptionReader) {}
 }
 
-/// Rules of a system that can be left out, for tests of the checkers. The raw value is the fault's name, a colon, a space and
-/// the rule that it breaks:
+/// Rules of a system that can be left out, for tests of the checkers. The raw value is the fault's name, a colon, a
+/// space and the rule that it breaks:
 ///
 ///     case voteTwice = "vote-twice: a vote is durable before it is given (section 5.2)"
 public protocol PlantedFault: RawRepresentable, CaseIterable, Sendable, Equatable where RawValue == String {}

@@ -36,7 +36,7 @@ public struct Variant: Sendable, Hashable, CustomStringConvertible {
     /// Its options.
     public var options: VariantOptions
 
-    /// A variant of its parts.
+    /// Creates a variant.
     public init(system: String, options: VariantOptions = VariantOptions()) {
         self.system = system
         self.options = options
@@ -98,7 +98,7 @@ public struct OptionSpecification: Sendable, Hashable {
     /// One line on what it does, with its unit.
     public var help: String
 
-    /// An option of its parts.
+    /// Creates an option.
     public init(_ name: String, _ kind: Kind, default defaultValue: String, help: String) {
         self.name = name
         self.kind = kind
@@ -147,7 +147,7 @@ public enum OptionError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Options that conflict with each other or with the number of nodes; the text says which rule they break.
     case unsuitable(String, system: String)
 
-    /// What is wrong and what would be right.
+    /// The error message, with a hint at valid input.
     public var description: String {
         switch self {
         case .malformed(let text): "'\(text)' is not a system: write a name or name[option=value,...]"

@@ -16,7 +16,7 @@ struct PairedDesignTests {
             length: length, seed: 7)
     }
 
-    @Test("lets everyone stand in every place equally often, and after everyone else", arguments: [2, 3, 4])
+    @Test("block orders balance positions and predecessors", arguments: [2, 3, 4])
     func balance(count: Int) {
         for seed in 0..<20 as Range<UInt64> {
             let order = BlockOrder(of: count, seed: seed)
@@ -36,7 +36,7 @@ struct PairedDesignTests {
         }
     }
 
-    @Test("draws its orders by the seed")
+    @Test("the seed determines the orders")
     func seeds() {
         func orders(_ seed: UInt64) -> [[Int]] {
             let order = BlockOrder(of: 3, seed: seed)
@@ -47,7 +47,7 @@ struct PairedDesignTests {
         #expect(Set((0..<40).map { orders($0)[0] }).count == 6, "every order comes first for some seed")
     }
 
-    @Test("runs A, B and A again of every cell in every block, with one seed a block")
+    @Test("every block runs A, B and the control of every cell with one seed")
     func blocks() throws {
         let plan = try ScenarioFixtures.plan("trials: [{systems: raft, clients: [1, 2]}]")
         let other = try ScenarioFixtures.plan("trials: [{systems: 'raft[batch=1]', clients: [1, 2]}]")
@@ -71,7 +71,7 @@ struct PairedDesignTests {
         #expect(design.estimatedTrials == 4 * 6)
     }
 
-    @Test("refuses loads that differ, cells that don't match and builds that run inside of the program")
+    @Test("a design refuses different loads, mismatched cells and builds of in-process systems")
     func refusals() throws {
         func trials(_ text: String) throws -> [PlannedTrial] { try ScenarioFixtures.plan("trials: [\(text)]").trials }
         func reason(_ a: [PlannedTrial], _ b: [PlannedTrial], program: String = "x", blocks: Int = 3) -> String {
@@ -95,7 +95,7 @@ struct PairedDesignTests {
         #expect(reason([], []).contains("nothing to compare"))
     }
 
-    @Test("leaves records of before readable")
+    @Test("records without a pairing remain readable")
     func oldRecords() throws {
         let plan = try #require(try ScenarioFixtures.plan("trials: [{systems: raft}]").trials.first)
         var record = TrialRecord(plan: plan, programVersion: "1", started: .now(), windowNanoseconds: 1)
@@ -109,7 +109,7 @@ struct PairedDesignTests {
 
 @Suite("Running a paired design")
 struct PairedRunTests {
-    /// A clock that a trial moves on.
+    /// A clock that a trial advances.
     private final class Clock {
         var now: UInt64 = 1_000_000_000
     }
@@ -143,7 +143,7 @@ struct PairedRunTests {
         return (outcome, saved, told)
     }
 
-    @Test("goes through its blocks, the one that warms up first")
+    @Test("all blocks run, starting with the warm-up block")
     func blocks() throws {
         let (outcome, saved, told) = try run(.blocks(6), trialNanoseconds: 2_000_000_000)
         #expect(saved.map(\.number) == Array(1...21))
@@ -154,7 +154,7 @@ struct PairedRunTests {
     }
 
     @Test(
-        "in a given time has as many blocks as fit by the length that they turn out to have",
+        "a time limit yields as many blocks as fit at their measured length",
         arguments: [(1_000_000_000, 19), (5_000_000_000, 3), (40_000_000_000, 1)] as [(UInt64, Int)])
     func time(trialNanoseconds: UInt64, blocks: Int) throws {
         let (outcome, saved, _) = try run(.time(nanoseconds: 60_000_000_000), trialNanoseconds: trialNanoseconds)
@@ -162,7 +162,7 @@ struct PairedRunTests {
         #expect(outcome.plannedTrials == saved.count && saved.count == 3 * (blocks + 1))
     }
 
-    @Test("has a cell's clusters take turns, and keeps what came of all of them")
+    @Test("a cell's clusters take turns, and all results are saved")
     func together() throws {
         let (outcome, saved, told) = try run(.blocks(2), trialNanoseconds: 1_000_000_000, "raft")
         #expect(saved.map(\.number) == Array(1...9))
@@ -170,7 +170,7 @@ struct PairedRunTests {
         #expect(outcome.plannedTrials == 9 && !outcome.isInterrupted)
     }
 
-    @Test("interrupted keeps what was measured and knows what is missing")
+    @Test("an interrupted comparison keeps its results and counts the missing trials")
     func interrupted() throws {
         let (outcome, saved, _) = try run(.blocks(6), trialNanoseconds: 1, stopAfter: 8)
         #expect(saved.count == 8)

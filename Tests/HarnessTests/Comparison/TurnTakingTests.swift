@@ -30,7 +30,7 @@ struct TurnTakingTests {
     }
 
     @Test(
-        "are measured for their whole windows, judged over all turns, and leave nothing behind",
+        "trials are measured for their whole windows, judged over all turns, and cleaned up",
         arguments: [
             "warm-up: 20ms", "warm-up: 20ms, rate: 2000", "warm-up: 0s, rate: 2000",
             "warm-up: 20ms, rate: 2000, arrival: poisson",
@@ -57,7 +57,7 @@ struct TurnTakingTests {
         }
     }
 
-    @Test("count what is left over when a turn must end once, though it is answered later")
+    @Test("an operation left over from a turn counts once, even if it is answered later")
     func leftOver() async throws {
         let plans = try Self.plan("unreplicated", "duration: 200ms, warm-up: 0s, rate: 1M, timeout: 200ms")
         let (records, _) = try await Self.run(plans, turn: 100_000_000)
@@ -67,7 +67,7 @@ struct TurnTakingTests {
         #expect(account.unaccounted == 0, "\(account)")
     }
 
-    @Test("that were asked to stop before measure nothing")
+    @Test("trials stopped before they start measure nothing")
     func stoppedBefore() async throws {
         let interruption = Interruption()
         interruption.request()
@@ -76,7 +76,7 @@ struct TurnTakingTests {
         #expect(records.allSatisfy { $0 == nil } && left.isEmpty)
     }
 
-    @Test("that are stopped in the middle keep what was measured, marked")
+    @Test("interrupted trials keep their measurements and are marked")
     func stopped() async throws {
         let interruption = Interruption()
         let plans = try Self.plan("unreplicated, raft", "duration: 9m, warm-up: 20ms")
@@ -91,7 +91,7 @@ struct TurnTakingTests {
         }
     }
 
-    @Test("are clusters under a load that is the same all the time")
+    @Test("only clusters under a steady load can take turns")
     func possible() throws {
         func can(_ text: String) throws -> Bool {
             try ScenarioFixtures.plan("trials: [{\(text)}]").trials.allSatisfy(TurnTaking.canTake)
@@ -105,7 +105,7 @@ struct TurnTakingTests {
         #expect(try !can("systems: raft, faults: '1s heal'"))
     }
 
-    @Test("have as many turns as fit, one at least")
+    @Test("a window has as many turns as fit, and at least one")
     func turns() throws {
         let plan = try #require(try Self.plan("raft", "duration: 1s, warm-up: 20ms").first)
         func count(_ nanoseconds: UInt64) -> Int {

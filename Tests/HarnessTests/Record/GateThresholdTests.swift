@@ -5,7 +5,7 @@ import Testing
 @Suite("A gate's condition")
 struct GateThresholdTests {
     @Test(
-        "may name a baseline, times a factor or plus a value in the metric's unit",
+        "a bound may be the baseline times a factor or plus an offset",
         arguments: [
             ("latency_p99 <= baseline * 1.10", 1.10, 0.0), ("throughput >= baseline*0.9", 0.9, 0),
             ("p99 <= baseline + 5ms", 1, 5_000_000), ("p99 <= baseline - 5us", 1, -5_000),
@@ -19,7 +19,7 @@ struct GateThresholdTests {
         #expect(condition.holds(for: .number(1)) == nil)
     }
 
-    @Test("reckons its bound from what the baseline has")
+    @Test("a bound is computed from the baseline's value")
     func bounds() throws {
         let factor = try Threshold(parsing: "p99 <= baseline * 1.5", for: .require)
         #expect(factor.bound(from: .number(200)) == .number(300))
@@ -34,7 +34,7 @@ struct GateThresholdTests {
         #expect(!plain.bound.isReference)
     }
 
-    @Test("may name what the paper says, where a paper says something")
+    @Test("a bound may be the cost that the paper states")
     func audit() throws {
         for name in ["message_delays", "messages_per_op", "put.sync_delays", "syncs_per_op"] {
             #expect(try Threshold(parsing: "\(name) == audit", for: .require).bound == .audit)
@@ -51,7 +51,7 @@ struct GateThresholdTests {
     }
 
     @Test(
-        "that makes no sense is refused with what would",
+        "an invalid condition is refused with a hint",
         arguments: [
             ("p99 <= baseline * ", "after 'baseline' stands nothing"), ("p99 <= baseline * -1", "'* factor'"),
             ("p99 <= baseline * 0", "'* factor'"), ("p99 <= baseline / 2", "after 'baseline'"),
@@ -66,7 +66,7 @@ struct GateThresholdTests {
         #expect(message(text).contains(words), "\(message(text))")
     }
 
-    @Test("has no baseline outside of gates")
+    @Test("baselines are refused outside gates")
     func failIf() {
         #expect(message("p99 > baseline * 2", .failIf).contains("stands only in gate files"))
         #expect(message("messages_per_op != audit", .failIf).contains("stands only in gate files"))

@@ -29,17 +29,17 @@ import Testing
         #expect((982_000...985_000).contains(interval.lower) && (994_000...998_000).contains(interval.upper))
         #expect(operation.interval(ofQuantile: 0.999) == .tooFew(needed: 3_688))
         #expect(operation.interval(ofQuantile: 0.5) == .dependenceUnknown)
-        // A thousand samples, but they are worth ten.
+        // A thousand samples, but an effective sample size of ten.
         operation.effectiveSamples = [EffectiveSample(quantile: 0.9, size: 10)]
         #expect(operation.interval(ofQuantile: 0.9) == .tooFew(needed: 36))
         operation.effectiveSamples = []
         #expect(operation.interval(ofQuantile: 0.99) == .dependenceUnknown)
     }
 
-    @Test("a percentile has no number where a lower one has none") func higherPercentiles() {
+    @Test("a percentile has too few samples if a lower one does") func higherPercentiles() {
         var latency = LatencyHistogram()
         for value in 1...10_000 as ClosedRange<UInt64> { latency.record(value * 1_000) }
-        // The effective sample for p99.9 can't be told, or seems to be large: p99 has too few in either case.
+        // The effective sample for p99.9 is unknown, or seems to be large: p99 has too few in either case.
         let p99 = EffectiveSample(quantile: 0.99, size: 100)
         for samples in [[p99], [p99, EffectiveSample(quantile: 0.999, size: 9_000)]] {
             let operation = OperationRecord(

@@ -50,7 +50,7 @@ enum RecordExamples {
     }
 }
 
-/// A folder that is gone after the test.
+/// A folder that is deleted after the test.
 struct ScratchFolder: ~Copyable {
     let path: String
 

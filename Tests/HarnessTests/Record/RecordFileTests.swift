@@ -6,7 +6,7 @@ import Testing
 import Verification
 
 @Suite struct RecordFileTests {
-    @Test("a record comes back as it was, to the byte") func roundTrip() throws {
+    @Test("a record survives encoding byte for byte") func roundTrip() throws {
         let record = try RecordExamples.record()
         let bytes = try record.encoded()
         let back = try TrialRecord.decode(bytes, path: "a.json")
@@ -18,7 +18,7 @@ import Verification
         #expect(back.verdict == .unknown(reason: "no reads"))
     }
 
-    @Test("what was not measured is left out, and comes back as nil") func missing() throws {
+    @Test("unmeasured fields are omitted and decode as nil") func missing() throws {
         let record = TrialRecord(
             plan: try RecordExamples.plan(), programVersion: "0.1.0", started: WallTime(millisecondsSince1970: 0),
             windowNanoseconds: 1)
@@ -42,7 +42,7 @@ import Verification
         #expect(fields == [])
     }
 
-    @Test("a file that is cut off anywhere says so, and names itself", arguments: [0, 1, 40, 500, 5_000])
+    @Test("a truncated file is reported with its path", arguments: [0, 1, 40, 500, 5_000])
     func truncated(length: Int) throws {
         let bytes = try RecordExamples.record().encoded()
         #expect(throws: RecordError.truncated(path: "t/003.json")) {
@@ -51,7 +51,7 @@ import Verification
         #expect(RecordError.truncated(path: "t/003.json").description.contains("t/003.json ends in the middle"))
     }
 
-    @Test("no single damaged byte traps; most are told") func damaged() throws {
+    @Test("a damaged byte never traps, and some damage is reported") func damaged() throws {
         let bytes = try RecordExamples.record().encoded()
         var told = 0
         for position in stride(from: 0, to: bytes.count, by: 97) {
@@ -72,7 +72,7 @@ import Verification
         return Array(text.replacing(old, with: new).utf8)
     }
 
-    @Test("schemas: a newer one, another one, none") func schemas() throws {
+    @Test("a newer, different or missing schema is refused") func schemas() throws {
         let newer = try replaced("coordbench.trial/1", "coordbench.trial/2")
         #expect(
             throws: RecordError.newerSchema(
@@ -124,7 +124,7 @@ import Verification
         #expect(WallTime(parsing: text + " ") == nil)
     }
 
-    @Test("the account says what is missing") func account() {
+    @Test("the arrival account detects unaccounted operations") func account() {
         var account = ArrivalAccount(
             offered: 100, completed: 90, failed: 1, timedOut: 2, dropped: 3, inFlightAtEnd: 4)
         #expect(account.isBalanced)
@@ -134,13 +134,13 @@ import Verification
         #expect(!account.isBalanced)
     }
 
-    @Test("fairness is of the counts as numbers") func fairness() throws {
+    @Test("fairness is Jain's index of the clients' counts") func fairness() throws {
         let record = try RecordExamples.record()
         // (4,000)² / (3 × 6,000,000)
         #expect(abs((record.fairness?.jainIndex ?? 0) - 16.0 / 18) < 1e-12)
     }
 
-    @Test("adding up processes keeps what is unknown unknown") func processes() {
+    @Test("a sum of process costs is unknown if any part is") func processes() {
         var all = ProcessCost()
         (all.userNanoseconds, all.peakResidentBytes, all.allocations) = (5, 100, 7)
         var other = ProcessCost()

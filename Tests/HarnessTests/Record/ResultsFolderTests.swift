@@ -31,7 +31,7 @@ import Testing
         #expect(ResultsFolder.fileStem(of: plan) == "012-raft-batch-64-reads-n3-synced-c16x1-r1")
     }
 
-    @Test("a run that never ended is read as far as it is, and is not complete") func cutOff() throws {
+    @Test("an unfinished run loads partially and is marked incomplete") func cutOff() throws {
         let scratch = ScratchFolder()
         var folder = try ResultsFolder.create(at: scratch.path, run: run(planned: 3), replacing: false)
         try folder.append(try RecordExamples.record(number: 1))
@@ -40,7 +40,7 @@ import Testing
         #expect(throws: RecordError.cutOff(path: scratch.path, trials: 1, planned: 3)) { try loaded.complete() }
     }
 
-    @Test("a damaged, a missing and an unlisted trial") func damaged() throws {
+    @Test("damaged and missing trials are reported, and unlisted ones are loaded") func damaged() throws {
         let scratch = ScratchFolder()
         var folder = try ResultsFolder.create(at: scratch.path, run: run(planned: 3), replacing: false)
         let first = try folder.append(try RecordExamples.record(number: 1))
@@ -59,7 +59,7 @@ import Testing
         #expect(throws: RecordError.truncated(path: first)) { try loaded.complete() }
     }
 
-    @Test("a folder without a run, and a run.json that is none") func noRun() throws {
+    @Test("a missing or newer run.json is refused") func noRun() throws {
         let scratch = ScratchFolder()
         #expect(throws: RecordError.notResults(path: scratch.path)) { try ResultsFolder.load(from: scratch.path) }
         try AtomicFile.write("{\"schema\": \"coordbench.run/9\"}", to: "\(scratch.path)/run.json")
@@ -69,7 +69,7 @@ import Testing
         ) { try ResultsFolder.load(from: scratch.path) }
     }
 
-    @Test("an earlier run is replaced only where asked for, and strange files stay") func replacing() throws {
+    @Test("an earlier run is replaced only on request, and foreign files stay") func replacing() throws {
         let scratch = ScratchFolder()
         var folder = try ResultsFolder.create(at: scratch.path, run: run(planned: 1), replacing: false)
         try folder.append(try RecordExamples.record(number: 1))
@@ -83,7 +83,7 @@ import Testing
         #expect(try AtomicFile.read("\(scratch.path)/notes.txt") == Array("mine".utf8))
     }
 
-    @Test("a place where nothing can be written says what to do") func unwritable() throws {
+    @Test("the error for an unwritable folder gives advice") func unwritable() throws {
         let scratch = ScratchFolder()
         try AtomicFile.write("", to: "\(scratch.path)/file")
         let error = #expect(throws: RecordError.self) {
@@ -98,7 +98,7 @@ import Testing
         #expect(proc?.trouble == .creating)
     }
 
-    @Test("what isn't a plain file is written to as it is, and a link stays one") func otherFiles() throws {
+    @Test("special files are written in place, and symbolic links are preserved") func otherFiles() throws {
         let scratch = ScratchFolder()
         let (pipe, file, link) = ("\(scratch.path)/pipe", "\(scratch.path)/file", "\(scratch.path)/link")
         #expect(mkfifo(pipe, 0o600) == 0)
@@ -117,7 +117,7 @@ import Testing
         #expect(try AtomicFile.read(file) == Array("new".utf8))
     }
 
-    @Test("what trials of processes that are gone have left is removed, and nothing else") func abandoned() throws {
+    @Test("only the trial folders of dead processes are removed") func abandoned() throws {
         let scratch = ScratchFolder()
         // No process has this number: it is above the highest that Linux gives.
         let names = ["trial-3-2147483647", "trial-4-\(getpid())", "trial-x", "notes-1-2147483647"]
@@ -129,7 +129,7 @@ import Testing
         #expect(AtomicFile.names(in: scratch.path) == names.dropFirst().sorted())
     }
 
-    @Test("a write that fails leaves the old file and no scraps") func failedWrite() throws {
+    @Test("a write that fails leaves the old file and no temporary file") func failedWrite() throws {
         let error = #expect(throws: RecordError.self) { try AtomicFile.write("x", to: "/dev/full/x") }
         #expect(error?.trouble == .writing)
         let scratch = ScratchFolder()

@@ -16,7 +16,7 @@ struct RunPlaceTests {
         try RunPlace.new(.run, title: title, in: results, at: noon)
     }
 
-    @Test("is a folder of its own, and the link leads there once something was measured") func ownFolder() throws {
+    @Test("each run gets its own folder, and 'latest' links to it once it has results") func ownFolder() throws {
         let scratch = ScratchFolder()
         let results = "\(scratch.path)/results"
         let first = try new("raft[batch=64] é", in: results)
@@ -37,7 +37,7 @@ struct RunPlaceTests {
         #expect(AtomicFile.linkTarget("\(results)/latest") == "runs/2025-03-01T12-00-00Z-mcs")
     }
 
-    @Test("keeps the run of an earlier version, whose folder has the link's name") func earlierVersion() throws {
+    @Test("an older version's run in a folder named 'latest' is preserved") func earlierVersion() throws {
         let scratch = ScratchFolder()
         let (results, latest) = (scratch.path, "\(scratch.path)/latest")
         var old = try ResultsFolder.create(at: latest, run: run(), replacing: false)
@@ -52,7 +52,7 @@ struct RunPlaceTests {
         #expect(place.notes.count == 1)
     }
 
-    @Test("leaves a folder, a file or a link of the user's that has the link's name") func foreignLink() throws {
+    @Test("a user's own folder, file or link named 'latest' is left alone") func foreignLink() throws {
         for make in ["folder", "file", "link"] {
             let scratch = ScratchFolder()
             let latest = "\(scratch.path)/latest"
@@ -72,7 +72,7 @@ struct RunPlaceTests {
         }
     }
 
-    @Test("is refused to a second run") func held() throws {
+    @Test("two runs can't share a folder") func held() throws {
         let scratch = ScratchFolder()
         let first = try RunPlace(at: scratch.path)
         #expect(throws: RecordError.inUse(path: scratch.path)) { _ = try RunPlace(at: scratch.path) }
@@ -80,7 +80,7 @@ struct RunPlaceTests {
         _ = try RunPlace(at: scratch.path)
     }
 
-    @Test("loses only files that coordbench wrote and nobody changed, and these not before something was measured")
+    @Test("only unmodified files of coordbench are replaced, and only once there are new results")
     func otherFiles() throws {
         let scratch = ScratchFolder()
         let place = try RunPlace(at: scratch.path)

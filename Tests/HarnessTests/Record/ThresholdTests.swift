@@ -25,7 +25,7 @@ import Testing
     }
 
     @Test(
-        "comparisons",
+        "each comparison operator is evaluated correctly",
         arguments: [
             ("<", false, true), ("<=", true, true), (">", false, false), (">=", true, false),
             ("==", true, false), ("!=", false, true),
@@ -38,7 +38,7 @@ import Testing
         #expect(threshold.holds(for: .text("10")) == nil)
     }
 
-    @Test("what is wrong is said, with what would be right") func errors() {
+    @Test("parse errors name the mistake and suggest a fix") func errors() {
         func error(_ text: String) -> ThresholdError? {
             do throws(ThresholdError) {
                 _ = try Threshold(parsing: text)
@@ -81,7 +81,7 @@ import Testing
         #expect(try Threshold(parsing: "messages_per_op == 4").judge(record, as: .require).hasPassed)
     }
 
-    @Test("one kind of operation, and one that is not there") func kinds() throws {
+    @Test("a threshold can select a kind of operation, and fails for an absent kind") func kinds() throws {
         let record = try RecordExamples.record()
         #expect(try Threshold(parsing: "put.errors == 4").judge(record, as: .require).hasPassed)
         #expect(try Threshold(parsing: "get.errors == 0").judge(record, as: .require).hasPassed)

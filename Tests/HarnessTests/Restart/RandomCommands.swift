@@ -21,7 +21,7 @@ struct RawOperation: Sendable, CustomStringConvertible {
     /// The reading that it belongs to, from 1; 0 for the load.
     var reading = 0
 
-    /// Whether a lock wasn't free for a client that can't wait, which asks again.
+    /// Whether the operation is a non-blocking lock request that failed and must be retried.
     func isToBeRepeated(after answer: RESPValue) -> Bool {
         guard reading > 0, case .command(let words) = action else { return false }
         return words.first == "LOCK" && answer == .null
@@ -63,7 +63,7 @@ struct RandomCommands: Sendable {
 
     /// The commands of a system.
     ///
-    /// - Parameter user: draws of its own on the same keys.
+    /// - Parameter user: selects an independent random stream over the same keys.
     init<System: ClusterSystem>(for system: System.Type, seed: UInt64, user: Int = 0, largest: Int = 20_000) {
         switch System.ProvidedService.name {
         case "bank": language = .bank

@@ -11,7 +11,7 @@ struct RawSession: Sendable {
         if case .integer(let id) = answer { self.id = id }
     }
 
-    /// The words to be sent for an action; nil where nothing is.
+    /// The words to be sent for an action; nil if it sends nothing.
     mutating func words(for action: RawOperation.Action) -> [Bytes]? {
         switch action {
         case .command(let words): return words
@@ -111,7 +111,7 @@ struct RawClient<Node: ProtocolNode>: ProtocolClient, Sendable {
         }
     }
 
-    /// Commands that were under way at a node are sent again where that does no harm.
+    /// Commands that were in flight at a node are sent again if that is safe.
     private mutating func lost(
         _ node: NodeID, mayHaveArrived: Bool, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {

@@ -72,7 +72,7 @@ struct RawSource<Base: ClusterSystem>: OperationSource {
 struct RawJudge: HistoryJudge {
     private(set) var readings: [[(operation: RawOperation, answer: RESPValue?)]] = []
     private(set) var count = 0
-    /// Commands of the load that may or may not have had their effect.
+    /// Commands of the load that may or may not have taken effect.
     private(set) var doubtful = 0
 
     init(options: WorkloadOptions, promise: ConsistencyModel) {}

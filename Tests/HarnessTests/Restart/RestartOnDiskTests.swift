@@ -12,7 +12,7 @@ import Workload
 
 @Suite("A restart of all nodes with real logs", .serialized)
 struct RestartOnDiskTests {
-    @Test("leaves every answer as it was", arguments: RestartTests.subjects)
+    @Test("all state on disk survives a restart", arguments: RestartTests.subjects)
     func keepsState(subject: RestartTests.Subject) async throws {
         let findings = try await onThread {
             let folder = ScratchFolder()
@@ -28,7 +28,7 @@ private struct DiskRun: SystemRegistry {
     let subject: RestartTests.Subject
     let variant: Variant
     let folder: String
-    /// The errors found; nil where nothing was run.
+    /// The errors found; nil if nothing was run.
     var findings: [String]?
 
     mutating func add<System: ClusterSystem>(_ system: System.Type) {
@@ -102,7 +102,7 @@ private final class Asker {
                 case .sessionExpired, .rejected: return value
                 }
             } catch {
-                // The node was restarted, or lost its leader on a busy machine. A command that is done twice is no harm:
+                // The node was restarted, or lost its leader on a busy machine. Executing a command twice is harmless:
                 // only the readings afterwards are compared.
                 connections[server] = nil
             }

@@ -7,7 +7,7 @@ import Workload
 @testable import Harness
 @testable import Simulation
 
-/// Seeds a system; `COORDBENCH_SEEDS` asks for more than the fixed few.
+/// The number of seeds per system; `COORDBENCH_SEEDS` asks for more than the fixed few.
 private let seedCount = ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"].flatMap(UInt64.init) ?? 6
 
 @Suite("A restart of all nodes")
@@ -28,7 +28,8 @@ struct RestartTests {
         }
         var names = Names()
         ClusterFamilies.register(in: &names)
-        // A client that reads at any node of Zab may see an earlier state there, unless it asks for a synchronised read.
+        // A client that reads at any node of Zab may see an earlier state there, unless it asks for a synchronised
+        // read.
         return names.all.map { Subject(variant: $0 == "zab" ? "zab[reads=sync]" : $0) } + [
             Subject(variant: "dynamo", nodes: 5),
             Subject(variant: "dynamo[conflicts=version-vectors]"),
@@ -36,7 +37,7 @@ struct RestartTests {
         ]
     }()
 
-    @Test("leaves every answer as it was", arguments: subjects)
+    @Test("all state survives a simulated restart", arguments: subjects)
     func keepsState(subject: Subject) throws {
         var runs = RestartRuns(subject: subject, variant: try Variant(parsing: subject.variant))
         ClusterFamilies.register(in: &runs)
@@ -75,7 +76,7 @@ private struct RestartRuns: SystemRegistry {
         options.livenessOperations = 0
         options.livenessLimitNanoseconds = .seconds(300)
         options.clocks.skewNanoseconds = .milliseconds(100)
-        // Paths without a bound: no connection breaks because too much waits for it.
+        // Unlimited links, so that no connection breaks because of its backlog.
         options.network.capacityBytesPerSecond = 1 << 40
         options.network.queueBytes = 1 << 40
         let drawn = options.drawn(for: RawSystem<System>.self)
