@@ -146,7 +146,7 @@ public struct KeyValueJudge: HistoryJudge {
             if unnamedKeys > 0 {
                 Verdict.unknown(reason: "\(unnamedKeys) operations on keys that the load doesn't name")
             } else if sessionsLeftOut > 0 {
-                Verdict.unknown(reason: "\(sessionsLeftOut) operations of more sessions than 65,536")
+                Verdict.unknown(reason: "\(sessionsLeftOut) operations beyond the limit of 65,536 sessions")
             } else if pieces.count > 0 {
                 pieces.verdict(on: history, budget: budget)
             } else {

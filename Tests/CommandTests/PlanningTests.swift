@@ -44,7 +44,7 @@ struct PlanningTests {
     func details() async throws {
         let result = try await Command.run(["list", "raft"])
         #expect(result.status == 0)
-        for part in ["raft: ", "source", "bears", "\n  reads ", "\n  put", "fault"] {
+        for part in ["raft: ", "source", "tolerates", "\n  reads ", "\n  put", "fault"] {
             #expect(result.output.contains(part), "\(part) in \(result.output)")
         }
     }

@@ -27,7 +27,7 @@ struct CatalogueFlawTests {
         #expect(
             SystemCatalogue([entry, entry]).flaws.filter { !$0.hasPrefix("two systems") }.prefix(3) == [
                 "odd: the default of option batch is 9, which isn't one of its values: 1...8",
-                "odd: option batch is declared twice", "odd: its usual number of nodes is 4, and it runs on 1...3",
+                "odd: option batch is declared twice", "odd: its default number of nodes is 4, and it runs on 1...3",
             ])
         #expect(SystemCatalogue([entry, entry]).flaws.contains("two systems are called odd"))
     }

@@ -134,7 +134,7 @@ struct SaturationTests {
             ("find-max: 'p98 < 5ms'", "no metric 'p98'"), ("find-max: 'p99 < 5'", "needs a unit"),
             ("find-max: 'p99 < 5ms and'", "not in 'ms and'"), ("find-max: 'clients > 5'", "setting of the trial"),
             ("find-max: 'p99 < 5ms', arrival: closed", "a closed loop has no rate"),
-            ("find-max: 'p99 < 5ms', shape: 'sine:0.5x3'", "a rate that moves"),
+            ("find-max: 'p99 < 5ms', shape: 'sine:0.5x3'", "a varying rate"),
             ("find-max: 'append.p99 < 5ms'", "has no 'append'"), ("find-max-tolerance: 5%", "give find-max too"),
             ("find-max: 'p99 < 5ms', find-max-tolerance: 500%", "a share from 0.1% to 100%"),
             ("find-max: 'p99 < 5ms', think: 1ms", "think time belongs to a closed loop"),

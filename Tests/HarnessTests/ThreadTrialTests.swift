@@ -50,8 +50,8 @@ struct ThreadTrialTests {
             ("clients: 0", "clients"), ("clients: 1000000", "clients"), ("clients: 2000", "at most 1024"),
             ("hold: 6s", "doesn't fit into a window of 5 s"), ("key-count: 2000", "at most 1024"),
             ("value-size: 64..128", "has one size"), ("rate: 5k", "closed loop of threads"),
-            ("think: 'exponential:1ms'", "random as it is"),
-            ("population: ['2 mix acquire think exponential:1ms']", "random as it is"),
+            ("think: 'exponential:1ms'", "already random"),
+            ("population: ['2 mix acquire think exponential:1ms']", "already random"),
             ("population: ['2 mix acquire keys uniform']", "leave keys out"),
             ("population: ['2 mix acquire hold 9s']", "doesn't fit into a window"),
         ])

@@ -49,7 +49,7 @@ struct FaultTests {
                 }
             }
         }
-        #expect(errors[0].contains("the simulator does it"))
+        #expect(errors[0].contains("use the simulator"))
         #expect(errors[1].contains("share a process"))
         #expect(errors[2].contains("there are 1 nodes"))
     }

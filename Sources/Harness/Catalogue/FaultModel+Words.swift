@@ -10,7 +10,7 @@ extension FaultModel {
         }
         if restarts { failures.append("nodes that crash and start again from their logs") }
         if replacesNodes { failures.append("nodes that start again without their disks") }
-        if links == .lossy { failures.append("messages that are lost, repeated or overtaken") }
+        if links == .lossy { failures.append("messages that are lost, duplicated or reordered") }
         if delays == .any { failures.append("delays of any length") }
         if clocks == .any { failures.append("wrong clocks") }
         if includesClients { failures.append("clients that crash or pause") }

@@ -13,13 +13,13 @@ enum KnownProduct {
         (["spanner", "chubby"], "replicates by Paxos, which is here as 'multi-paxos'"),
         (
             ["postgres", "postgresql", "mysql", "mariadb"],
-            "doesn't speak the Redis protocol; what comes nearest to its replicas is here as 'primary-backup'"
+            "doesn't speak the Redis protocol; the closest match for its replication is here as 'primary-backup'"
         ),
         (
             ["mongodb", "mongo", "kafka"],
-            "doesn't speak the Redis protocol; what comes nearest to its replicas is 'raft'"
+            "doesn't speak the Redis protocol; the closest match for its replication is 'raft'"
         ),
-        (["memcached"], "doesn't speak the Redis protocol; how its clients place keys is here as 'ring'"),
+        (["memcached"], "doesn't speak the Redis protocol; its clients' key placement is here as 'ring'"),
     ]
 
     /// The hint to append to an unknown-system error; nil if the name isn't a known product.

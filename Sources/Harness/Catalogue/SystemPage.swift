@@ -47,7 +47,7 @@ private struct SystemPage {
         let facts: [(name: String, lines: [String])] = [
             ("source", [system.source]), ("family", ["\(system.family), measured as \(system.subject)"]),
             ("operations", [operations]), ("nodes", system.subject == "threads" ? [] : [counts]), ("roles", roles),
-            ("promises", system.promise.map { [$0] } ?? []), ("bears", system.bears), ("relies on", system.reliesOn),
+            ("promises", system.promise.map { [$0] } ?? []), ("tolerates", system.bears), ("relies on", system.reliesOn),
         ]
         return facts.filter { !$0.lines.isEmpty }
     }
@@ -64,7 +64,7 @@ private struct SystemPage {
                     + "\(system.crashPoints.first?.name ?? "")'",
                 header: ["point", "what has happened"], rows: system.crashPoints.map { [$0.name, $0.meaning] }),
             Table(
-                caption: "Rules that can be left out to see that the checkers notice"
+                caption: "Rules that can be disabled to test the checkers"
                     + (system.subject == "cluster" ? ", as 'coordbench simulate \(system.name) --mutation NAME'" : ""),
                 header: ["planted fault", "the rule"], rows: system.mutations.map { [$0.name, $0.breaks] }),
         ]

@@ -16,7 +16,7 @@ extension ThreadLockRun {
             JudgedProperty(
                 property: "deadlock-freedom",
                 verdict: result.isStalled
-                    ? .violated(Counterexample(summary: "no thread acquired any more: the lock lost one of them"))
+                    ? .violated(Counterexample(summary: "acquisitions stopped: the lock lost a waiting thread"))
                     : .correct,
                 basis: basis),
         ]

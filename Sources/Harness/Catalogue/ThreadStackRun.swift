@@ -52,6 +52,6 @@ enum ThreadStackRun {
             }
         return JudgedProperty(
             property: "popped-exactly-once", verdict: verdict,
-            basis: "\(result.operations) pops and pushes, \(result.contendedPops) pops had to look again")
+            basis: "\(result.operations) pops and pushes, \(result.contendedPops) pops had to retry")
     }
 }

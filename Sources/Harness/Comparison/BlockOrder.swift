@@ -12,7 +12,7 @@ package struct BlockOrder: Sendable {
     private let generator: SeededGenerator
 
     package init(of count: Int, seed: UInt64) {
-        precondition(count > 0, "an order is of someone")
+        precondition(count > 0, "an order needs at least one member")
         self.count = count
         generator = SeededGenerator(seed: seed)
     }

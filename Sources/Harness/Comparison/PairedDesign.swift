@@ -156,7 +156,7 @@ package enum PairedDesignError: Error, Hashable, Sendable, CustomStringConvertib
         switch self {
         case .nothing: "there is nothing to compare; name two systems, or one with --a and --b"
         case .otherCells(let a, let first, let b, let second):
-            "\(a) comes to \(first) trials and \(b) to \(second); the same settings must mean something to both"
+            "\(a) comes to \(first) trials and \(b) to \(second); the same settings must apply to both"
         case .otherLoad(let a, let b, let setting):
             "\(a) and \(b) differ in \(setting), so their loads can't be compared; say --\(setting) for both"
         case .blocks(let count): "\(count) blocks; 1 to \(PairedDesign.mostBlocks) are possible"

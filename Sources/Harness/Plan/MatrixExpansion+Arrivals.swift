@@ -103,7 +103,7 @@ extension MatrixExpansion {
         guard let shape = one.shape.first(where: { $0.value != .steady }) else { return }
         guard hasRate else {
             throw ScenarioError(
-                "a shape needs a rate to move; for example \(TrialSetting.rate.facts.example)", at: shape.place)
+                "a shape needs a rate; for example \(TrialSetting.rate.facts.example)", at: shape.place)
         }
         if case .trace = trial.arrival {
             throw ScenarioError(
@@ -129,7 +129,7 @@ extension MatrixExpansion {
         default: break
         }
         guard one.shape.allSatisfy({ $0.value == .steady }) else {
-            throw refuse("a rate that moves can't be searched for; leave shape out")
+            throw refuse("a varying rate can't be searched for; leave shape out")
         }
         return one.rate.first ?? Placed(SaturationRequest.usualStart, at: .builtIn)
     }

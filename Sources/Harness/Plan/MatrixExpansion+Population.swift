@@ -28,7 +28,7 @@ extension MatrixExpansion {
         trial.clients = groups.reduce(0) { $0 + $1.clients }
         guard trial.clients <= UserGroup.mostClients else {
             throw refuse(
-                "the groups have \(trial.clients) clients together; at most \(UserGroup.mostClients) go",
+                "the groups have \(trial.clients) clients together; at most \(UserGroup.mostClients) are allowed",
                 at: first.place)
         }
         for (group, place) in zip(groups, matrix.population.map(\.place)) {

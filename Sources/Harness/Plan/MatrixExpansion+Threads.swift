@@ -31,7 +31,7 @@ extension MatrixExpansion {
         }
         guard case .fixed(1...65_536) = trial.workload.valueSize else {
             throw ScenarioError(
-                "what a lock among threads guards has one size, of at most 64KiB",
+                "the value that a thread lock guards has one size, of at most 64KiB",
                 at: one.valueSize.first?.place ?? matrix.place)
         }
     }
@@ -41,7 +41,7 @@ extension MatrixExpansion {
         let isDrawn = groups.contains { if case .constant = $0.think ?? .constant(0) { false } else { true } }
         if trial.thinkLaw != nil || isDrawn {
             throw ScenarioError(
-                "the think time of threads is random as it is; give its mean alone",
+                "the think time of threads is already random; give its mean alone",
                 at: matrix.population.first?.place ?? one.think.first?.place ?? matrix.place)
         }
         if let group = matrix.population.first(where: { $0.value.keys != nil }) {

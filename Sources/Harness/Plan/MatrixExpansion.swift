@@ -145,10 +145,10 @@ struct MatrixExpansion {
                 throw refuse("\(error)")
             }
             guard trial.subject == .cluster else {
-                throw refuse("\(trial.variant) has no nodes that a fault could strike")
+                throw refuse("\(trial.variant) has no nodes to inject a fault into")
             }
             if fault.value.afterNanoseconds >= trial.windowNanoseconds {
-                throw refuse("'\(fault.value.text)' would strike after the window's end")
+                throw refuse("'\(fault.value.text)' would occur after the window's end")
             }
             if let named = try? fault.value.fault(leader: NodeID(0)), !named.names(onlyNodesBelow: trial.nodes) {
                 throw refuse("'\(fault.value.text)' names a node that isn't there; there are \(trial.nodes), from 0")

@@ -59,7 +59,7 @@ struct FieldReader {
 
     func rate(_ text: String) throws(Refusal) -> Double {
         guard let value = Quantity.rate(text), value <= 10_000_000 else {
-            throw refuse(text, "operations a second are needed, above 0 and at most 10M")
+            throw refuse(text, "operations per second are needed, above 0 and at most 10M")
         }
         return value
     }

@@ -133,7 +133,7 @@ package struct ScenarioFile {
             for item in list {
                 guard let scalar = item.scalar else {
                     throw ScenarioError(
-                        "\(key.value) holds more than plain values (quote what has brackets in it); for example "
+                        "\(key.value) holds more than plain values (quote values that contain brackets); for example "
                             + field.facts.example, at: place(item))
                 }
                 values.append(Placed(scalar.string, at: place(item)))

@@ -32,7 +32,7 @@ package struct ServerAddress: Sendable, Hashable {
         if let slash = rest.firstIndex(of: "/") {
             let number = rest[rest.index(after: slash)...]
             guard number.isEmpty || Int(number).map({ (0...16_383).contains($0) }) == true else {
-                throw Refusal(reason: "after the last / stands the number of a database")
+                throw Refusal(reason: "the last / must be followed by the number of a database")
             }
             database = Int(number) ?? 0
             rest = rest[..<slash]

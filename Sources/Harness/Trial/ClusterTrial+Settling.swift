@@ -44,7 +44,7 @@ extension ClusterTrial {
     }
 
     /// Why a history wasn't judged after a request to stop.
-    static var stoppedReason: String { "a stop was asked for before it was judged" }
+    static var stoppedReason: String { "the run was stopped before it was judged" }
 
     /// The verdict on a history that wasn't judged.
     static func unjudged(_ reason: String) -> JudgedProperty {

@@ -75,14 +75,14 @@ final class TrialWatch {
         for (place, before) in first.nodes.enumerated() {
             guard let before, !interruption.isRequested else { continue }
             if let now = last.nodes[place] {
-                if Self.identity(now) != Self.identity(before) { lose(place, "it was started anew") }
+                if Self.identity(now) != Self.identity(before) { lose(place, "it was restarted") }
                 continue
             }
             // Either the connection is gone, or the server is merely slow, which isn't an incident.
             do throws(RuntimeError) {
                 let patience = interruption.patience(nanoseconds: Self.answerNanoseconds)
                 let now = try ControlConnection(to: addresses[place], patience: patience).info(patience: patience)
-                if Self.identity(now) != Self.identity(before) { lose(place, "it was started anew") }
+                if Self.identity(now) != Self.identity(before) { lose(place, "it was restarted") }
             } catch {
                 if case .socket(_, let reason) = error { lose(place, "it can't be reached any longer (\(reason))") }
             }

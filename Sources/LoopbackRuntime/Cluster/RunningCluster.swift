@@ -78,7 +78,7 @@ extension RunningCluster {
         default:
             throw .unsupportedFault(
                 fault: "\(fault)",
-                reason: "real runs can kill, restart, pause, resume, partition, one-way and heal; the simulator does it"
+                reason: "real runs can kill, restart, pause, resume, partition, one-way and heal; use the simulator"
             )
         }
     }

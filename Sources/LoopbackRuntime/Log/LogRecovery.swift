@@ -77,7 +77,7 @@ struct LogRecovery {
             guard log.segments.allSatisfy({ $0.end == 0 }) else {
                 throw .recordsLost(
                     path: SyncedMark.path(in: folder),
-                    reason: "it is missing, and without it nothing says whether the log is whole")
+                    reason: "it is missing, so the log can't be checked for completeness")
             }
             return
         }
@@ -87,7 +87,7 @@ struct LogRecovery {
                 guard segment.end < end.offset else { continue }
                 throw .recordsLost(
                     path: path(end.epoch),
-                    reason: "its records end at byte \(segment.end), and they reached byte \(end.offset)")
+                    reason: "its records end at byte \(segment.end), but had reached byte \(end.offset)")
             }
             // A segment is removed when nothing in it is needed any more, and only once a later one has records.
             guard let first = log.segments.first, first.end > 0, end.epoch < first.epoch else {

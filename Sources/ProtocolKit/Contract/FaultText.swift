@@ -20,7 +20,7 @@ public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible
     init(unknownPoint point: String, in text: String, points: [CrashPoint]) {
         let known = points.map { "\($0.name) (\($0.meaning))" }.joined(separator: ", ")
         description =
-            "'\(text)' names no point of this system: " + (known.isEmpty ? "it has none" : "there are \(known)")
+            "'\(text)' names no crash point of this system: " + (known.isEmpty ? "it has none" : "there are \(known)")
     }
 
     /// A fault that lacks its required time.
@@ -56,7 +56,7 @@ extension Fault {
     public init(parsing text: String) throws(FaultTextError) {
         let words = text.split(separator: " ")
         guard let (example, name, rest) = Self.form(of: words) else {
-            throw FaultTextError(text, "possible are " + Self.forms.map { "'\($0)'" }.joined(separator: ", "))
+            throw FaultTextError(text, "valid forms are " + Self.forms.map { "'\($0)'" }.joined(separator: ", "))
         }
         let reader = FaultReader(text: text, example: example)
         if name == "kill", rest.count == 3, rest[1] == "at" {
@@ -157,7 +157,7 @@ private struct FaultReader {
     func arrow(_ word: Substring) throws(FaultTextError) -> ([NodeID], [NodeID]) {
         let ends = word.split(separator: ">", omittingEmptySubsequences: false)
         guard ends.count == 2 else {
-            throw FaultTextError(text, "'\(word)' doesn't say from where to where, as 0>1 does")
+            throw FaultTextError(text, "'\(word)' needs a source and a destination, as in 0>1")
         }
         return (try nodes(ends[0]), try nodes(ends[1]))
     }
@@ -196,7 +196,7 @@ private struct FaultReader {
 
     func duration(_ word: Substring) throws(FaultTextError) -> UInt64 {
         guard let nanoseconds = DurationText.read(word) else {
-            throw FaultTextError(text, "'\(word)' isn't a time, such as 5ms, of a day at most")
+            throw FaultTextError(text, "'\(word)' isn't a time of at most a day, such as 5ms")
         }
         return nanoseconds
     }

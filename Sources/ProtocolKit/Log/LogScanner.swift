@@ -34,8 +34,8 @@ public struct RecoveredLog: Sendable {
         guard number ?? 0 < snapshotNumber else { return }
         throw LogDamage(
             offset: 0,
-            reason: number.map { "it is number \($0), and the log goes on from number \(snapshotNumber)" }
-                ?? "it is missing, and the log goes on from it")
+            reason: number.map { "it is number \($0), but the log requires number \(snapshotNumber)" }
+                ?? "it is missing, but the log requires it")
     }
 }
 

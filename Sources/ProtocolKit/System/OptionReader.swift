@@ -172,7 +172,7 @@ extension SystemDescriptor {
     public var flaws: [String] {
         var flaws = contradictions
         if !nodeRange.contains(defaultNodes) {
-            flaws.append("its usual number of nodes is \(defaultNodes), and it runs on \(nodeRange)")
+            flaws.append("its default number of nodes is \(defaultNodes), and it runs on \(nodeRange)")
         }
         for name in Set(mutations.map(\.name)) where mutations.count(where: { $0.name == name }) > 1 {
             flaws.append("planted fault \(name) is declared twice")
