@@ -29,12 +29,4 @@ static inline int clinux_pin_thread(unsigned index) {
     return -1;
 }
 
-// How many processors the calling thread may run on, or -1 with errno.
-static inline int clinux_allowed_processors(void) {
-    unsigned long allowed[CLINUX_AFFINITY_WORDS] = {0};
-    if (syscall(SYS_sched_getaffinity, 0, sizeof allowed, allowed) < 0) return -1;
-    int count = 0;
-    for (unsigned word = 0; word < CLINUX_AFFINITY_WORDS; word++) count += __builtin_popcountl(allowed[word]);
-    return count;
-}
 #endif

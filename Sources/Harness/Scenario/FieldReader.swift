@@ -34,6 +34,15 @@ struct FieldReader {
         Refusal("\(field.rawValue) can't be '\(text)': \(wanted); for example \(field.facts.example)")
     }
 
+    /// Runs a parser and converts its error to a refusal.
+    private func refusing<Value>(_ parse: () throws -> Value) throws(Refusal) -> Value {
+        do {
+            return try parse()
+        } catch {
+            throw Refusal("\(error)")
+        }
+    }
+
     func count(_ range: ClosedRange<Int>) -> Reading<Int> {
         { text throws(Refusal) in
             guard let value = Quantity.count(text), range.contains(value) else {
@@ -88,19 +97,11 @@ struct FieldReader {
     }
 
     func think(_ text: String) throws(Refusal) -> ThinkTime {
-        do throws(WorkloadError) {
-            return try ThinkTime(parsing: text, duration: Quantity.duration)
-        } catch {
-            throw Refusal("\(error)")
-        }
+        try refusing { try ThinkTime(parsing: text, duration: Quantity.duration) }
     }
 
     func objective(_ text: String) throws(Refusal) -> SaturationObjective {
-        do throws(ThresholdError) {
-            return try SaturationObjective(parsing: text)
-        } catch {
-            throw Refusal("\(error)")
-        }
+        try refusing { try SaturationObjective(parsing: text) }
     }
 
     /// A share, `0.05` or `5%`.
@@ -139,16 +140,12 @@ struct FieldReader {
     }
 
     func variant(_ text: String) throws(Refusal) -> Variant {
-        do throws(OptionError) {
-            return try Variant(parsing: text)
-        } catch {
-            throw Refusal("\(error)")
-        }
+        try refusing { try Variant(parsing: text) }
     }
 
     /// Checks only the syntax, since the valid names depend on the system.
     func mix(_ text: String) throws(Refusal) -> String {
-        _ = try workload { text throws(WorkloadError) in try OperationMix(parsing: text) }(text)
+        _ = try refusing { try OperationMix(parsing: text) }
         return text
     }
 
@@ -160,18 +157,11 @@ struct FieldReader {
             }
             parts.append("\(bytes)")
         }
-        let plain = parts.joined(separator: "..")
-        return try workload { text throws(WorkloadError) in try SizeDistribution(parsing: text) }(plain)
+        return try refusing { try SizeDistribution(parsing: parts.joined(separator: "..")) }
     }
 
     func workload<Value>(_ parse: @escaping (String) throws(WorkloadError) -> Value) -> Reading<Value> {
-        { text throws(Refusal) in
-            do throws(WorkloadError) {
-                return try parse(text)
-            } catch {
-                throw Refusal("\(error)")
-            }
-        }
+        { text throws(Refusal) in try refusing { try parse(text) } }
     }
 
     /// A time after the window's start and a fault that real runs support.

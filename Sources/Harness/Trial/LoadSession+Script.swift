@@ -26,11 +26,6 @@ struct OperationScript {
     /// When an operation was answered last; before the first, when the script began.
     var lastAnswer = MonotonicClock.now()
 
-    init(count: Int, mustSucceed: Bool) {
-        self.count = count
-        self.mustSucceed = mustSucceed
-    }
-
     var depth: Int { count <= 2 * Self.depth ? 1 : Self.depth }
     var isDone: Bool { next == count && underWay.isEmpty && retries.isEmpty }
 

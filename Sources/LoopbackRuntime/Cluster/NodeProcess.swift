@@ -187,7 +187,9 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
     func kill() {
         guard isRunning else { return }
         Glibc.kill(process, SIGKILL)
-        reap()
+        waitpid(process, nil, 0)
+        isRunning = false
+        close(control)
     }
 
     /// Asks the process to end gracefully; ``awaitEnd(by:)`` waits for it.
@@ -206,12 +208,6 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
             guard MonotonicClock.now() < deadline else { return kill() }
             Pause.milliseconds(2)
         }
-        isRunning = false
-        close(control)
-    }
-
-    private func reap() {
-        waitpid(process, nil, 0)
         isRunning = false
         close(control)
     }

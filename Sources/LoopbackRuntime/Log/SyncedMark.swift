@@ -36,10 +36,7 @@ final class SyncedMark {
     init(folder: String, synced: End, written: End, isSynced: Bool) throws(RuntimeError) {
         let path = Self.path(in: folder)
         var writer = ByteWriter(capacity: Self.bytes)
-        writer.write(Self.magic)
-        writer.write(synced.word)
-        writer.write(written.word)
-        writer.write(Self.systemStart())
+        writer.write(Self.magic, synced.word, written.word, Self.systemStart())
         let temporary = "\(path).part"
         let fd = try LogFolder.open(writing: temporary, flags: O_CREAT | O_TRUNC)
         defer { close(fd) }

@@ -17,11 +17,7 @@ package struct PeerHello: WireCodable, Equatable {
     }
 
     package func encode(into writer: inout ByteWriter) {
-        writer.write(Self.magic)
-        writer.write(Self.version)
-        writer.write(cluster)
-        writer.write(node.rawValue)
-        writer.write(incarnation)
+        writer.write(Self.magic, Self.version, cluster, node.rawValue, incarnation)
     }
 
     package init(from reader: inout ByteReader) throws(WireError) {

@@ -187,6 +187,12 @@ public struct LogScanner {
         _ record: UnsafeRawBufferPointer, at offset: Int, highest: inout LogIndex
     ) throws(LogDamage) {
         let body = UnsafeRawBufferPointer(rebasing: record[1...])
+        func number(_ what: String) throws(LogDamage) -> LogIndex {
+            guard let index = LogFormat.decodeIndex(body) else {
+                throw LogDamage(offset: offset, reason: "\(what) is malformed")
+            }
+            return index
+        }
         switch LogFormat.Kind(rawValue: record[0]) {
         case .entry:
             guard let entry = LogFormat.decodeEntry(body) else {
@@ -198,27 +204,15 @@ public struct LogScanner {
             highest = max(highest, entry.index)
             log.records.append(entry)
         case .truncateSuffix:
-            guard let from = LogFormat.decodeIndex(body) else {
-                throw LogDamage(offset: offset, reason: "a truncation is malformed")
-            }
+            let from = try number("a truncation")
             while let last = log.records.last, last.index >= from { log.records.removeLast() }
         case .discardPrefix:
-            guard let through = LogFormat.decodeIndex(body) else {
-                throw LogDamage(offset: offset, reason: "a discard is malformed")
-            }
+            let through = try number("a discard")
             log.discardedThrough = max(log.discardedThrough, through)
             if let last = log.records.last, last.index <= through { log.records.removeAll() }
         case .hardState: log.hardState = Bytes(copying: body)
-        case .incarnation:
-            guard let number = LogFormat.decodeIndex(body) else {
-                throw LogDamage(offset: offset, reason: "an incarnation is malformed")
-            }
-            log.incarnation = number.rawValue
-        case .snapshot:
-            guard let number = LogFormat.decodeIndex(body) else {
-                throw LogDamage(offset: offset, reason: "a snapshot's number is malformed")
-            }
-            log.snapshotNumber = number.rawValue
+        case .incarnation: log.incarnation = try number("an incarnation").rawValue
+        case .snapshot: log.snapshotNumber = try number("a snapshot's number").rawValue
         case .replacement: log.isReplacement = true
         case .batchEnd: break
         case nil: throw LogDamage(offset: offset, reason: "unknown record kind \(record[0])")
