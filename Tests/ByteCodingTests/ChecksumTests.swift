@@ -15,13 +15,9 @@ struct ChecksumTests {
         ([], 0),
     ]
 
-    @Test("gives the published values", arguments: vectors)
+    @Test("the instruction and the table give the published values", arguments: vectors)
     func published(input: [UInt8], crc: UInt32) {
         #expect(Bytes(input).withUnsafeBytes { checksum($0) } == crc)
-    }
-
-    @Test("the table gives the published values too", arguments: vectors)
-    func software(input: [UInt8], crc: UInt32) {
         #expect(~clinux_crc32c_software(.max, input, input.count) == crc)
     }
 

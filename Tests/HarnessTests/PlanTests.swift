@@ -137,9 +137,8 @@ struct PlanTests {
         let error = #expect(throws: ScenarioError.self) { try Plan([idle], catalogue: .all) }
         #expect(error?.description == "--\(setting.flag): \(setting.rawValue) has no effect on \(system); leave it out")
         // The flag is accepted if it affects another system.
-        let (other, field): (String, TrialSetting) =
-            setting == .valueSize ? ("raft", setting) : ("lock-server", setting)
-        let mixed = try Scenario(flags: [(.systems, [system, other]), (field, [value])])
+        let other = setting == .valueSize ? "raft" : "lock-server"
+        let mixed = try Scenario(flags: [(.systems, [system, other]), (setting, [value])])
         #expect(try Plan([mixed], catalogue: .all).trials.count == 2)
     }
 

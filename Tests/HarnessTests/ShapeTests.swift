@@ -5,11 +5,9 @@ import Workload
 
 @Suite("Shapes of a trial's rate")
 struct ShapeTests {
-    private static func text(_ more: String) -> String { "name: s\ntrials:\n  - systems: raft\n    \(more)\n" }
-
     @Test("a shape is planned together with its rate")
     func planned() throws {
-        let plan = try ScenarioFixtures.plan(Self.text("{rate: 5k/s, shape: 'ramp:0.1..1'}".trimmed))
+        let plan = try ScenarioFixtures.plan(of: "raft", "rate: 5k/s, shape: 'ramp:0.1..1'")
         #expect(plan.trials.map(\.shape) == [.ramp(from: 0.1, to: 1)])
     }
 
@@ -17,7 +15,7 @@ struct ShapeTests {
         "a shape is refused if it is malformed or has no rate",
         arguments: [("shape: 'sine:0.5x3'", "needs a rate"), ("shape: wave", "ramp:0.1..1")])
     func refused(setting: String, hint: String) {
-        #expect(ScenarioFixtures.refusal(Self.text(setting))?.contains(hint) == true)
+        #expect(ScenarioFixtures.refusal(of: "raft", setting)?.contains(hint) == true)
     }
 
     @Test("a shape begins with the window, and the warm-up runs at its initial rate")
@@ -31,12 +29,5 @@ struct ShapeTests {
         var counts = [0, 0, 0]
         while let start = arrivals.popDue(.max - 1) { counts[Int((start - 7) / 1_000_000_000)] += 1 }
         #expect(counts == [50, 50, 200])
-    }
-}
-
-extension String {
-    /// A flow mapping's inside, one setting a line.
-    fileprivate var trimmed: String {
-        dropFirst().dropLast().split(separator: ", ").joined(separator: "\n    ")
     }
 }

@@ -14,12 +14,7 @@ import Workload
 private struct StalledServer {
     let stall: ClosedRange<UInt64>
     let service: UInt64
-    private var free: UInt64 = 0
-
-    init(stall: ClosedRange<UInt64>, service: UInt64) {
-        self.stall = stall
-        self.service = service
-    }
+    var free: UInt64 = 0
 
     /// When an operation that is sent now is answered; operations are served one after the other.
     mutating func answer(sent: UInt64) -> UInt64 {

@@ -6,10 +6,7 @@ import Testing
 
 /// A server that clients are written for; it never runs here.
 private struct AbsentNode: ProtocolNode {
-    struct Message: WireCodable {
-        func encode(into writer: inout ByteWriter) {}
-        init(from reader: inout ByteReader) throws(WireError) {}
-    }
+    typealias Message = NoPeerMessage
     typealias Request = KeyValueRequest
     typealias Response = KeyValueResponse
     mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {}

@@ -7,14 +7,14 @@ import Workload
 @testable import ProtocolKit
 
 extension KeyValueJudge {
-    /// Records an operation by its command.
-    fileprivate mutating func record(
-        client: Int, user: Int, operation: KeyValueCommand, completion: Completion<KeyValueResponse>, sent: UInt64,
-        received: UInt64
+    /// Records an operation that takes 10 ns.
+    fileprivate mutating func add(
+        _ operation: KeyValueCommand, _ completion: Completion<KeyValueResponse>, at sent: UInt64, client: Int = 0,
+        user: Int = 0
     ) {
         record(
             client: client, user: user, note: KeyValueNote(operation), completion: completion, sent: sent,
-            received: received)
+            received: sent + 10)
     }
 }
 
@@ -147,7 +147,7 @@ struct KeyValueSourceTests {
         let second = KeyValueCommand.compareAndSet(key: key, expected: value, value: next)
         _ = source.followUp(KeyValueNote(second), .indeterminate(.timedOut))
         guard case .compareAndSet(_, value, _) = source.next() else {
-            Issue.record("what is not known to have happened is not expected")
+            Issue.record("an indeterminate write must not be expected")
             return
         }
         _ = source.followUp(KeyValueNote(second), .answered(.integer(0)))
@@ -233,15 +233,10 @@ struct KeyValueJudgeTests {
     /// Two writes one after the other, then a read.
     private func history(reading identity: UInt64?, from start: UInt64 = 40) throws -> KeyValueJudge {
         var judge = try judge()
-        judge.record(
-            client: 0, user: 0, operation: .put(key: "k1", value: value(1)), completion: .answered(.done), sent: 0,
-            received: 10)
-        judge.record(
-            client: 0, user: 0, operation: .put(key: "k1", value: value(2)), completion: .answered(.done), sent: 20,
-            received: 30)
-        judge.record(
-            client: 1, user: 1, operation: .get(key: "k1"),
-            completion: .answered(identity.map { .value(value($0)) } ?? .absent), sent: start, received: start + 10)
+        judge.add(.put(key: "k1", value: value(1)), .answered(.done), at: 0)
+        judge.add(.put(key: "k1", value: value(2)), .answered(.done), at: 20)
+        judge.add(
+            .get(key: "k1"), .answered(identity.map { .value(value($0)) } ?? .absent), at: start, client: 1, user: 1)
         return judge
     }
 
@@ -263,8 +258,7 @@ struct KeyValueJudgeTests {
         #expect(evidence.earned == .sequential)
         #expect(evidence.staleness.staleReads == 1)
         var unknown = stale
-        unknown.record(
-            client: 0, user: 0, operation: .get(key: "?"), completion: .answered(.absent), sent: 60, received: 70)
+        unknown.add(.get(key: "?"), .answered(.absent), at: 60)
         #expect(unknown.consistency(knowing: verdicts, budgetNanoseconds: .seconds(20)) == nil)
     }
 
@@ -276,29 +270,18 @@ struct KeyValueJudgeTests {
     @Test("a write of unknown outcome may show or not", arguments: [1, 3] as [UInt64])
     func indeterminate(seen: UInt64) throws {
         var judge = try judge()
-        let put = KeyValueCommand.put(key: "k1", value: value(1))
-        judge.record(client: 0, user: 0, operation: put, completion: .answered(.done), sent: 0, received: 10)
-        judge.record(
-            client: 0, user: 0, operation: .put(key: "k1", value: value(3)), completion: .indeterminate(.timedOut),
-            sent: 20, received: 30)
-        judge.record(
-            client: 1, user: 1, operation: .get(key: "k1"), completion: .answered(.value(value(seen))), sent: 40,
-            received: 50)
+        judge.add(.put(key: "k1", value: value(1)), .answered(.done), at: 0)
+        judge.add(.put(key: "k1", value: value(3)), .indeterminate(.timedOut), at: 20)
+        judge.add(.get(key: "k1"), .answered(.value(value(seen))), at: 40, client: 1, user: 1)
         #expect(verdict(judge) == .correct)
     }
 
     @Test("a write that surely failed must not show")
     func failed() throws {
         var judge = try judge()
-        judge.record(
-            client: 0, user: 0, operation: .put(key: "k1", value: value(1)), completion: .answered(.done), sent: 0,
-            received: 10)
-        judge.record(
-            client: 0, user: 0, operation: .put(key: "k1", value: value(3)), completion: .failed(.overloaded),
-            sent: 20, received: 30)
-        judge.record(
-            client: 1, user: 1, operation: .get(key: "k1"), completion: .answered(.value(value(3))), sent: 40,
-            received: 50)
+        judge.add(.put(key: "k1", value: value(1)), .answered(.done), at: 0)
+        judge.add(.put(key: "k1", value: value(3)), .failed(.overloaded), at: 20)
+        judge.add(.get(key: "k1"), .answered(.value(value(3))), at: 40, client: 1, user: 1)
         #expect(verdict(judge)?.isViolated == true, "\(String(describing: verdict(judge)))")
     }
 
@@ -307,11 +290,8 @@ struct KeyValueJudgeTests {
         for (second, isCorrect) in [(Int64(2), true), (3, false), (.max, false)] {
             var judge = try judge()
             let increment = KeyValueCommand.increment(key: "c1", by: 1)
-            judge.record(
-                client: 0, user: 0, operation: increment, completion: .answered(.integer(1)), sent: 0, received: 10)
-            judge.record(
-                client: 0, user: 0, operation: increment, completion: .answered(.integer(second)), sent: 20,
-                received: 30)
+            judge.add(increment, .answered(.integer(1)), at: 0)
+            judge.add(increment, .answered(.integer(second)), at: 20)
             #expect(verdict(judge)?.isCorrect == isCorrect)
         }
     }
@@ -319,9 +299,7 @@ struct KeyValueJudgeTests {
     @Test("a delete's nonsensical answer is a violation, not a trap", arguments: [Int64(-1), 1, 2, .min])
     func deletes(answer: Int64) throws {
         var judge = try judge()
-        judge.record(
-            client: 0, user: 0, operation: .delete(key: "k1"), completion: .answered(.integer(answer)), sent: 0,
-            received: 10)
+        judge.add(.delete(key: "k1"), .answered(.integer(answer)), at: 0)
         #expect(verdict(judge)?.isViolated == true, "\(String(describing: verdict(judge)))")
     }
 
@@ -329,13 +307,9 @@ struct KeyValueJudgeTests {
     func compareAndSet() throws {
         for (expected, isCorrect) in [(UInt64(1), true), (9, false)] {
             var judge = try judge()
-            judge.record(
-                client: 0, user: 0, operation: .put(key: "k1", value: value(1)), completion: .answered(.done), sent: 0,
-                received: 10)
-            judge.record(
-                client: 0, user: 0,
-                operation: .compareAndSet(key: "k1", expected: value(expected), value: value(2)),
-                completion: .answered(.integer(1)), sent: 20, received: 30)
+            judge.add(.put(key: "k1", value: value(1)), .answered(.done), at: 0)
+            judge.add(
+                .compareAndSet(key: "k1", expected: value(expected), value: value(2)), .answered(.integer(1)), at: 20)
             #expect(verdict(judge)?.isCorrect == isCorrect)
         }
     }
@@ -345,13 +319,9 @@ struct KeyValueJudgeTests {
         var judge = KeyValueJudge(
             options: WorkloadOptions(mix: try OperationMix(parsing: "get=50,put=50")), promise: promise)
         for (identity, start) in [(UInt64(1), UInt64(0)), (2, 20)] {
-            judge.record(
-                client: 0, user: 0, operation: .put(key: "k1", value: value(identity)), completion: .answered(.done),
-                sent: start, received: start + 10)
+            judge.add(.put(key: "k1", value: value(identity)), .answered(.done), at: start)
         }
-        judge.record(
-            client: 0, user: user, operation: .get(key: "k1"),
-            completion: .answered(identity.map { .value(value($0)) } ?? .absent), sent: 40, received: 50)
+        judge.add(.get(key: "k1"), .answered(identity.map { .value(value($0)) } ?? .absent), at: 40, user: user)
         let properties = judge.verdicts(budgetNanoseconds: .seconds(20))
         #expect(properties.map(\.property) == [promise.rawValue])
         return try #require(properties.first?.verdict)
@@ -371,8 +341,7 @@ struct KeyValueJudgeTests {
     @Test("operations on keys that no load names leave the verdict unknown")
     func unnamed() throws {
         var judge = try judge()
-        judge.record(
-            client: 0, user: 0, operation: .get(key: "other"), completion: .answered(.absent), sent: 0, received: 10)
+        judge.add(.get(key: "other"), .answered(.absent), at: 0)
         #expect(verdict(judge)?.isUnknown == true)
     }
 }

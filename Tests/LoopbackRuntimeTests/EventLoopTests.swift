@@ -11,8 +11,7 @@ import Testing
 private final class Gathered: @unchecked Sendable {  // confined to the loop's queue
     var numbers: [Int] = []
     var timers = TimerTable()
-    var turns = 0
-    var wereAllOnQueue = true
+    var passes = 0
 }
 
 @Suite("Event loop", .timeLimit(.minutes(20)))
@@ -57,7 +56,6 @@ struct EventLoopTests {
                 }
                 loop.onTimer(next: { gathered.timers.next }) { now in
                     while let timer = gathered.timers.popDue(now) { gathered.numbers.append(Int(timer.rawValue)) }
-                    if gathered.timers.next < .max, gathered.timers.next <= start { gathered.wereAllOnQueue = false }
                     if gathered.numbers.count == 5 { continuation.resume() }
                 }
             }
@@ -68,16 +66,16 @@ struct EventLoopTests {
     }
 
     @Test("a pass ends after all ready work has run")
-    func turns() async throws {
-        let loop = try EventLoop(label: "test.turns")
+    func passes() async throws {
+        let loop = try EventLoop(label: "test.passes")
         let gathered = Gathered()
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
             loop.perform {
                 loop.onPassEnd {
-                    gathered.turns += 1
-                    if gathered.turns == 1 { continuation.resume() }
+                    gathered.passes += 1
+                    if gathered.passes == 1 { continuation.resume() }
                 }
-                gathered.numbers.append(gathered.turns)
+                gathered.numbers.append(gathered.passes)
             }
         }
         #expect(try await onThread { loop.queue.sync { gathered.numbers } } == [0])
@@ -94,22 +92,22 @@ struct EventLoopTests {
             // A timer that is due again as soon as it has fired: the loop is never idle.
             loop.onTimer(next: { gathered.timers.next }) { now in
                 while gathered.timers.popDue(now) != nil {}
-                gathered.turns += 1
+                gathered.passes += 1
                 gathered.timers.set(TimerID(1), at: now + 20_000)
             }
         }
-        let (turns, later, usage) = try await onThread {
-            let turns = loop.ask { gathered.turns }
+        let (passes, later, usage) = try await onThread {
+            let passes = loop.ask { gathered.passes }
             let patience = MonotonicClock.now() + 30_000_000_000
-            while loop.ask({ gathered.turns }) <= turns, MonotonicClock.now() < patience { Pause.milliseconds(1) }
-            return (turns, loop.ask { gathered.turns }, loop.ask { loop.usage })
+            while loop.ask({ gathered.passes }) <= passes, MonotonicClock.now() < patience { Pause.milliseconds(1) }
+            return (passes, loop.ask { gathered.passes }, loop.ask { loop.usage })
         }
-        #expect(later > turns, "between questions it goes on with its work")
+        #expect(later > passes, "between questions it goes on with its work")
         #expect(usage.processorNanoseconds > 0, "what the wake-up under way has used counts")
         #expect(
             try await onThread {
                 loop.queue.sync { loop.stop() }
-                return loop.ask { gathered.turns }
+                return loop.ask { gathered.passes }
             } >= later)
     }
 

@@ -11,12 +11,8 @@ struct FolderLockTests {
         let bench = LogBench()
         let first = try bench.open()
         try first.describeHolder("node 1 of a test")
-        do throws(RuntimeError) {
-            _ = try bench.open()
-            Issue.record("two logs on one folder")
-        } catch {
-            #expect(error == .inUse(path: bench.folder.path, holder: "process \(getpid()), node 1 of a test"))
-        }
+        let error = #expect(throws: RuntimeError.self) { _ = try bench.open() }
+        #expect(error == .inUse(path: bench.folder.path, holder: "process \(getpid()), node 1 of a test"))
         first.append(LogBench.record(1))
         #expect(first.write() == nil)
         first.close()

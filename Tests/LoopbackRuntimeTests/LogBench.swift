@@ -42,6 +42,17 @@ struct LogBench {
         }
     }
 
+    /// The corruption that recovery reports. The test fails if recovery succeeds or has another error.
+    @discardableResult
+    func requireCorruption(
+        _ what: String = "the log", sourceLocation: SourceLocation = #_sourceLocation
+    ) throws -> (path: String, offset: Int, reason: String) {
+        let error = refusal
+        var found: (path: String, offset: Int, reason: String)?
+        if case .corrupt(let path, let offset, let reason)? = error { found = (path, offset, reason) }
+        return try #require(found, "\(what): \(String(describing: error))", sourceLocation: sourceLocation)
+    }
+
     /// Resets the synced mark, so that a truncation looks like the result of a crash.
     func forgetEnd() throws {
         _ = try SyncedMark(folder: folder.path, synced: .beginning, written: .beginning, isSynced: false)
@@ -79,4 +90,11 @@ struct LogBench {
 
     /// Where the first entry of a folder's first segment lies: behind the header and the incarnation.
     static let firstEntry = LogFormat.headerBytes + LogFormat.recordHeaderBytes + 1 + 8
+}
+
+extension RuntimeError {
+    /// The path of a `foreignData` error; nil for other errors.
+    var foreignPath: String? {
+        if case .foreignData(let path, _) = self { path } else { nil }
+    }
 }

@@ -21,13 +21,9 @@ struct LogDamageTests {
         return (bench, try bench.contents(bench.path(1)), offsets)
     }
 
-    private func expectCorrupt(_ bench: LogBench, at offset: Int, _ what: Comment) {
-        guard case .corrupt(let path, let place, _)? = bench.refusal else {
-            Issue.record("accepted: \(what)")
-            return
-        }
-        #expect(path == bench.path(1))
-        #expect(place == offset, what)
+    private func expectCorrupt(_ bench: LogBench, at offset: Int, _ what: String) throws {
+        let found = try bench.requireCorruption(what)
+        #expect(found.path == bench.path(1) && found.offset == offset, "\(what)")
     }
 
     @Test(
@@ -74,7 +70,7 @@ struct LogDamageTests {
                 var flipped = contents
                 flipped[place] ^= 1 << bit
                 try bench.overwrite(bench.path(1), flipped)
-                expectCorrupt(bench, at: offsets[0], "bit \(bit) of byte \(place - offsets[0])")
+                try expectCorrupt(bench, at: offsets[0], "bit \(bit) of byte \(place - offsets[0])")
             }
         }
     }
@@ -86,7 +82,7 @@ struct LogDamageTests {
             var flipped = contents
             flipped[place] ^= 1 << (place % 8)
             try bench.overwrite(bench.path(1), flipped)
-            expectCorrupt(bench, at: offsets[2], "byte \(place - offsets[2])")
+            try expectCorrupt(bench, at: offsets[2], "byte \(place - offsets[2])")
         }
     }
 
@@ -96,7 +92,7 @@ struct LogDamageTests {
         var stray = contents
         stray[offsets[3] + 100] = 1
         try bench.overwrite(bench.path(1), stray)
-        expectCorrupt(bench, at: offsets[3], "a stray byte")
+        try expectCorrupt(bench, at: offsets[3], "a stray byte")
         stray = contents
         stray[offsets[3] + 600] = 1
         try bench.overwrite(bench.path(1), stray)
@@ -151,10 +147,7 @@ struct LogDamageTests {
                 var damaged = contents
                 damaged.replaceSubrange(region, with: replacement)
                 try bench.overwrite(bench.path(1), damaged)
-                guard case .corrupt? = bench.refusal else {
-                    Issue.record("accepted: sector at \(sector)")
-                    return
-                }
+                try bench.requireCorruption("sector at \(sector)")
             }
         }
     }
@@ -166,7 +159,7 @@ struct LogDamageTests {
         var cut = contents
         for place in (offsets[2] + 600)..<cut.count { cut[place] = 0 }
         try bench.overwrite(bench.path(1), cut)
-        expectCorrupt(bench, at: offsets[2], "a torn record in a closed segment")
+        try expectCorrupt(bench, at: offsets[2], "a torn record in a closed segment")
     }
 
     @Test("a file that is cut short loses at most its last record, and whole entries are never lost")
@@ -186,10 +179,7 @@ struct LogDamageTests {
         let bench = LogBench()
         try bench.session { log in for index in UInt64(1)...100 { log.append(LogBench.record(index, bytes: 1000)) } }
         unlink(bench.path(3))
-        guard case .corrupt(let path, _, let why)? = bench.refusal else {
-            Issue.record("the gap was accepted")
-            return
-        }
+        let (path, _, why) = try bench.requireCorruption()
         #expect(path == bench.folder.path)
         #expect(why.contains("segment 3"))
     }
@@ -199,10 +189,7 @@ struct LogDamageTests {
         let bench = LogBench()
         try bench.session { log in for index in UInt64(1)...100 { log.append(LogBench.record(index, bytes: 1000)) } }
         unlink(bench.path(1))
-        guard case .corrupt? = bench.refusal else {
-            Issue.record("the gap was accepted")
-            return
-        }
+        try bench.requireCorruption()
     }
 
     @Test("a segment whose header never reached the disk is recreated")
@@ -222,22 +209,12 @@ struct LogDamageTests {
         ])
     func foreign(identity: LogFormat.Identity) throws {
         let (bench, contents, _) = try written([20, 30, 40])
-        do throws(RuntimeError) {
-            _ = try bench.open(identity)
-            Issue.record("accepted")
-        } catch {
-            guard case .foreignData(bench.path(1), _) = error else {
-                Issue.record("\(error)")
-                return
-            }
-        }
+        let error = #expect(throws: RuntimeError.self) { _ = try bench.open(identity) }
+        #expect(error?.foreignPath == bench.path(1))
         var versioned = contents
         versioned[8] = 99
         try bench.overwrite(bench.path(1), versioned)
-        guard case .foreignData? = bench.refusal else {
-            Issue.record("another version was accepted")
-            return
-        }
+        #expect(bench.refusal?.foreignPath != nil, "another version was accepted")
     }
 
     @Test("files of garbage are refused and never trap", arguments: UInt64(1)...10)
@@ -247,10 +224,7 @@ struct LogDamageTests {
         for _ in 0..<20 {
             let bytes = (0..<(1 + generator.below(2000))).map { _ in UInt8(generator.below(256)) | 1 }
             try bench.overwrite(bench.path(1), bytes)
-            guard case .corrupt(bench.path(1), 0, _)? = bench.refusal else {
-                Issue.record("garbage was accepted")
-                return
-            }
+            try expectCorrupt(bench, at: 0, "garbage")
         }
     }
 
@@ -284,10 +258,7 @@ struct LogDamageTests {
         #expect(try bench.recovered().records.count == 3)
         let empty = LogBench()
         try empty.overwrite("\(empty.folder.path)/wal-ffffffffffffffff", [])
-        guard case .corrupt? = empty.refusal else {
-            Issue.record("a segment number without successor was accepted")
-            return
-        }
+        try empty.requireCorruption("a segment number without successor")
     }
 
     @Test("a folder that can't be made, and a file in the place of one, are errors")
@@ -311,11 +282,7 @@ struct LogDamageTests {
             let error = #expect(throws: RuntimeError.self) {
                 try LogFolder.write(fd, region, at: 0, path: "/dev/full")
             }
-            guard case .cannotWrite("/dev/full", let reason)? = error else {
-                Issue.record("\(String(describing: error))")
-                return
-            }
-            #expect(reason.contains("No space"))
+            #expect(error == .cannotWrite(path: "/dev/full", reason: "No space left on device"))
         }
     }
 }
@@ -419,14 +386,8 @@ struct SnapshotFileTests {
     @Test("another node's snapshot is refused")
     func foreign() throws {
         try store(data, mark)
-        do throws(RuntimeError) {
-            _ = try file(LogFormat.Identity(cluster: 7, node: 2)).recover()
-            Issue.record("accepted")
-        } catch {
-            guard case .foreignData = error else {
-                Issue.record("\(error)")
-                return
-            }
-        }
+        let other = file(LogFormat.Identity(cluster: 7, node: 2))
+        let error = #expect(throws: RuntimeError.self) { try other.recover() }
+        #expect(error?.foreignPath != nil)
     }
 }

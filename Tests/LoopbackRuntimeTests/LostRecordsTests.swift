@@ -81,10 +81,8 @@ struct LostRecordsTests {
         try bench.session { $0.writeHardState("state") }
         let end = LogBench.firstEntry + 4 * LogBench.size(payload: 20)
         try #require(truncate(bench.path(1), off_t(end)) == 0)
-        guard case .corrupt(bench.path(2), 0, let reason)? = bench.refusal else {
-            Issue.record("accepted")
-            return
-        }
+        let (path, offset, reason) = try bench.requireCorruption()
+        #expect(path == bench.path(2) && offset == 0)
         #expect(reason.contains("ends at byte \(end)"))
     }
 
@@ -94,10 +92,8 @@ struct LostRecordsTests {
         try bench.session { log in for index in UInt64(1)...5 { log.append(LogBench.record(index)) } }
         try bench.session { $0.writeHardState("state") }
         unlink(bench.path(1))
-        guard case .corrupt(bench.folder.path, _, let reason)? = bench.refusal else {
-            Issue.record("accepted")
-            return
-        }
+        let (path, _, reason) = try bench.requireCorruption()
+        #expect(path == bench.folder.path)
         #expect(reason.contains("first segments are missing"))
     }
 
@@ -121,10 +117,8 @@ struct LostRecordsTests {
         #expect(lossyFile(bench) == path)
         for damaged in [[], Array(contents.dropLast()), [UInt8](repeating: 0, count: contents.count)] {
             try bench.overwrite(path, damaged)
-            guard case .corrupt(path, 0, _)? = bench.refusal else {
-                Issue.record("accepted: \(damaged)")
-                return
-            }
+            let found = try bench.requireCorruption("\(damaged)")
+            #expect(found.path == path && found.offset == 0)
         }
         try bench.overwrite(path, contents)
         #expect(try bench.recovered().records.count == 1)

@@ -5,7 +5,7 @@ import Testing
 @testable import LoopbackRuntime
 
 /// Clusters of shell scripts that say that they are ready.
-private enum Scripts {
+enum Scripts {
     static func cluster(
         _ script: String, count: Int = 1, isCancelled: @escaping @Sendable () -> Bool = { false }
     ) throws -> ProcessCluster {

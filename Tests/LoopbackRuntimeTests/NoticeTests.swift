@@ -135,10 +135,8 @@ struct CrashPointTests {
     @Test("a process killed at a crash point isn't an incident and can be restarted")
     func process() async throws {
         try await onThread {
-            let script =
-                "echo ready 127.0.0.1:1 127.0.0.1:1; read members; read line; test \"$line\" = 'crash here' && kill -9 $$"
-            let cluster = try ProcessCluster(
-                count: 1, launch: ProcessCluster.Launch(executable: "/bin/sh") { _, _, _ in ["-c", script] })
+            let script = "read members; read line; test \"$line\" = 'crash here' && kill -9 $$"
+            let cluster = try Scripts.cluster(Scripts.ready + script)
             defer { cluster.stop() }
             try cluster.apply(.killAt(NodeID(0), point: "here"))
             #expect(

@@ -66,8 +66,7 @@ struct SingleNodeTests {
         }
         let bytes = writer.bytes().array
         let count = expected.count
-        let folder = TemporaryFolder()
-        let answers = try await withNode(durability: .memory, folder: folder.path) { cluster in
+        let answers = try await withNode { cluster in
             let client = try RawClient(cluster.addresses[0].client)
             for start in stride(from: 0, to: bytes.count, by: size) {
                 client.send(Array(bytes[start..<min(start + size, bytes.count)]))
@@ -230,10 +229,7 @@ struct SingleNodeTests {
         let error = await #expect(throws: RuntimeError.self) {
             try await withNode(durability: .buffered, folder: folder.path, cluster: 2) { _ in }
         }
-        guard case .foreignData? = error else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
+        #expect(error?.foreignPath != nil)
     }
 
     @Test("a port in use is an error that names the address")
@@ -241,8 +237,7 @@ struct SingleNodeTests {
         let (fd, address) = try Socket.listen(on: .anyLoopback)
         defer { close(fd) }
         for isClientPort in [true, false] {
-            var configuration = NodeConfiguration(
-                id: NodeID(0), members: [NodeID(0)], cluster: 1, durability: .memory)
+            var configuration = NodeConfiguration.inMemory(nodes: 1, cluster: 1)
             if isClientPort { configuration.clientAddress = address } else { configuration.peerAddress = address }
             let error = #expect(throws: RuntimeError.self) {
                 _ = try SharedCluster(

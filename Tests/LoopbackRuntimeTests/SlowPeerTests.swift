@@ -8,12 +8,7 @@ import Testing
 
 /// A node that sends its peer a message for every request.
 private struct TalkativeNode: ProtocolNode {
-    struct Message: WireCodable {
-        var bytes: Bytes
-        init(bytes: Bytes) { self.bytes = bytes }
-        func encode(into writer: inout ByteWriter) { writer.write(bytes) }
-        init(from reader: inout ByteReader) throws(WireError) { bytes = try reader.readBytes(limit: 1 << 20) }
-    }
+    typealias Message = Bytes
     typealias Request = KeyValueRequest
     typealias Response = KeyValueResponse
 
@@ -23,7 +18,7 @@ private struct TalkativeNode: ProtocolNode {
     mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
         switch input {
         case .request(let request, let token):
-            effects.send(Message(bytes: request.payload), to: NodeID(1))
+            effects.send(request.payload, to: NodeID(1))
             effects.reply(.done, to: token)
         case .linkDown: losses += 1
         default: break
@@ -44,9 +39,7 @@ struct SlowPeerTests {
         }
         let fd = try #require(accepted)
         var writer = ByteWriter()
-        writer.write(UInt32(0))
-        PeerHello(cluster: 1, node: NodeID(1), incarnation: 1).encode(into: &writer)
-        writer.patch(UInt32(writer.count - PeerFrame.headerBytes), at: 0)
+        PeerFrame.append(PeerHello(cluster: 1, node: NodeID(1), incarnation: 1), to: &writer)
         let region = writer.readable
         #expect(send(fd, region.baseAddress, region.count, Int32(MSG_NOSIGNAL)) == region.count)
         return fd
@@ -57,16 +50,12 @@ struct SlowPeerTests {
         let (mostOwed, isLost, owedAfterwards) = try await onThread {
             let (listener, address) = try Socket.listen(on: .anyLoopback)
             defer { close(listener) }
-            var configuration = NodeConfiguration(
-                id: NodeID(0), members: [NodeID(0), NodeID(1)], cluster: 1, durability: .memory)
+            var configuration = NodeConfiguration.inMemory(nodes: 2, cluster: 1)
             configuration.peerBufferBytes = 4 << 20
             let host = try NodeHost(
                 TalkativeNode(), configuration: configuration, loop: try EventLoop(label: "test.slow-peer"))
             defer { host.stop() }
-            host.start(addresses: [
-                MemberAddress(id: NodeID(0), peer: host.peerAddress, client: host.clientAddress),
-                MemberAddress(id: NodeID(1), peer: address, client: address),
-            ])
+            host.start(addresses: [host.memberAddress, MemberAddress(id: NodeID(1), peer: address, client: address)])
             let peer = try Self.acceptAsPeer(listener)
             defer { close(peer) }
             let client = try ControlConnection(to: host.clientAddress)

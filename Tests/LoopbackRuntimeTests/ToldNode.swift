@@ -45,10 +45,7 @@ extension Words {
 
 /// A node that does what each request says.
 struct ToldNode: ProtocolNode {
-    struct Message: WireCodable {
-        func encode(into writer: inout ByteWriter) {}
-        init(from reader: inout ByteReader) throws(WireError) {}
-    }
+    typealias Message = NoPeerMessage
     typealias Request = Words.Request
     typealias Response = Words
 

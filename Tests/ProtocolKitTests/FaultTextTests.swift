@@ -9,19 +9,13 @@ struct FaultTextTests {
         #expect(try Fault(parsing: "\(fault)") == fault)
     }
 
-    @Test("the error for an unknown fault lists the valid forms")
-    func unknown() throws {
-        let error = #expect(throws: FaultTextError.self) { try Fault(parsing: "explode 3") }
-        #expect(error?.description.contains("'kill 0'") == true)
-    }
-
     @Test(
-        "the error for a malformed fault shows the intended form",
+        "the error for a malformed or unknown fault shows a valid form",
         arguments: [
             ("kill", "kill 0"), ("kill x", "node's number"), ("partition 0,1", "partition 0,c1|rest"),
             ("loss 2", "0 to 1"),
             ("one-way 0", "0>1"), ("delay 0>1 5", "5ms"), ("disconnect 1 0", "c1"), ("slow disk 0 10", "x10"),
-            ("clock jump 0 soon", "a time"),
+            ("clock jump 0 soon", "a time"), ("explode 3", "'kill 0'"),
         ])
     func refused(text: String, hint: String) throws {
         let error = #expect(throws: FaultTextError.self) { try Fault(parsing: text) }

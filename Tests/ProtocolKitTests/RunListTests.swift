@@ -7,10 +7,6 @@ struct RunListTests {
     /// More than a kilobyte, so that a piece has some hundreds.
     private struct Large: Sendable, Equatable {
         var number: Int
-        var filling = InlineFilling()
-    }
-
-    private struct InlineFilling: Sendable, Equatable {
         var words = SIMD64<UInt64>(repeating: 0)
         var more = SIMD64<UInt64>(repeating: 0)
     }

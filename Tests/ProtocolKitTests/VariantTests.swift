@@ -4,7 +4,9 @@ import Testing
 
 @Suite("Variants of a system")
 struct VariantTests {
-    @Test("a variant survives parsing and formatting", arguments: ["raft", "raft[batch=64]", "raft[batch=64,reads=lease]", "a-b[c=d=e]"])
+    @Test(
+        "a variant survives parsing and formatting",
+        arguments: ["raft", "raft[batch=64]", "raft[batch=64,reads=lease]", "a-b[c=d=e]"])
     func roundTrip(text: String) throws {
         #expect(try Variant(parsing: text).description == text)
     }
@@ -22,14 +24,9 @@ struct VariantTests {
         "a malformed variant is refused",
         arguments: [
             "", "[a=b]", "raft[", "raft]", "raft[]", "raft[a]", "raft[a=]", "raft[=b]", "raft[a=b", "raft[a=b]x",
-            "raft[a=b,]", "raft[,a=b]",
+            "raft[a=b,]", "raft[,a=b]", "raft[ =b]", "raft[a= ]",
         ])
     func malformed(text: String) {
-        #expect(throws: OptionError.malformed(text)) { try Variant(parsing: text) }
-    }
-
-    @Test("names and values of spaces alone are refused", arguments: ["raft[ =b]", "raft[a= ]"])
-    func blank(text: String) {
         #expect(throws: OptionError.malformed(text)) { try Variant(parsing: text) }
     }
 

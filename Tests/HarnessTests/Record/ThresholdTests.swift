@@ -40,12 +40,7 @@ import Testing
 
     @Test("parse errors name the mistake and suggest a fix") func errors() {
         func error(_ text: String) -> ThresholdError? {
-            do throws(ThresholdError) {
-                _ = try Threshold(parsing: text)
-                return nil
-            } catch {
-                return error
-            }
+            #expect(throws: ThresholdError.self) { try Threshold(parsing: text) }
         }
         for text in ["", "p99", "p99 >", "> 5ms", "p99 = 5ms", "p99 ! 5ms"] {
             #expect(error(text) == .malformed(text: text), "\(text)")

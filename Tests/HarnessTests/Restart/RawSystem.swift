@@ -90,8 +90,6 @@ struct RawJudge: HistoryJudge {
         readings[note.reading - 1].append((note, answer))
     }
 
-    mutating func merge(_ other: RawJudge) {}
-
     func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] { [] }
 }
 
