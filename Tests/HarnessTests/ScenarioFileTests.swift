@@ -190,7 +190,9 @@ struct ScenarioNearestNameTests {
         #expect(NearestName.candidates(for: "zookeeper", among: ["raft", "ring"]) == [])
     }
 
-    @Test("the distance counts single-character edits", arguments: [("", "abc", 3), ("kitten", "sitting", 3), ("same", "same", 0)])
+    @Test(
+        "the distance counts single-character edits",
+        arguments: [("", "abc", 3), ("kitten", "sitting", 3), ("same", "same", 0)])
     func distance(left: String, right: String, expected: Int) {
         #expect(NearestName.distance(left, right) == expected)
         #expect(NearestName.distance(right, left) == expected)

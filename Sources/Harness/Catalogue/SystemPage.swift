@@ -47,7 +47,8 @@ private struct SystemPage {
         let facts: [(name: String, lines: [String])] = [
             ("source", [system.source]), ("family", ["\(system.family), measured as \(system.subject)"]),
             ("operations", [operations]), ("nodes", system.subject == "threads" ? [] : [counts]), ("roles", roles),
-            ("promises", system.promise.map { [$0] } ?? []), ("tolerates", system.bears), ("relies on", system.reliesOn),
+            ("promises", system.promise.map { [$0] } ?? []), ("tolerates", system.bears),
+            ("relies on", system.reliesOn),
         ]
         return facts.filter { !$0.lines.isEmpty }
     }
