@@ -7,13 +7,13 @@ where Node.Request: RequestEnvelope, Node.Request.Content == KeyValueRequest, No
 
 /// The key-value service: what `raft`, `unreplicated` and any Redis offer.
 public enum KeyValueService: Service {
-    /// What users ask.
+    /// The type of the operations that users invoke.
     public typealias Operation = KeyValueCommand
-    /// What users get.
+    /// The type of the results that users receive.
     public typealias Result = KeyValueResponse
-    /// What is kept of an operation until it ends.
+    /// The data retained while an operation is in flight.
     public typealias Note = KeyValueNote
-    /// Makes the load.
+    /// Generates the load.
     public typealias Source = KeyValueSource
     /// Judges the history.
     public typealias Judge = KeyValueJudge
@@ -25,7 +25,7 @@ public enum KeyValueService: Service {
     /// Half reads, half writes, as YCSB's workload A.
     public static var defaultMix: String { "get=50,put=50" }
 
-    /// What is kept of an operation.
+    /// Returns the data to retain while an operation is in flight.
     public static func note(of operation: KeyValueCommand) -> KeyValueNote { KeyValueNote(operation) }
 
     /// The kind of an operation.

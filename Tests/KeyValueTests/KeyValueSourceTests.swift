@@ -7,14 +7,14 @@ import Workload
 @testable import ProtocolKit
 
 extension KeyValueJudge {
-    /// Takes down an operation by its command.
-    fileprivate mutating func record(
-        client: Int, user: Int, operation: KeyValueCommand, completion: Completion<KeyValueResponse>, sent: UInt64,
-        received: UInt64
+    /// Records an operation that takes 10 ns.
+    fileprivate mutating func add(
+        _ operation: KeyValueCommand, _ completion: Completion<KeyValueResponse>, at sent: UInt64, client: Int = 0,
+        user: Int = 0
     ) {
         record(
             client: client, user: user, note: KeyValueNote(operation), completion: completion, sent: sent,
-            received: received)
+            received: sent + 10)
     }
 }
 
@@ -50,7 +50,7 @@ struct KeyValueSourceTests {
         #expect(draw(4, try options(mix), 500) != one)
     }
 
-    @Test("with a prefix names no key without it, and all that it may write is in the list of removals")
+    @Test("all keys carry the prefix, and the removals cover them")
     func prefixed() throws {
         var options = try options("get=30,put=30,delete=5,cas=15,increment=10,append=10", keys: 20)
         let plain = draw(3, options, 500).map(KeyValueNote.init)
@@ -73,7 +73,7 @@ struct KeyValueSourceTests {
         #expect(draw(3, options, 500).map(KeyValueNote.init) == plain)
     }
 
-    @Test("no two written values are the same, whoever writes them", arguments: [16, 100])
+    @Test("written values are unique across users", arguments: [16, 100])
     func distinct(size: Int) throws {
         let options = try options("put=40,cas=30,append=30", sizes: .uniform(1...size))
         var identities = Set<UInt64>()
@@ -102,7 +102,7 @@ struct KeyValueSourceTests {
         #expect(counts[2] + counts[3] + counts[5] == 0)
     }
 
-    @Test("what a source keeps of an operation is what can be read out of its command", arguments: [32, 4])
+    @Test("a source's note matches the note derived from its command", arguments: [32, 4])
     func notes(size: Int) throws {
         let mix = "get=30,put=30,delete=5,cas=15,increment=10,append=10"
         var source = KeyValueSource(user: 3, users: 8, options: try options(mix, sizes: .fixed(size)))
@@ -147,7 +147,7 @@ struct KeyValueSourceTests {
         let second = KeyValueCommand.compareAndSet(key: key, expected: value, value: next)
         _ = source.followUp(KeyValueNote(second), .indeterminate(.timedOut))
         guard case .compareAndSet(_, value, _) = source.next() else {
-            Issue.record("what is not known to have happened is not expected")
+            Issue.record("an indeterminate write must not be expected")
             return
         }
         _ = source.followUp(KeyValueNote(second), .answered(.integer(0)))
@@ -180,7 +180,7 @@ struct KeyValueNamingTests {
         }
     }
 
-    @Test("a value is known again by its identity, whatever its size", arguments: [0, 16, 17, 300])
+    @Test("a value's identity is recovered at any size", arguments: [0, 16, 17, 300])
     func identity(size: Int) {
         for identity: UInt64 in [1, 0xABCDEF, ValueIdentity.largestWritten] {
             let value = KeyValueNaming.value(identity: identity, size: size)
@@ -198,7 +198,7 @@ struct KeyValueNamingTests {
         #expect(both != KeyValueNaming.identity(of: Bytes(two.array + one.array), isCounter: false))
     }
 
-    @Test("what nobody can have written is foreign, and no answer of a server traps")
+    @Test("values that no load writes are foreign and never trap")
     func foreign() {
         let values: [Bytes] = [
             "", "hello", "0000000000000000", "00000000000000zz", "0000000000000001x", "ffffffffffffffff",
@@ -233,15 +233,10 @@ struct KeyValueJudgeTests {
     /// Two writes one after the other, then a read.
     private func history(reading identity: UInt64?, from start: UInt64 = 40) throws -> KeyValueJudge {
         var judge = try judge()
-        judge.record(
-            client: 0, user: 0, operation: .put(key: "k1", value: value(1)), completion: .answered(.done), sent: 0,
-            received: 10)
-        judge.record(
-            client: 0, user: 0, operation: .put(key: "k1", value: value(2)), completion: .answered(.done), sent: 20,
-            received: 30)
-        judge.record(
-            client: 1, user: 1, operation: .get(key: "k1"),
-            completion: .answered(identity.map { .value(value($0)) } ?? .absent), sent: start, received: start + 10)
+        judge.add(.put(key: "k1", value: value(1)), .answered(.done), at: 0)
+        judge.add(.put(key: "k1", value: value(2)), .answered(.done), at: 20)
+        judge.add(
+            .get(key: "k1"), .answered(identity.map { .value(value($0)) } ?? .absent), at: start, client: 1, user: 1)
         return judge
     }
 
@@ -255,7 +250,7 @@ struct KeyValueJudgeTests {
         #expect(verdict(try history(reading: identity))?.isViolated == true)
     }
 
-    @Test("says what the clients were given, whatever was promised")
+    @Test("the judge reports the observed consistency regardless of the promise")
     func consistency() throws {
         let stale = try history(reading: 1)
         let verdicts = stale.verdicts(budgetNanoseconds: .seconds(20))
@@ -263,8 +258,7 @@ struct KeyValueJudgeTests {
         #expect(evidence.earned == .sequential)
         #expect(evidence.staleness.staleReads == 1)
         var unknown = stale
-        unknown.record(
-            client: 0, user: 0, operation: .get(key: "?"), completion: .answered(.absent), sent: 60, received: 70)
+        unknown.add(.get(key: "?"), .answered(.absent), at: 60)
         #expect(unknown.consistency(knowing: verdicts, budgetNanoseconds: .seconds(20)) == nil)
     }
 
@@ -276,29 +270,18 @@ struct KeyValueJudgeTests {
     @Test("a write of unknown outcome may show or not", arguments: [1, 3] as [UInt64])
     func indeterminate(seen: UInt64) throws {
         var judge = try judge()
-        let put = KeyValueCommand.put(key: "k1", value: value(1))
-        judge.record(client: 0, user: 0, operation: put, completion: .answered(.done), sent: 0, received: 10)
-        judge.record(
-            client: 0, user: 0, operation: .put(key: "k1", value: value(3)), completion: .indeterminate(.timedOut),
-            sent: 20, received: 30)
-        judge.record(
-            client: 1, user: 1, operation: .get(key: "k1"), completion: .answered(.value(value(seen))), sent: 40,
-            received: 50)
+        judge.add(.put(key: "k1", value: value(1)), .answered(.done), at: 0)
+        judge.add(.put(key: "k1", value: value(3)), .indeterminate(.timedOut), at: 20)
+        judge.add(.get(key: "k1"), .answered(.value(value(seen))), at: 40, client: 1, user: 1)
         #expect(verdict(judge) == .correct)
     }
 
     @Test("a write that surely failed must not show")
     func failed() throws {
         var judge = try judge()
-        judge.record(
-            client: 0, user: 0, operation: .put(key: "k1", value: value(1)), completion: .answered(.done), sent: 0,
-            received: 10)
-        judge.record(
-            client: 0, user: 0, operation: .put(key: "k1", value: value(3)), completion: .failed(.overloaded),
-            sent: 20, received: 30)
-        judge.record(
-            client: 1, user: 1, operation: .get(key: "k1"), completion: .answered(.value(value(3))), sent: 40,
-            received: 50)
+        judge.add(.put(key: "k1", value: value(1)), .answered(.done), at: 0)
+        judge.add(.put(key: "k1", value: value(3)), .failed(.overloaded), at: 20)
+        judge.add(.get(key: "k1"), .answered(.value(value(3))), at: 40, client: 1, user: 1)
         #expect(verdict(judge)?.isViolated == true, "\(String(describing: verdict(judge)))")
     }
 
@@ -307,11 +290,8 @@ struct KeyValueJudgeTests {
         for (second, isCorrect) in [(Int64(2), true), (3, false), (.max, false)] {
             var judge = try judge()
             let increment = KeyValueCommand.increment(key: "c1", by: 1)
-            judge.record(
-                client: 0, user: 0, operation: increment, completion: .answered(.integer(1)), sent: 0, received: 10)
-            judge.record(
-                client: 0, user: 0, operation: increment, completion: .answered(.integer(second)), sent: 20,
-                received: 30)
+            judge.add(increment, .answered(.integer(1)), at: 0)
+            judge.add(increment, .answered(.integer(second)), at: 20)
             #expect(verdict(judge)?.isCorrect == isCorrect)
         }
     }
@@ -319,9 +299,7 @@ struct KeyValueJudgeTests {
     @Test("a delete's nonsensical answer is a violation, not a trap", arguments: [Int64(-1), 1, 2, .min])
     func deletes(answer: Int64) throws {
         var judge = try judge()
-        judge.record(
-            client: 0, user: 0, operation: .delete(key: "k1"), completion: .answered(.integer(answer)), sent: 0,
-            received: 10)
+        judge.add(.delete(key: "k1"), .answered(.integer(answer)), at: 0)
         #expect(verdict(judge)?.isViolated == true, "\(String(describing: verdict(judge)))")
     }
 
@@ -329,13 +307,9 @@ struct KeyValueJudgeTests {
     func compareAndSet() throws {
         for (expected, isCorrect) in [(UInt64(1), true), (9, false)] {
             var judge = try judge()
-            judge.record(
-                client: 0, user: 0, operation: .put(key: "k1", value: value(1)), completion: .answered(.done), sent: 0,
-                received: 10)
-            judge.record(
-                client: 0, user: 0,
-                operation: .compareAndSet(key: "k1", expected: value(expected), value: value(2)),
-                completion: .answered(.integer(1)), sent: 20, received: 30)
+            judge.add(.put(key: "k1", value: value(1)), .answered(.done), at: 0)
+            judge.add(
+                .compareAndSet(key: "k1", expected: value(expected), value: value(2)), .answered(.integer(1)), at: 20)
             #expect(verdict(judge)?.isCorrect == isCorrect)
         }
     }
@@ -345,13 +319,9 @@ struct KeyValueJudgeTests {
         var judge = KeyValueJudge(
             options: WorkloadOptions(mix: try OperationMix(parsing: "get=50,put=50")), promise: promise)
         for (identity, start) in [(UInt64(1), UInt64(0)), (2, 20)] {
-            judge.record(
-                client: 0, user: 0, operation: .put(key: "k1", value: value(identity)), completion: .answered(.done),
-                sent: start, received: start + 10)
+            judge.add(.put(key: "k1", value: value(identity)), .answered(.done), at: start)
         }
-        judge.record(
-            client: 0, user: user, operation: .get(key: "k1"),
-            completion: .answered(identity.map { .value(value($0)) } ?? .absent), sent: 40, received: 50)
+        judge.add(.get(key: "k1"), .answered(identity.map { .value(value($0)) } ?? .absent), at: 40, user: user)
         let properties = judge.verdicts(budgetNanoseconds: .seconds(20))
         #expect(properties.map(\.property) == [promise.rawValue])
         return try #require(properties.first?.verdict)
@@ -371,8 +341,7 @@ struct KeyValueJudgeTests {
     @Test("operations on keys that no load names leave the verdict unknown")
     func unnamed() throws {
         var judge = try judge()
-        judge.record(
-            client: 0, user: 0, operation: .get(key: "other"), completion: .answered(.absent), sent: 0, received: 10)
+        judge.add(.get(key: "other"), .answered(.absent), at: 0)
         #expect(verdict(judge)?.isUnknown == true)
     }
 }

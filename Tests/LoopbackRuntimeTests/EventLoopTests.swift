@@ -11,13 +11,12 @@ import Testing
 private final class Gathered: @unchecked Sendable {  // confined to the loop's queue
     var numbers: [Int] = []
     var timers = TimerTable()
-    var turns = 0
-    var wereAllOnQueue = true
+    var passes = 0
 }
 
 @Suite("Event loop", .timeLimit(.minutes(20)))
 struct EventLoopTests {
-    @Test("runs what many threads ask for, all of it, each thread's in order")
+    @Test("closures from many threads all run, in each thread's order")
     func perform() async throws {
         let loop = try EventLoop(label: "test.perform")
         let gathered = Gathered()
@@ -57,7 +56,6 @@ struct EventLoopTests {
                 }
                 loop.onTimer(next: { gathered.timers.next }) { now in
                     while let timer = gathered.timers.popDue(now) { gathered.numbers.append(Int(timer.rawValue)) }
-                    if gathered.timers.next < .max, gathered.timers.next <= start { gathered.wereAllOnQueue = false }
                     if gathered.numbers.count == 5 { continuation.resume() }
                 }
             }
@@ -67,24 +65,24 @@ struct EventLoopTests {
         try await onThread { loop.queue.sync { loop.stop() } }
     }
 
-    @Test("a turn ends after what was ready has run")
-    func turns() async throws {
-        let loop = try EventLoop(label: "test.turns")
+    @Test("a pass ends after all ready work has run")
+    func passes() async throws {
+        let loop = try EventLoop(label: "test.passes")
         let gathered = Gathered()
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
             loop.perform {
                 loop.onPassEnd {
-                    gathered.turns += 1
-                    if gathered.turns == 1 { continuation.resume() }
+                    gathered.passes += 1
+                    if gathered.passes == 1 { continuation.resume() }
                 }
-                gathered.numbers.append(gathered.turns)
+                gathered.numbers.append(gathered.passes)
             }
         }
         #expect(try await onThread { loop.queue.sync { gathered.numbers } } == [0])
         try await onThread { loop.queue.sync { loop.stop() } }
     }
 
-    @Test("answers what it is asked, in the midst of its work and when it is stopped")
+    @Test("a loop answers queries both while busy and after it has stopped")
     func asked() async throws {
         let loop = try EventLoop(label: "test.asked")
         let gathered = Gathered()
@@ -94,26 +92,26 @@ struct EventLoopTests {
             // A timer that is due again as soon as it has fired: the loop is never idle.
             loop.onTimer(next: { gathered.timers.next }) { now in
                 while gathered.timers.popDue(now) != nil {}
-                gathered.turns += 1
+                gathered.passes += 1
                 gathered.timers.set(TimerID(1), at: now + 20_000)
             }
         }
-        let (turns, later, usage) = try await onThread {
-            let turns = loop.ask { gathered.turns }
+        let (passes, later, usage) = try await onThread {
+            let passes = loop.ask { gathered.passes }
             let patience = MonotonicClock.now() + 30_000_000_000
-            while loop.ask({ gathered.turns }) <= turns, MonotonicClock.now() < patience { Pause.milliseconds(1) }
-            return (turns, loop.ask { gathered.turns }, loop.ask { loop.usage })
+            while loop.ask({ gathered.passes }) <= passes, MonotonicClock.now() < patience { Pause.milliseconds(1) }
+            return (passes, loop.ask { gathered.passes }, loop.ask { loop.usage })
         }
-        #expect(later > turns, "between questions it goes on with its work")
+        #expect(later > passes, "between questions it goes on with its work")
         #expect(usage.processorNanoseconds > 0, "what the wake-up under way has used counts")
         #expect(
             try await onThread {
                 loop.queue.sync { loop.stop() }
-                return loop.ask { gathered.turns }
+                return loop.ask { gathered.passes }
             } >= later)
     }
 
-    @Test("what is asked of a stopped loop is dropped, and touches no file that has its descriptors' numbers")
+    @Test("a stopped loop drops work and never writes to a reused descriptor")
     func stopped() async throws {
         let loop = try EventLoop(label: "test.stopped")
         let folder = TemporaryFolder()
@@ -139,7 +137,7 @@ struct EventLoopTests {
 
 @Suite("Channels and connections that fail")
 struct FailedConnectionTests {
-    /// How often a descriptor was closed behind its owner's back while `body` ran many times beside others that open.
+    /// Counts the descriptors of another thread that were wrongly closed while `body` ran repeatedly.
     private func lostDescriptors(_ body: @escaping @Sendable () -> Void) async throws -> Int {
         let isDone = Flag()
         async let lost = onThread {
@@ -190,7 +188,7 @@ private final class Flag: Sendable {
 
 @Suite("Addresses")
 struct SocketAddressTests {
-    @Test("read back as written", arguments: ["127.0.0.1:7000", "0.0.0.0:0", "10.1.2.3:65535"])
+    @Test("an address survives parsing and formatting", arguments: ["127.0.0.1:7000", "0.0.0.0:0", "10.1.2.3:65535"])
     func roundTrip(text: String) throws {
         #expect(try SocketAddress(parsing: text).description == text)
     }
@@ -201,7 +199,7 @@ struct SocketAddressTests {
     }
 
     @Test(
-        "what isn't one is refused",
+        "a malformed address is refused",
         arguments: ["", "127.0.0.1", "127.0.0.1:", ":80", "127.0.0.1:65536", "127.0.0.1:x", "nowhere:80", "1.2.3:4"])
     func invalid(text: String) {
         #expect(throws: RuntimeError.invalidAddress(text)) { try SocketAddress(parsing: text) }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import LoopbackRuntime
 
-/// A node's log folder, opened and looked at.
+/// A node's log folder, with helpers to open and inspect it.
 struct LogBench {
     static let identity = LogFormat.Identity(cluster: 7, node: 1)
     let folder = TemporaryFolder()
@@ -32,7 +32,7 @@ struct LogBench {
         return log.recovered
     }
 
-    /// The error of a start on the log; nil where the log is accepted.
+    /// The error of a start on the log; nil if the log is accepted.
     var refusal: RuntimeError? {
         do throws(RuntimeError) {
             _ = try recovered()
@@ -42,7 +42,18 @@ struct LogBench {
         }
     }
 
-    /// Forgets how far the log went, so that a cut can be one that a crash has made.
+    /// The corruption that recovery reports. The test fails if recovery succeeds or has another error.
+    @discardableResult
+    func requireCorruption(
+        _ what: String = "the log", sourceLocation: SourceLocation = #_sourceLocation
+    ) throws -> (path: String, offset: Int, reason: String) {
+        let error = refusal
+        var found: (path: String, offset: Int, reason: String)?
+        if case .corrupt(let path, let offset, let reason)? = error { found = (path, offset, reason) }
+        return try #require(found, "\(what): \(String(describing: error))", sourceLocation: sourceLocation)
+    }
+
+    /// Resets the synced mark, so that a truncation looks like the result of a crash.
     func forgetEnd() throws {
         _ = try SyncedMark(folder: folder.path, synced: .beginning, written: .beginning, isSynced: false)
     }
@@ -79,4 +90,11 @@ struct LogBench {
 
     /// Where the first entry of a folder's first segment lies: behind the header and the incarnation.
     static let firstEntry = LogFormat.headerBytes + LogFormat.recordHeaderBytes + 1 + 8
+}
+
+extension RuntimeError {
+    /// The path of a `foreignData` error; nil for other errors.
+    var foreignPath: String? {
+        if case .foreignData(let path, _) = self { path } else { nil }
+    }
 }

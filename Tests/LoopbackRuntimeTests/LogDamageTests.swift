@@ -21,13 +21,9 @@ struct LogDamageTests {
         return (bench, try bench.contents(bench.path(1)), offsets)
     }
 
-    private func expectCorrupt(_ bench: LogBench, at offset: Int, _ what: Comment) {
-        guard case .corrupt(let path, let place, _)? = bench.refusal else {
-            Issue.record("accepted: \(what)")
-            return
-        }
-        #expect(path == bench.path(1))
-        #expect(place == offset, what)
+    private func expectCorrupt(_ bench: LogBench, at offset: Int, _ what: String) throws {
+        let found = try bench.requireCorruption(what)
+        #expect(found.path == bench.path(1) && found.offset == offset, "\(what)")
     }
 
     @Test(
@@ -66,7 +62,7 @@ struct LogDamageTests {
         #expect(try bench.recovered().records.count == 2)
     }
 
-    @Test("a flipped bit in a record in the middle is refused with path and place")
+    @Test("a flipped bit in a record in the middle is refused with path and offset")
     func middle() throws {
         let (bench, contents, offsets) = try written([20, 30, 40])
         for place in offsets[0]..<offsets[1] {
@@ -74,7 +70,7 @@ struct LogDamageTests {
                 var flipped = contents
                 flipped[place] ^= 1 << bit
                 try bench.overwrite(bench.path(1), flipped)
-                expectCorrupt(bench, at: offsets[0], "bit \(bit) of byte \(place - offsets[0])")
+                try expectCorrupt(bench, at: offsets[0], "bit \(bit) of byte \(place - offsets[0])")
             }
         }
     }
@@ -86,24 +82,24 @@ struct LogDamageTests {
             var flipped = contents
             flipped[place] ^= 1 << (place % 8)
             try bench.overwrite(bench.path(1), flipped)
-            expectCorrupt(bench, at: offsets[2], "byte \(place - offsets[2])")
+            try expectCorrupt(bench, at: offsets[2], "byte \(place - offsets[2])")
         }
     }
 
-    @Test("a byte behind the last record is refused in its sector, and dropped in a later one as a torn batch's")
+    @Test("a stray byte is refused in the last record's sector, and dropped as a torn batch in a later one")
     func stray() throws {
         let (bench, contents, offsets) = try written([20, 30, 40])
         var stray = contents
         stray[offsets[3] + 100] = 1
         try bench.overwrite(bench.path(1), stray)
-        expectCorrupt(bench, at: offsets[3], "a stray byte")
+        try expectCorrupt(bench, at: offsets[3], "a stray byte")
         stray = contents
         stray[offsets[3] + 600] = 1
         try bench.overwrite(bench.path(1), stray)
         #expect(try bench.recovered().records.count == 3)
     }
 
-    @Test("whatever sectors of the batch under way a power cut lets through, the log starts", arguments: UInt64(1)...60)
+    @Test("the log recovers from a power cut that keeps any sectors of the last batch", arguments: UInt64(1)...60)
     func powerCut(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let bench = LogBench()
@@ -132,7 +128,7 @@ struct LogDamageTests {
         #expect(try bench.recovered().records.count == found.count + 1)
     }
 
-    @Test("a sector that is missing or exchanged before the last batch is refused, though the end is forgotten")
+    @Test("a missing or swapped sector before the last batch is refused even without the synced mark")
     func syncedSectors() throws {
         let bench = LogBench()
         let log = try bench.open(durability: .synced)
@@ -151,22 +147,19 @@ struct LogDamageTests {
                 var damaged = contents
                 damaged.replaceSubrange(region, with: replacement)
                 try bench.overwrite(bench.path(1), damaged)
-                guard case .corrupt? = bench.refusal else {
-                    Issue.record("accepted: sector at \(sector)")
-                    return
-                }
+                try bench.requireCorruption("sector at \(sector)")
             }
         }
     }
 
-    @Test("a record in a segment that others follow can't be torn")
+    @Test("a torn record in a closed segment is refused")
     func closedSegment() throws {
         let (bench, contents, offsets) = try written([20, 30, 1500])
         try bench.session { $0.append(LogBench.record(4)) }
         var cut = contents
         for place in (offsets[2] + 600)..<cut.count { cut[place] = 0 }
         try bench.overwrite(bench.path(1), cut)
-        expectCorrupt(bench, at: offsets[2], "a torn record in a closed segment")
+        try expectCorrupt(bench, at: offsets[2], "a torn record in a closed segment")
     }
 
     @Test("a file that is cut short loses at most its last record, and whole entries are never lost")
@@ -186,10 +179,7 @@ struct LogDamageTests {
         let bench = LogBench()
         try bench.session { log in for index in UInt64(1)...100 { log.append(LogBench.record(index, bytes: 1000)) } }
         unlink(bench.path(3))
-        guard case .corrupt(let path, _, let why)? = bench.refusal else {
-            Issue.record("the gap was accepted")
-            return
-        }
+        let (path, _, why) = try bench.requireCorruption()
         #expect(path == bench.folder.path)
         #expect(why.contains("segment 3"))
     }
@@ -199,13 +189,10 @@ struct LogDamageTests {
         let bench = LogBench()
         try bench.session { log in for index in UInt64(1)...100 { log.append(LogBench.record(index, bytes: 1000)) } }
         unlink(bench.path(1))
-        guard case .corrupt? = bench.refusal else {
-            Issue.record("the gap was accepted")
-            return
-        }
+        try bench.requireCorruption()
     }
 
-    @Test("a segment whose header never reached the disk is made anew")
+    @Test("a segment whose header never reached the disk is recreated")
     func emptySegment() throws {
         let (bench, _, _) = try written([20, 30, 40])
         try bench.overwrite(bench.path(2), [UInt8](repeating: 0, count: 4096))
@@ -222,22 +209,12 @@ struct LogDamageTests {
         ])
     func foreign(identity: LogFormat.Identity) throws {
         let (bench, contents, _) = try written([20, 30, 40])
-        do throws(RuntimeError) {
-            _ = try bench.open(identity)
-            Issue.record("accepted")
-        } catch {
-            guard case .foreignData(bench.path(1), _) = error else {
-                Issue.record("\(error)")
-                return
-            }
-        }
+        let error = #expect(throws: RuntimeError.self) { _ = try bench.open(identity) }
+        #expect(error?.foreignPath == bench.path(1))
         var versioned = contents
         versioned[8] = 99
         try bench.overwrite(bench.path(1), versioned)
-        guard case .foreignData? = bench.refusal else {
-            Issue.record("another version was accepted")
-            return
-        }
+        #expect(bench.refusal?.foreignPath != nil, "another version was accepted")
     }
 
     @Test("files of garbage are refused and never trap", arguments: UInt64(1)...10)
@@ -247,10 +224,7 @@ struct LogDamageTests {
         for _ in 0..<20 {
             let bytes = (0..<(1 + generator.below(2000))).map { _ in UInt8(generator.below(256)) | 1 }
             try bench.overwrite(bench.path(1), bytes)
-            guard case .corrupt(bench.path(1), 0, _)? = bench.refusal else {
-                Issue.record("garbage was accepted")
-                return
-            }
+            try expectCorrupt(bench, at: 0, "garbage")
         }
     }
 
@@ -276,7 +250,7 @@ struct LogDamageTests {
         }
     }
 
-    @Test("names that aren't segments' are left alone, and one that can't be is refused")
+    @Test("unrelated files are ignored, and an impossible segment number is refused")
     func names() throws {
         let (bench, _, _) = try written([20, 30, 40])
         try bench.overwrite("\(bench.folder.path)/wal-notes", [1])
@@ -284,10 +258,7 @@ struct LogDamageTests {
         #expect(try bench.recovered().records.count == 3)
         let empty = LogBench()
         try empty.overwrite("\(empty.folder.path)/wal-ffffffffffffffff", [])
-        guard case .corrupt? = empty.refusal else {
-            Issue.record("a segment number without successor was accepted")
-            return
-        }
+        try empty.requireCorruption("a segment number without successor")
     }
 
     @Test("a folder that can't be made, and a file in the place of one, are errors")
@@ -311,11 +282,7 @@ struct LogDamageTests {
             let error = #expect(throws: RuntimeError.self) {
                 try LogFolder.write(fd, region, at: 0, path: "/dev/full")
             }
-            guard case .cannotWrite("/dev/full", let reason)? = error else {
-                Issue.record("\(String(describing: error))")
-                return
-            }
-            #expect(reason.contains("No space"))
+            #expect(error == .cannotWrite(path: "/dev/full", reason: "No space left on device"))
         }
     }
 }
@@ -363,7 +330,7 @@ struct SnapshotFileTests {
         #expect(!(try LogFolder.names(in: folder.path).contains("snapshot.part")))
     }
 
-    @Test("beginning anew gives up what was begun")
+    @Test("beginning a snapshot discards the uncommitted one")
     func anew() throws {
         let writing = file()
         try writing.begin(mark, number: 1)
@@ -419,14 +386,8 @@ struct SnapshotFileTests {
     @Test("another node's snapshot is refused")
     func foreign() throws {
         try store(data, mark)
-        do throws(RuntimeError) {
-            _ = try file(LogFormat.Identity(cluster: 7, node: 2)).recover()
-            Issue.record("accepted")
-        } catch {
-            guard case .foreignData = error else {
-                Issue.record("\(error)")
-                return
-            }
-        }
+        let other = file(LogFormat.Identity(cluster: 7, node: 2))
+        let error = #expect(throws: RuntimeError.self) { try other.recover() }
+        #expect(error?.foreignPath != nil)
     }
 }

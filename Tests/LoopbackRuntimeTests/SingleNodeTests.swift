@@ -66,8 +66,7 @@ struct SingleNodeTests {
         }
         let bytes = writer.bytes().array
         let count = expected.count
-        let folder = TemporaryFolder()
-        let answers = try await withNode(durability: .memory, folder: folder.path) { cluster in
+        let answers = try await withNode { cluster in
             let client = try RawClient(cluster.addresses[0].client)
             for start in stride(from: 0, to: bytes.count, by: size) {
                 client.send(Array(bytes[start..<min(start + size, bytes.count)]))
@@ -81,7 +80,7 @@ struct SingleNodeTests {
     }
 
     @Test(
-        "malformed bytes get an error and end the connection, and the others live on",
+        "malformed bytes get an error and close only their own connection",
         arguments: [
             "*1\r\n:1\r\n", "*x\r\n", "*99999999\r\n", "*1\r\n$99999999\r\n", "*2\r\n$3\r\nGET\r\n$-1\r\n",
             "*1\r\n$4\r\nPINGxx",
@@ -103,7 +102,7 @@ struct SingleNodeTests {
         #expect(other == .bulk("v"))
     }
 
-    @Test("an inline command without an end is refused, not gathered forever")
+    @Test("an unterminated inline command is refused, not buffered forever")
     func endless() async throws {
         let (error, isEnded) = try await withNode { cluster in
             let client = try RawClient(cluster.addresses[0].client)
@@ -144,7 +143,7 @@ struct SingleNodeTests {
         #expect(answers == [.ok, .ok, nil])
     }
 
-    @Test("more clients than allowed are told so and shut out")
+    @Test("clients above the limit get an error and are disconnected")
     func maximumClients() async throws {
         let (error, isEnded, other, later) = try await withNode(maximumClients: 1) { cluster in
             let address = cluster.addresses[0].client
@@ -185,7 +184,7 @@ struct SingleNodeTests {
         #expect(count == 300)
     }
 
-    @Test("INFO tells who the node is and what it has done")
+    @Test("INFO reports the node's identity and counters")
     func info() async throws {
         let folder = TemporaryFolder()
         let facts = try await withNode(durability: .synced, folder: folder.path) { cluster in
@@ -205,7 +204,7 @@ struct SingleNodeTests {
         }
     }
 
-    @Test("what was answered is there after a restart", arguments: [Durability.buffered, .synced])
+    @Test("acknowledged writes survive a restart", arguments: [Durability.buffered, .synced])
     func restart(durability: Durability) async throws {
         let folder = TemporaryFolder()
         let answers = try await withNode(durability: durability, folder: folder.path) { cluster in
@@ -230,10 +229,7 @@ struct SingleNodeTests {
         let error = await #expect(throws: RuntimeError.self) {
             try await withNode(durability: .buffered, folder: folder.path, cluster: 2) { _ in }
         }
-        guard case .foreignData? = error else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
+        #expect(error?.foreignPath != nil)
     }
 
     @Test("a port in use is an error that names the address")
@@ -241,8 +237,7 @@ struct SingleNodeTests {
         let (fd, address) = try Socket.listen(on: .anyLoopback)
         defer { close(fd) }
         for isClientPort in [true, false] {
-            var configuration = NodeConfiguration(
-                id: NodeID(0), members: [NodeID(0)], cluster: 1, durability: .memory)
+            var configuration = NodeConfiguration.inMemory(nodes: 1, cluster: 1)
             if isClientPort { configuration.clientAddress = address } else { configuration.peerAddress = address }
             let error = #expect(throws: RuntimeError.self) {
                 _ = try SharedCluster(
@@ -255,7 +250,7 @@ struct SingleNodeTests {
         }
     }
 
-    @Test("asking where nobody listens is an error")
+    @Test("connecting to a closed port is an error")
     func nobody() async throws {
         let (fd, address) = try Socket.listen(on: .anyLoopback)
         close(fd)

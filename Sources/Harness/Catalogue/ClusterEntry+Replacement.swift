@@ -5,7 +5,7 @@ extension ClusterEntry {
     /// Checks that nodes can be started as replacements of themselves.
     ///
     /// - Parameter flag: the flag that asks for it.
-    /// - Throws: `ScenarioError` where the system can't replace them, or not so many.
+    /// - Throws: `ScenarioError` if the system can't replace them, or not that many.
     package func checkReplacement(
         of replaced: [Int], nodes: Int, _ options: VariantOptions, flag: String
     ) throws {
@@ -46,7 +46,7 @@ package struct LostData: Error, CustomStringConvertible {
                 remedy: model.replacesNodes
                     ? "restore it from a copy, or let the other nodes bring this one up to date: start it as a replacement"
                         + " with 'serve --replace NODE' or 'node --replacement'"
-                    : "\(system) keeps no other copy: restore it from one of yours, or begin anew in another data folder"
+                    : "\(system) keeps no other copy: restore it from a backup, or start afresh in another data folder"
             )
         }
     }

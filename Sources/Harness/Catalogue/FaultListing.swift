@@ -2,13 +2,13 @@ import LoopbackRuntime
 import ProtocolKit
 import Records
 
-/// All faults that runs and simulations can suffer, as `coordbench list faults` shows them.
+/// All faults that runs and simulations can inject, as `coordbench list faults` shows them.
 package struct FaultListing: Codable, Sendable {
     package struct Entry: Codable, Sendable {
         /// An example, as flags and scenarios take it.
         package var fault: String
         package var meaning: String
-        /// Whether real nodes can suffer it; simulated ones can suffer all.
+        /// Whether real runs support the fault. Simulations support all faults.
         package var isForRuns: Bool
     }
 
@@ -42,11 +42,11 @@ package struct FaultListing: Codable, Sendable {
 extension Fault {
     fileprivate var meaning: String {
         switch self {
-        case .kill: "the node is killed; what it had not synced is lost"
+        case .kill: "the node is killed and loses its unsynced data"
         case .killAt: "the node is killed when it reaches that point of its algorithm"
-        case .restart: "the node starts again with what its disk holds; without a number, the one killed last"
-        case .pause: "the node stands still, its connections stay"
-        case .resume: "the node goes on"
+        case .restart: "the node restarts from its disk; without a number, the one killed last"
+        case .pause: "the node is paused; its connections stay open"
+        case .resume: "the node resumes"
         case .partition: "these nodes and clients are cut off from all others"
         case .oneWay: "messages get lost in one direction"
         case .heal: "all partitions, delays and clogs end"
@@ -54,15 +54,15 @@ extension Fault {
         case .clog: "nothing arrives for that time, and then all at once"
         case .loss: "each message is lost with this probability"
         case .duplicate: "each message arrives twice with this probability"
-        case .reorder: "each message is overtaken with this probability"
-        case .slowDisk: "syncs take so many times as long"
+        case .reorder: "each message is reordered with this probability"
+        case .slowDisk: "syncs are slower by this factor"
         case .syncError: "the next sync fails, and the node stops"
         case .diskFull: "the disk has no room, and the node stops at the next write"
         case .diskFree: "the disk has room again"
         case .lostSuffix: "the node stops during a sync, and loses all of it"
         case .tornWrite: "the node stops during a sync, and a part of it is on the disk"
-        case .bitFlip: "a bit on the disk turns over"
-        case .misdirectedWrite: "the last record lies in the wrong place"
+        case .bitFlip: "a bit on the disk flips"
+        case .misdirectedWrite: "the last record is written to the wrong place"
         case .wipe: "the node stops, and its disk is empty"
         case .clockSkew: "the wall clock is ahead or behind by this"
         case .clockJump: "the wall clock jumps by this"
@@ -71,8 +71,8 @@ extension Fault {
             switch fault {
             case .kill: "the client is killed"
             case .restart: "a new client takes its place, and remembers nothing"
-            case .pause: "the client stands still, its connections stay"
-            case .resume: "the client goes on"
+            case .pause: "the client is paused; its connections stay open"
+            case .resume: "the client resumes"
             case .clockSkew: "the client's wall clock is ahead or behind by this"
             case .clockJump: "the client's wall clock jumps by this"
             }

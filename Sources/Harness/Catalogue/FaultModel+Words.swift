@@ -1,7 +1,7 @@
 import ProtocolKit
 
 extension FaultModel {
-    /// The failures that the algorithm tolerates, for people.
+    /// The failures that the algorithm tolerates, for display.
     func borne(nodes: Int) -> [String] {
         var failures: [String] = []
         if tolerated > 0 { failures.append("the loss of \(tolerated) of \(nodes) nodes") }
@@ -10,14 +10,14 @@ extension FaultModel {
         }
         if restarts { failures.append("nodes that crash and start again from their logs") }
         if replacesNodes { failures.append("nodes that start again without their disks") }
-        if links == .lossy { failures.append("messages that are lost, repeated or overtaken") }
+        if links == .lossy { failures.append("messages that are lost, duplicated or reordered") }
         if delays == .any { failures.append("delays of any length") }
         if clocks == .any { failures.append("wrong clocks") }
         if includesClients { failures.append("clients that crash or pause") }
         return failures
     }
 
-    /// The assumptions of the algorithm, for people.
+    /// The assumptions of the algorithm, for display.
     var premises: [String] {
         var premises: [String] = []
         if !restarts, tolerated == 0 { premises.append("nodes never crash") }

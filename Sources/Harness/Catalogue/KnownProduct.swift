@@ -1,4 +1,4 @@
-/// Names that people type for what coordbench doesn't run, and where these lead.
+/// Products that users may ask for but coordbench doesn't run, with the closest system for each.
 enum KnownProduct {
     private static let pointers: [(names: [String], advice: String)] = [
         (
@@ -13,16 +13,16 @@ enum KnownProduct {
         (["spanner", "chubby"], "replicates by Paxos, which is here as 'multi-paxos'"),
         (
             ["postgres", "postgresql", "mysql", "mariadb"],
-            "doesn't speak the Redis protocol; what comes nearest to its replicas is here as 'primary-backup'"
+            "doesn't speak the Redis protocol; the closest match for its replication is here as 'primary-backup'"
         ),
         (
             ["mongodb", "mongo", "kafka"],
-            "doesn't speak the Redis protocol; what comes nearest to its replicas is 'raft'"
+            "doesn't speak the Redis protocol; the closest match for its replication is 'raft'"
         ),
-        (["memcached"], "doesn't speak the Redis protocol; how its clients place keys is here as 'ring'"),
+        (["memcached"], "doesn't speak the Redis protocol; its clients' key placement is here as 'ring'"),
     ]
 
-    /// The end of a sentence about a name that is no system's; nil for one that isn't known either.
+    /// The hint to append to an unknown-system error; nil if the name isn't a known product.
     static func pointer(from name: String) -> String? {
         pointers.first { $0.names.contains(name.lowercased()) }.map { "; \(name.lowercased()) \($0.advice)." }
     }

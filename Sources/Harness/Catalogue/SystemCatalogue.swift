@@ -41,7 +41,7 @@ public struct SystemCatalogue: Sendable {
 
     /// The cluster system of this name, for commands that start nodes.
     ///
-    /// - Throws: ``CatalogueError`` where there is none or it has no nodes to start.
+    /// - Throws: ``CatalogueError`` if there is none or it has no nodes to start.
     package func cluster(named name: String) throws(CatalogueError) -> ClusterEntry {
         guard let cluster = try entry(named: name).cluster else {
             throw .noCluster(name, valid: entries.filter { $0.cluster != nil }.map(\.descriptor.name))
@@ -61,7 +61,7 @@ package enum CatalogueError: Error, Hashable, Sendable, CustomStringConvertible 
     case unknownSystem(String, valid: [String])
     /// The system has no nodes that exchange messages.
     case noCluster(String, valid: [String])
-    /// The system has nothing that runs it in this build.
+    /// This build can't run the system.
     case cannotRun(String)
 
     package var description: String {

@@ -24,7 +24,8 @@ extension CatalogueListing {
     }
 }
 
-/// Everything about a system: some facts, and tables under their captions. A terminal and the documentation show the same.
+/// Everything about a system: some facts, and tables under their captions. A terminal and the documentation show the
+/// same.
 private struct SystemPage {
     struct Table {
         var caption: String
@@ -46,7 +47,8 @@ private struct SystemPage {
         let facts: [(name: String, lines: [String])] = [
             ("source", [system.source]), ("family", ["\(system.family), measured as \(system.subject)"]),
             ("operations", [operations]), ("nodes", system.subject == "threads" ? [] : [counts]), ("roles", roles),
-            ("promises", system.promise.map { [$0] } ?? []), ("bears", system.bears), ("relies on", system.reliesOn),
+            ("promises", system.promise.map { [$0] } ?? []), ("tolerates", system.bears),
+            ("relies on", system.reliesOn),
         ]
         return facts.filter { !$0.lines.isEmpty }
     }
@@ -63,14 +65,14 @@ private struct SystemPage {
                     + "\(system.crashPoints.first?.name ?? "")'",
                 header: ["point", "what has happened"], rows: system.crashPoints.map { [$0.name, $0.meaning] }),
             Table(
-                caption: "Rules that can be left out to see that the checkers notice"
+                caption: "Rules that can be disabled to test the checkers"
                     + (system.subject == "cluster" ? ", as 'coordbench simulate \(system.name) --mutation NAME'" : ""),
                 header: ["planted fault", "the rule"], rows: system.mutations.map { [$0.name, $0.breaks] }),
         ]
         return tables.filter { !$0.rows.isEmpty }
     }
 
-    /// Kinds of the same cost share a row. A column that says nothing is left out.
+    /// Kinds of the same cost share a row. Uninformative columns are omitted.
     private var costs: Table {
         var rows: [(kinds: [String], cost: OperationCost)] = []
         for cost in system.costs {

@@ -4,7 +4,7 @@ import Workload
 enum TraceFile {
     /// The trace of a file.
     ///
-    /// - Throws: `RecordError` where it can't be read or is too large, `WorkloadError` at the line that is wrong.
+    /// - Throws: `RecordError` if it can't be read or is too large, `WorkloadError` at the line that is wrong.
     static func read(_ path: String) throws -> ArrivalTrace {
         guard let size = AtomicFile.size(of: path) else {
             throw RecordError.unreadable(
@@ -17,8 +17,8 @@ enum TraceFile {
         return try ArrivalTrace(parsing: try AtomicFile.read(path), name: path)
     }
 
-    /// A plan's reference to a trace, with the trace's length when replayed: from the first arrival to the last, and a
-    /// mean gap more.
+    /// A plan's reference to a trace, with the trace's length when replayed: from the first arrival to the last, plus
+    /// one mean gap.
     ///
     /// - Parameter rate: the mean rate to replay it at; nil for the recorded one.
     static func reference(
@@ -33,9 +33,9 @@ enum TraceFile {
         return (reference, trace.spanNanoseconds + max(1, gap))
     }
 
-    /// The trace that a trial replays, scaled; nil where it replays none.
+    /// The trace that a trial replays, scaled; nil if it replays none.
     ///
-    /// - Throws: `TrialError.traceChanged` where the file is another than at the time of planning.
+    /// - Throws: `TrialError.traceChanged` if the file has changed since planning.
     static func trace(of plan: PlannedTrial) throws -> ArrivalTrace? {
         guard case .trace(let reference) = plan.arrival else { return nil }
         let trace = try read(reference.path)

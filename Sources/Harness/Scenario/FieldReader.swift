@@ -2,9 +2,9 @@ import ProtocolKit
 import Records
 import Workload
 
-/// Reads the values of one field; what it refuses, it refuses with the bounds and an example.
+/// Parses the values of one field. Its errors give the valid range and an example.
 struct FieldReader {
-    /// Why a text was refused, without its place.
+    /// Why a text was refused, without its source location.
     struct Refusal: Error {
         let reason: String
         init(_ reason: String) { self.reason = reason }
@@ -34,6 +34,15 @@ struct FieldReader {
         Refusal("\(field.rawValue) can't be '\(text)': \(wanted); for example \(field.facts.example)")
     }
 
+    /// Runs a parser and converts its error to a refusal.
+    private func refusing<Value>(_ parse: () throws -> Value) throws(Refusal) -> Value {
+        do {
+            return try parse()
+        } catch {
+            throw Refusal("\(error)")
+        }
+    }
+
     func count(_ range: ClosedRange<Int>) -> Reading<Int> {
         { text throws(Refusal) in
             guard let value = Quantity.count(text), range.contains(value) else {
@@ -59,12 +68,12 @@ struct FieldReader {
 
     func rate(_ text: String) throws(Refusal) -> Double {
         guard let value = Quantity.rate(text), value <= 10_000_000 else {
-            throw refuse(text, "operations a second are needed, above 0 and at most 10M")
+            throw refuse(text, "operations per second are needed, above 0 and at most 10M")
         }
         return value
     }
 
-    /// A law of arrival: a word, the size of a burst, or a trace's file.
+    /// An arrival process: a word, the size of a burst, or a trace's file.
     func arrival(_ text: String) throws(Refusal) -> TrialMatrix.ArrivalLaw {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         switch (parts[0], parts.count) {
@@ -88,19 +97,11 @@ struct FieldReader {
     }
 
     func think(_ text: String) throws(Refusal) -> ThinkTime {
-        do throws(WorkloadError) {
-            return try ThinkTime(parsing: text, duration: Quantity.duration)
-        } catch {
-            throw Refusal("\(error)")
-        }
+        try refusing { try ThinkTime(parsing: text, duration: Quantity.duration) }
     }
 
     func objective(_ text: String) throws(Refusal) -> SaturationObjective {
-        do throws(ThresholdError) {
-            return try SaturationObjective(parsing: text)
-        } catch {
-            throw Refusal("\(error)")
-        }
+        try refusing { try SaturationObjective(parsing: text) }
     }
 
     /// A share, `0.05` or `5%`.
@@ -139,16 +140,12 @@ struct FieldReader {
     }
 
     func variant(_ text: String) throws(Refusal) -> Variant {
-        do throws(OptionError) {
-            return try Variant(parsing: text)
-        } catch {
-            throw Refusal("\(error)")
-        }
+        try refusing { try Variant(parsing: text) }
     }
 
-    /// Only the form; which names there are depends on the system.
+    /// Checks only the syntax, since the valid names depend on the system.
     func mix(_ text: String) throws(Refusal) -> String {
-        _ = try workload { text throws(WorkloadError) in try OperationMix(parsing: text) }(text)
+        _ = try refusing { try OperationMix(parsing: text) }
         return text
     }
 
@@ -160,21 +157,14 @@ struct FieldReader {
             }
             parts.append("\(bytes)")
         }
-        let plain = parts.joined(separator: "..")
-        return try workload { text throws(WorkloadError) in try SizeDistribution(parsing: text) }(plain)
+        return try refusing { try SizeDistribution(parsing: parts.joined(separator: "..")) }
     }
 
     func workload<Value>(_ parse: @escaping (String) throws(WorkloadError) -> Value) -> Reading<Value> {
-        { text throws(Refusal) in
-            do throws(WorkloadError) {
-                return try parse(text)
-            } catch {
-                throw Refusal("\(error)")
-            }
-        }
+        { text throws(Refusal) in try refusing { try parse(text) } }
     }
 
-    /// A time after the window's start and a fault that real nodes can suffer.
+    /// A time after the window's start and a fault that real runs support.
     func fault(_ text: String) throws(Refusal) -> TimedFault {
         let fault: TimedFault
         do throws(FaultTextError) {
@@ -191,7 +181,7 @@ struct FieldReader {
         return fault
     }
 
-    /// The beginning of keys' names: plain characters, so that any shell and any client takes them.
+    /// A key prefix, restricted to characters that are safe in any shell and client.
     func keyPrefix(_ text: String) throws(Refusal) -> String {
         let isPlain = text.utf8.allSatisfy { byte in
             let character = Character(Unicode.Scalar(byte))
@@ -203,8 +193,8 @@ struct FieldReader {
         return text
     }
 
-    /// `host:port` or `redis://host:port/2`; an IPv6 host stands in brackets. The text that was read is written to
-    /// disk.
+    /// `host:port` or `redis://host:port/2`; an IPv6 host goes in brackets. Passwords are rejected, because the result
+    /// is written to disk.
     func address(_ text: String) throws(Refusal) -> String {
         let address: ServerAddress
         do throws(ServerAddress.Refusal) {

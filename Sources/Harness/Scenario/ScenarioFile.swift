@@ -15,7 +15,7 @@ import Yams
 ///
 /// Every entry of `trials` is a matrix: a list makes a trial of each of its values. `defaults` hold for every entry.
 package struct ScenarioFile {
-    /// The most bytes that a file may have.
+    /// The maximum number of bytes that a file may have.
     package static let largestBytes = 256 << 10
     package static let mostEntries = 1000
 
@@ -100,7 +100,7 @@ package struct ScenarioFile {
             name: try word(top, "name") ?? stem, summary: try word(top, "description") ?? "", matrices: matrices)
     }
 
-    /// The file's name without folders and ending.
+    /// The file's name without folders and extension.
     package var stem: String {
         let name = path.split(separator: "/").last.map(String.init) ?? path
         return name.split(separator: ".").first.map(String.init) ?? name
@@ -133,7 +133,7 @@ package struct ScenarioFile {
             for item in list {
                 guard let scalar = item.scalar else {
                     throw ScenarioError(
-                        "\(key.value) holds more than plain values (quote what has brackets in it); for example "
+                        "\(key.value) holds more than plain values (quote values that contain brackets); for example "
                             + field.facts.example, at: place(item))
                 }
                 values.append(Placed(scalar.string, at: place(item)))

@@ -10,7 +10,7 @@ extension ClusterTrial {
     /// How long the judge may take to settle, nanoseconds.
     private static var settlingNanoseconds: UInt64 { 20_000_000_000 }
 
-    /// Makes load on the calling thread: in one stretch, or in several, between which the judge settles. The window
+    /// Generates load on the calling thread: in one stretch, or in several, between which the judge settles. The window
     /// leaves the pauses out.
     func take(_ turn: LoadTurn) throws -> Bool {
         var stretch = turn
@@ -27,7 +27,7 @@ extension ClusterTrial {
         }
     }
 
-    /// Has the judge settle; not if a stop is asked for meanwhile.
+    /// Lets the judge settle, unless a stop is requested meanwhile.
     private func settle() {
         let isRead = DispatchSemaphore(value: 0)
         session.readPins { isRead.signal() }
@@ -38,13 +38,13 @@ extension ClusterTrial {
         _ = StoppableWork.result(environment.interruption) { [session] in session.settle(budgetNanoseconds: budget) }
     }
 
-    /// The verdict on a history that was given up after so many operations.
+    /// The verdict on a history that was discarded after `operations` operations.
     static func lost(after operations: Int) -> JudgedProperty {
         unjudged("after \(operations) operations the history was longer than memory has room for")
     }
 
     /// Why a history wasn't judged after a request to stop.
-    static var stoppedReason: String { "a stop was asked for before it was judged" }
+    static var stoppedReason: String { "the run was stopped before it was judged" }
 
     /// The verdict on a history that wasn't judged.
     static func unjudged(_ reason: String) -> JudgedProperty {

@@ -5,7 +5,7 @@ import ProtocolKit
 import Records
 import Workload
 
-/// Makes a trial's load on one event loop: users who each do one thing at a time, on shared connections.
+/// Generates a trial's load on one event loop: users who each do one thing at a time, on shared connections.
 ///
 /// A closed loop starts a user's next operation when the last has ended. An open loop starts operations at times fixed
 /// beforehand and measures latency from these: an operation that finds no free user waits, and its wait counts.
@@ -30,13 +30,13 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     }
 
     let plan: PlannedTrial
-    /// The plan with the times and the seed of the turn under way.
+    /// The plan with the times and the seed of the turn in progress.
     private var turn: PlannedTrial
     private var isInterrupted = false
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
     private(set) var nanosecondsLeft: UInt64 = 0
     var historyBound = HistoryBound()
-    /// When the length of the history is looked at next.
+    /// When the length of the history is checked next.
     var nextLook: UInt64 = 0
     /// Called on the loop when the judge's reads for settling have ended.
     var onPinned: (@Sendable () -> Void)?
@@ -67,9 +67,9 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     var failure: TrialError?
     /// Deletes the load's keys, once the load is over.
     var removal: Removal?
-    /// Told on the loop when no more is deleted.
+    /// Called on the loop when the deletion ends.
     var onRemoval: () -> Void = {}
-    /// Told on the loop whenever a phase begins, with the time.
+    /// Called on the loop whenever a phase begins, with the time.
     var onPhase: @Sendable (LoadPhase, UInt64) -> Void = { _, _ in }
 
     init(plan: PlannedTrial, kinds: [String], loop: EventLoop, trace: ArrivalTrace?) {
@@ -94,7 +94,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         idleUsers = IdleUsers(all: userCount)
     }
 
-    // MARK: What the service does
+    // MARK: Service-specific hooks
 
     // Calls for every operation are closures, formed where the service's types are known. A generic class's method that
     // is called through its base class is never specialised, and takes five times as long.
@@ -106,28 +106,28 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// Draws the kind of an operation that is never sent, so that each counts under its kind.
     var drawKind: () -> Int = { isMissing() }
 
-    /// Takes out the operations of a script and returns their number.
+    /// Prepares the operations of a script and returns their number.
     func prepare(_ part: OperationScript.Part) -> Int { isMissing() }
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) { isMissing() }
-    /// Tells the judge of the operations that are still under way.
+    /// Reports the operations still in flight to the judge.
     func giveUpOperations(at now: UInt64) { isMissing() }
-    /// Records that the judge holds; nil where nothing is judged.
+    /// Records that the judge holds; nil if nothing is judged.
     var heldRecords: Int? { isMissing() }
-    /// Lets go of the history, which can't be judged any more.
+    /// Discards the history, which can't be judged any more.
     func giveUpHistory() { isMissing() }
-    /// Lets the judge settle on the calling thread, while the load rests.
+    /// Lets the judge settle on the calling thread, while the load is paused.
     func settle(budgetNanoseconds: UInt64) { isMissing() }
     func takeJudge() -> FinishedHistory { isMissing() }
-    /// The cleanup of servers that belong to others: the number of deletions, and shell commands that print them.
+    /// The cleanup of external servers: the number of deletions, and shell commands that print them.
     func prepareRemoval() -> (count: Int, shellCommands: [String]) { isMissing() }
     func sendRemoval(_ place: Int, client: Int, _ id: OperationID, at now: UInt64) { isMissing() }
-    /// Cuts a client off from servers, in place of an earlier cut.
+    /// Cuts a client off from servers, replacing any earlier cut.
     func cut(_ client: Int, from servers: [Int]) { isMissing() }
     func stopClients() { isMissing() }
 
-    // MARK: The load's course
+    // MARK: Controlling the load
 
-    /// Begins with the prologue; then the load rests.
+    /// Begins with the prologue; then the load is paused.
     func begin() {
         loop.perform { [self] in
             script = OperationScript(count: prepare(.prologue), mustSucceed: true)
@@ -135,8 +135,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         }
     }
 
-    /// Makes load: before the window for some time, then measured, until all that is under way has ended. Only called
-    /// while the load rests, which it does again afterwards.
+    /// Runs one turn: warm-up, measured window and drain. The load must be at rest, and is at rest again afterwards.
     func take(_ turn: LoadTurn) {
         loop.perform { [self] in
             guard phase == .rest else { return }
@@ -145,15 +144,15 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
             self.turn.windowNanoseconds = turn.windowNanoseconds
             self.turn.seed = turn.seed
             beginLoad()
-            // Asked for just before: this turn ends at once.
+            // If a stop was requested just before, end this turn immediately.
             if isInterrupted { cutShort() }
         }
     }
 
-    /// Clients look for operations past their time some twenty times a time-out.
+    /// The drain time, which allows for clients checking their deadlines only about twenty times per timeout.
     private static func drainNanoseconds(timeout: UInt64) -> UInt64 { timeout + timeout / 16 }
 
-    /// Reads the final state for the judge and ends. Only called while the load rests.
+    /// Reads the final state for the judge and ends. Only called while the load is paused.
     ///
     /// The reads share one time-out with the operations that the window left under way.
     func finish() {
@@ -171,14 +170,14 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         }
     }
 
-    /// Ends the turn's window now; operations under way have as much time to end as after any window.
+    /// Ends the turn's window now; operations in flight have as much time to end as after any window.
     func endWindow() {
         loop.perform { [self] in
             if phase == .window { cutShort() }
         }
     }
 
-    /// Ends everything soon, as after Ctrl-C: the window closes now, and operations under way have hardly any time to
+    /// Ends everything soon, as after Ctrl-C: the window closes now, and operations in flight have hardly any time to
     /// end.
     func interrupt() {
         loop.perform { [self] in
@@ -187,7 +186,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         }
     }
 
-    /// Closes the window for a while; operations under way end.
+    /// Closes the window for a while; operations in flight end.
     func pause(_ now: UInt64) {
         nanosecondsLeft = recorder.windowEnd - min(recorder.windowEnd, now)
         recorder.windowEnd -= nanosecondsLeft
@@ -274,7 +273,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         while let arrival = backlog.popFirst() { drop(arrival, at: now) }
         backlog = Backlog()
         recorder.closeAccounts()
-        // Operations that didn't end in time once aren't waited for as long after every other turn.
+        // After one drain has timed out, wait less after later turns.
         if now >= deadline { drainNanoseconds = min(drainNanoseconds, max(turn.windowNanoseconds, .milliseconds(50))) }
         enter(.rest, now)
     }
@@ -286,7 +285,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     func end(_ now: UInt64) {
         guard phase != .ended else { return }
-        // Each may have had its effect, or have it yet.
+        // Each may have taken effect, or may still do so.
         giveUpOperations(at: now)
         for user in users.indices { users[user].isBusy = false }
         enter(.ended, now)
@@ -294,7 +293,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     // MARK: Operations
 
-    /// Starts a user's next operation of its own, unless the load has had all it should.
+    /// Starts a user's next operation, unless the request limit has been reached.
     private func issueNext(_ user: Int, intended: UInt64, at now: UInt64) {
         if let limit = plan.requests, issued >= limit {
             if busyUsers == 0, phase <= .window {
@@ -308,7 +307,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         startNext(user, intended, now)
     }
 
-    /// Takes down an operation that is about to be sent.
+    /// Records an operation that is about to be sent.
     @inline(__always)
     func noteStart(_ user: Int, kind: Int, intended: UInt64, at now: UInt64) {
         busyUsers += 1
@@ -339,7 +338,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         return true
     }
 
-    /// A user has nothing under way.
+    /// Handles a user that has become idle.
     func freed(_ user: Int, at now: UInt64) {
         switch (plan.arrival, phase) {
         case (.closed, .warmUp), (.closed, .window):
@@ -368,7 +367,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         startNext(user, intended, now)
     }
 
-    /// Lets a user's next operation wait for its time.
+    /// Schedules a user's next operation for a later time.
     func wait(_ user: Int, isFollowUp: Bool, until due: UInt64) {
         busyUsers += 1
         delayed.append(Delayed(due: due, user: user, isFollowUp: isFollowUp))
@@ -408,7 +407,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         return next
     }
 
-    /// Takes the arrivals that are due by the schedule: each gets a free user or waits for one.
+    /// Admits the arrivals that are due by the schedule: each gets a free user or waits for one.
     private func admitArrivals(dueBy time: UInt64, _ now: UInt64) {
         while let arrival = arrivals?.popDue(time) {
             if let limit = plan.requests, issued >= limit {

@@ -4,9 +4,9 @@ import ProtocolKit
 
 /// A node in a process of its own, from its parent's side.
 ///
-/// The child says `ready <peer address> <client address>` on its standard output and is told `members <address>,<address>
-/// ...` on its standard input, again whenever a member has moved. The end of its input tells it to stop, so a child never
-/// outlives its parent.
+/// The child prints `ready <peer address> <client address>` on its standard output and receives
+/// `members <address>,<address> ...` on its standard input, again whenever a member has moved. The end of its input
+/// tells it to stop, so a child never outlives its parent.
 final class NodeProcess: @unchecked Sendable {  // confined to the thread that runs the cluster
     let node: Int
     let process: pid_t
@@ -19,13 +19,13 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
     private var isToCrash = false
     /// Whether a fault has paused it.
     private var isPaused = false
-    /// Since when it is stopped though no fault has paused it.
+    /// When the process was stopped by something other than an injected fault.
     private var stoppedSince: UInt64?
     private var stoppedNanoseconds: UInt64 = 0
-    /// How it ended though nothing ended it.
+    /// How the process ended, if it ended unexpectedly.
     private var end: String?
 
-    /// How long a node may take to recover what its folder holds.
+    /// How long a node may take to recover from its folder.
     static let startNanoseconds: UInt64 = 30_000_000_000
 
     /// - Parameter messages: the file to which the node's standard error is appended; nil for the parent's own.
@@ -33,7 +33,8 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         node: Int, executable: String, arguments: [String], messages: String?, patience: Patience
     ) throws(RuntimeError) {
         self.node = node
-        // A child that another thread starts meanwhile must not inherit the ends: this one would never see its input end.
+        // A child spawned concurrently by another thread must not inherit these sockets, or this child would never see
+        // the end of its input.
         var ends: [Int32] = [0, 0]
         let kind = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         guard socketpair(AF_UNIX, kind, 0, &ends) == 0 else {
@@ -63,7 +64,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
 
     /// Reaps a process that didn't get ready, ending it if it doesn't end by itself within a second.
     ///
-    /// - Returns: how it ended by itself, as `waitpid` says it, or nil.
+    /// - Returns: the `waitpid` status if the process exited by itself, otherwise nil.
     private static func end(_ process: pid_t, waiting: Bool) -> Int32? {
         var status: Int32 = 0
         for _ in 0..<(waiting ? 500 : 0) {
@@ -136,10 +137,10 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         say("members " + members.map { "\($0.peer),\($0.client)" }.joined(separator: " "))
     }
 
-    /// Cuts the node off from peers, in place of an earlier cut.
+    /// Cuts the node off from peers, replacing any earlier cut.
     func cut(_ cut: PeerCut) { say(cut.words) }
 
-    /// Has the node end itself when it next reaches a named point; nil calls it off.
+    /// Has the node end itself when it next reaches a named point; nil cancels this.
     func kill(at point: String?) {
         isToCrash = point != nil
         say("crash \(point ?? "")")
@@ -157,7 +158,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         Glibc.kill(process, isPaused ? SIGSTOP : SIGCONT)
     }
 
-    /// The process's unplanned end, or the time for which it was stopped; nil where there was neither.
+    /// The process's unplanned end, or the time for which it was stopped; nil if there was neither.
     ///
     /// The kernel tells a parent when a child is stopped, continued or has ended. However busy the machine is, it never
     /// says so of a process that only waits for a processor.
@@ -186,10 +187,12 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
     func kill() {
         guard isRunning else { return }
         Glibc.kill(process, SIGKILL)
-        reap()
+        waitpid(process, nil, 0)
+        isRunning = false
+        close(control)
     }
 
-    /// Asks the process to end in good order; ``awaitEnd(by:)`` waits for it.
+    /// Asks the process to end gracefully; ``awaitEnd(by:)`` waits for it.
     func askToStop() {
         guard isRunning else { return }
         // A stopped process would not notice that its input has ended.
@@ -198,19 +201,13 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         shutdown(control, Int32(SHUT_WR))
     }
 
-    /// Waits until the process has ended, and ends it at once if it hasn't by then.
+    /// Waits for the process to exit, and kills it at the deadline.
     func awaitEnd(by deadline: UInt64) {
         guard isRunning else { return }
         while waitpid(process, nil, WNOHANG) == 0 {
             guard MonotonicClock.now() < deadline else { return kill() }
             Pause.milliseconds(2)
         }
-        isRunning = false
-        close(control)
-    }
-
-    private func reap() {
-        waitpid(process, nil, 0)
         isRunning = false
         close(control)
     }

@@ -4,9 +4,9 @@ import ProtocolKit
 public final class StandaloneLog {
     private let log: WriteAheadLog
 
-    /// Opens the log in a folder, creating the folder where there is none.
+    /// Opens the log in a folder, creating the folder if there is none.
     ///
-    /// - Throws: ``RuntimeError`` where the folder can't be written, or holds a log that is damaged or not this one's.
+    /// - Throws: ``RuntimeError`` if the folder can't be written, or holds a log that is damaged or not this one's.
     public init(
         folder: String, durability: Durability, segmentBytes: Int = WriteAheadLog.defaultSegmentBytes
     ) throws(RuntimeError) {
@@ -16,17 +16,17 @@ public final class StandaloneLog {
             segmentBytes: segmentBytes)
     }
 
-    /// Gathers a record for the next write.
+    /// Buffers a record for the next write.
     public func append(_ record: LogRecord) {
         log.append(record)
     }
 
-    /// Gives up the records up to and including a position; segments that hold no others go with the next write.
+    /// Discards the records up to and including a position. The next write deletes segments that are no longer needed.
     public func discardPrefix(through index: LogIndex) {
         log.discardPrefix(through: index)
     }
 
-    /// Writes what is gathered, and syncs it where the durability is `synced`.
+    /// Writes the buffered records, and syncs them if the durability is `synced`.
     public func write() throws(RuntimeError) {
         if let error = log.write() { throw error }
     }

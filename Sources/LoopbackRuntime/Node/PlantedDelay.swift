@@ -1,22 +1,22 @@
 import Glibc
 import Measurement
 
-/// A slowdown of known size, planted in a node so that gates can be tested against it: `500ns` of processor time for every
-/// request, or `2ms/500`, a pause of 2 ms after every 500th.
+/// A slowdown of known size, planted in a node so that gates can be tested against it: `500ns` of processor time for
+/// every request, or `2ms/500`, a pause of 2 ms after every 500th.
 public struct PlantedDelay: Sendable, Hashable, CustomStringConvertible {
     /// Nanoseconds of delay.
     public var nanoseconds: UInt64
-    /// After how many requests it comes; 1 is spent as processor time, more as a pause.
+    /// The number of requests per delay. With 1 the node spins; with more it sleeps.
     public var every: UInt64
     private var pending: UInt64 = 0
 
-    /// A delay of its parts.
+    /// Creates a delay.
     public init(nanoseconds: UInt64, every: UInt64 = 1) {
         self.nanoseconds = nanoseconds
         self.every = max(1, every)
     }
 
-    /// As it is read: `500ns`, `2000000ns/500`.
+    /// The parsable form: `500ns`, `2000000ns/500`.
     public var description: String { every == 1 ? "\(nanoseconds)ns" : "\(nanoseconds)ns/\(every)" }
 
     mutating func spend(requests: Int) {

@@ -1,6 +1,6 @@
-/// A text that isn't a fault, and what would be one.
+/// An error in a fault's text, with a hint at the valid forms.
 public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible {
-    /// What is wrong and what is possible.
+    /// The error message, with a hint at valid input.
     public let description: String
     init(_ text: String, _ wanted: String) {
         description = "'\(text)' isn't a fault: \(wanted)"
@@ -11,7 +11,7 @@ public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible
         description = "'\(text)' isn't part of a script of faults: write '@1s kill 0; @2s restart 0'"
     }
 
-    /// A `restart` without a node where no node is down.
+    /// A `restart` without a node while no node is down.
     init(nothingToRestartFor text: String) {
         description = "'\(text)' starts the node that was killed last, and none is down then; write it as 'restart 0'"
     }
@@ -20,10 +20,10 @@ public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible
     init(unknownPoint point: String, in text: String, points: [CrashPoint]) {
         let known = points.map { "\($0.name) (\($0.meaning))" }.joined(separator: ", ")
         description =
-            "'\(text)' names no point of this system: " + (known.isEmpty ? "it has none" : "there are \(known)")
+            "'\(text)' names no crash point of this system: " + (known.isEmpty ? "it has none" : "there are \(known)")
     }
 
-    /// A fault that must say when it strikes, and doesn't.
+    /// A fault that lacks its required time.
     public init(missingTimeIn text: String) {
         description = "'\(text)' doesn't say when: write it as '2s \(text)'"
     }
@@ -56,7 +56,7 @@ extension Fault {
     public init(parsing text: String) throws(FaultTextError) {
         let words = text.split(separator: " ")
         guard let (example, name, rest) = Self.form(of: words) else {
-            throw FaultTextError(text, "possible are " + Self.forms.map { "'\($0)'" }.joined(separator: ", "))
+            throw FaultTextError(text, "valid forms are " + Self.forms.map { "'\($0)'" }.joined(separator: ", "))
         }
         let reader = FaultReader(text: text, example: example)
         if name == "kill", rest.count == 3, rest[1] == "at" {
@@ -92,7 +92,7 @@ extension Fault {
         }
     }
 
-    /// What happens to a client; nil where the fault is none of clients alone.
+    /// Parses a client fault; nil if `name` isn't one.
     private static func onClient(
         _ name: String, _ words: [Substring], _ reader: FaultReader
     ) throws(FaultTextError) -> ClientFault? {
@@ -157,12 +157,12 @@ private struct FaultReader {
     func arrow(_ word: Substring) throws(FaultTextError) -> ([NodeID], [NodeID]) {
         let ends = word.split(separator: ">", omittingEmptySubsequences: false)
         guard ends.count == 2 else {
-            throw FaultTextError(text, "'\(word)' doesn't say from where to where, as 0>1 does")
+            throw FaultTextError(text, "'\(word)' needs a source and a destination, as in 0>1")
         }
         return (try nodes(ends[0]), try nodes(ends[1]))
     }
 
-    /// One node to another and a time.
+    /// Parses a source node, a destination node and a duration.
     func path(_ words: [Substring]) throws(FaultTextError) -> (NodeID, NodeID, UInt64) {
         let (from, to) = try arrow(words[0])
         guard from.count == 1, to.count == 1 else { throw wanted }
@@ -196,7 +196,7 @@ private struct FaultReader {
 
     func duration(_ word: Substring) throws(FaultTextError) -> UInt64 {
         guard let nanoseconds = DurationText.read(word) else {
-            throw FaultTextError(text, "'\(word)' isn't a time, such as 5ms, of a day at most")
+            throw FaultTextError(text, "'\(word)' isn't a time of at most a day, such as 5ms")
         }
         return nanoseconds
     }
