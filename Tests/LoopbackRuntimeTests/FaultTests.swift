@@ -36,6 +36,22 @@ struct FaultTests {
         #expect(isWhole)
     }
 
+    @Test("one-way cuts add up, and outlast a restart of the sender")
+    func oneWay() async throws {
+        let system = try RaftSystem(options: VariantOptions())
+        let links = try await onCluster(of: system, .inMemory(nodes: 3, cluster: 23)) { cluster in
+            let sender = try cluster.waitUntilReady()
+            let others = (0..<3).filter { $0 != sender.rawValue }
+            for other in others { try cluster.apply(.oneWay(from: [sender], to: [NodeID(UInt32(other))])) }
+            try cluster.apply(.kill(sender))
+            try cluster.apply(.restart(sender))
+            // An election takes longer than a reconnection would.
+            guard try becomesTrue({ Self.leader(cluster, among: others) != nil }) else { return String?.none }
+            return try cluster.info(of: Int(sender.rawValue))["peers_up"]
+        }
+        #expect(links == "0")
+    }
+
     @Test("unsupported faults are refused with an explanation")
     func unsupported() async throws {
         let system = try UnreplicatedSystem(options: VariantOptions())

@@ -35,6 +35,7 @@ public final class ProcessCluster: RunningCluster {
         var addresses: [MemberAddress]
         var starts: [Int]
         var held: [Int: HeldPorts] = [:]
+        var cuts: [Int: PeerCut] = [:]
         /// The incidents of processes that have been replaced.
         var incidents: [NodeIncident] = []
 
@@ -112,13 +113,17 @@ public final class ProcessCluster: RunningCluster {
             members.running[node] = process
             members.held[node] = nil
             members.addresses[node] = process.address
+            if let cut = members.cuts[node] { process.cut(cut) }
             for running in members.running { running?.tell(members.addresses) }
         }
     }
 
-    /// Cuts a member off from others, replacing any earlier cut.
-    public func cut(_ node: Int, _ cut: PeerCut) throws(RuntimeError) {
-        members.withLock { $0.running[node]?.cut(cut) }
+    /// Changes which peers a member is cut off from. The cut outlasts a restart of the member.
+    public func changeCut(of node: Int, _ change: (inout PeerCut) -> Void) {
+        members.withLock { members in
+            change(&members.cuts[node, default: .none])
+            members.running[node]?.cut(members.cuts[node, default: .none])
+        }
     }
 
     /// Pauses or resumes a member's process, keeping its connections open.

@@ -13,8 +13,8 @@ public protocol RunningCluster: AnyObject, Sendable {
     func kill(_ node: Int, at point: String?) throws(RuntimeError)
     /// Restarts a killed member from its folder.
     func restart(_ node: Int) throws(RuntimeError)
-    /// Cuts a member off from others, replacing any earlier cut.
-    func cut(_ node: Int, _ cut: PeerCut) throws(RuntimeError)
+    /// Changes which peers a member is cut off from. The cut outlasts a restart of the member.
+    func changeCut(of node: Int, _ change: (inout PeerCut) -> Void)
     /// Pauses or resumes a member, keeping its connections open.
     func setPaused(_ node: Int, _ isPaused: Bool) throws(RuntimeError)
     /// Unplanned events of members since the cluster began.
@@ -67,14 +67,14 @@ extension RunningCluster {
             let inside = try places(nodes)
             for node in addresses.indices {
                 let others = addresses.indices.filter { inside.contains($0) != inside.contains(node) }
-                try cut(node, PeerCut(sendingTo: others, receivingFrom: others))
+                changeCut(of: node) { $0 = PeerCut(sendingTo: others, receivingFrom: others) }
             }
         case .oneWay(let from, let to):
             let (senders, receivers) = (try places(from), try places(to))
             for node in senders {
-                try cut(node, PeerCut(sendingTo: receivers.filter { $0 != node }, receivingFrom: []))
+                changeCut(of: node) { $0.sendingTo = Set($0.sendingTo + receivers).subtracting([node]).sorted() }
             }
-        case .heal: for node in addresses.indices { try cut(node, .none) }
+        case .heal: for node in addresses.indices { changeCut(of: node) { $0 = .none } }
         default:
             throw .unsupportedFault(
                 fault: "\(fault)",

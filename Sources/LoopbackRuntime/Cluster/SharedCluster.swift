@@ -10,6 +10,7 @@ public final class SharedCluster: RunningCluster {
         var host: NodeHost?
         var starts: UInt64 = 1
         var held: HeldPorts?
+        var cut = PeerCut.none
     }
 
     private let makeHost:
@@ -87,6 +88,7 @@ public final class SharedCluster: RunningCluster {
         members.withLock {
             $0[node].host = host
             $0[node].held = nil
+            host.cut($0[node].cut)
         }
         ended.replace(node)
         self.start(host, node)
@@ -101,9 +103,12 @@ public final class SharedCluster: RunningCluster {
     /// The members that have halted, for example after a disk failure.
     public func incidents() -> [NodeIncident] { ended.incidents }
 
-    /// Cuts a member off from others, replacing any earlier cut.
-    public func cut(_ node: Int, _ cut: PeerCut) throws(RuntimeError) {
-        members.withLock { $0[node].host }?.cut(cut)
+    /// Changes which peers a member is cut off from. The cut outlasts a restart of the member.
+    public func changeCut(of node: Int, _ change: (inout PeerCut) -> Void) {
+        members.withLock { members in
+            change(&members[node].cut)
+            members[node].host?.cut(members[node].cut)
+        }
     }
 
     /// Not possible when members share a process.
