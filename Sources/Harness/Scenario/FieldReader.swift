@@ -200,7 +200,8 @@ struct FieldReader {
         do throws(ServerAddress.Refusal) {
             address = try ServerAddress(parsing: text)
         } catch {
-            throw refuse(text, error.reason)
+            // A password may precede the @.
+            throw refuse(text.lastIndex(of: "@").map { "..." + text[$0...] } ?? text, error.reason)
         }
         guard address.password == nil else {
             throw Refusal("a password doesn't belong here; leave it out, and set REDISCLI_AUTH to it")
