@@ -79,7 +79,7 @@ enum WrittenSeeds {
         {"client":3,"op":"put","key":"k7","value":12,"outcome":"ok","invoked":1000,"returned":2400}
         {"client":1,"op":"get","key":"k7","value":12,"outcome":"ok","invoked":2500,"returned":2600}
         {"client":1,"op":"cas","key":"k7","expected":12,"value":"\\u00e9","outcome":"ok","invoked":2700,"returned":2800}
-        {"client":2,"op":"delete","key":"k7","outcome":"unknown","invoked":2900}
+        {"client":2,"op":"delete","key":"k7","outcome":"indeterminate","invoked":2900}
 
         """,
         "kv/json-events": """

@@ -28,7 +28,7 @@ struct HistoryReaderTests {
          {:process :nemesis, :type :info, :f :start, :value "cut [0 1]"}
          {:process 1, :type :invoke, :f :read, :value nil}
          {:process 0, :type :ok, :f :write, :value 3}
-         {:type :ok :f :read :process 1 :value 3 :error nil}
+         {:type :ok :f :read :process 1 :value #_2 3 :error nil}
          {:process 1, :type :invoke, :f :cas, :value [3 0]}
          #_{:process 9 :type :ok}
          {:process 1, :type :fail, :f :cas, :value [3 0]}

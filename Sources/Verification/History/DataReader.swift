@@ -118,9 +118,13 @@ struct DataReader {
                 }
                 bytes.advance()
             }
-            try skipSpace()
-            guard try bytes.peek() != nil else { throw truncated(line) }
-            pairs.append(DataValue.Field(key: key, value: try value(depth: depth + 1)))
+            var content = Self.discarded
+            while content == Self.discarded {
+                try skipSpace()
+                guard try bytes.peek() != nil else { throw truncated(line) }
+                content = try value(depth: depth + 1)
+            }
+            pairs.append(DataValue.Field(key: key, value: content))
         }
     }
 
