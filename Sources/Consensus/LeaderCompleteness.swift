@@ -19,7 +19,7 @@ public struct LeaderCompleteness<Node: ProtocolNode, Machine: StateMachine, Role
     /// The term in which each node was last found complete.
     private var lastLed = GrowingArray(of: Term.zero)
 
-    /// A check of nodes that lead while their role is `leading`.
+    /// Creates the invariant for nodes whose leader role is `leading`.
     init(
         _ replica: KeyPath<Node, Replica<Machine, EntryLog>>, term: KeyPath<Node, Term>, role: KeyPath<Node, Role>,
         leading: Role
@@ -33,7 +33,7 @@ public struct LeaderCompleteness<Node: ProtocolNode, Machine: StateMachine, Role
     /// The property's name.
     public var name: String { "leader-completeness" }
 
-    /// Looks at the entries that the changed node newly knows to be committed, and at a new leader's log.
+    /// Checks the changed node's newly committed entries, and a new leader's log.
     public mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         if nodes[changed, replica].commitIndex.rawValue > UInt64(committed.count) {
             if let wrong = note(nodes, changed) { return wrong }

@@ -5,14 +5,16 @@ import ProtocolKit
 public enum LogReads: String, Sendable, CaseIterable {
     /// Through the log, as a write.
     case log
-    /// One round of heartbeats confirms the leader for all reads that wait (Ongaro's thesis, section 6.4). In Multi-Paxos a
-    /// phase-2 quorum confirms that it knows of no higher ballot: the phase-1 quorum of any later leader meets it.
+    /// One round of heartbeats confirms the leader for all waiting reads (Ongaro's thesis, section 6.4).
+    ///
+    /// In Multi-Paxos, a phase-2 quorum confirms that it has seen no higher ballot; it intersects any later leader's
+    /// phase-1 quorum.
     case readIndex = "read-index"
     /// The leader answers alone while a quorum has promised to support no other node (Ongaro's thesis, section 6.4.1;
     /// Chandra, Griesemer & Redstone 2007, section 5.2).
     case lease
 
-    /// The costs of all operations, where a write takes so many messages and delays and every node syncs it.
+    /// The costs of all operations, given the costs of a write that every node syncs.
     func costs(nodes: Int, messages: Int, messageDelays: Int, syncDelays: Int) -> [OperationCost] {
         KeyValueService.kinds.map { kind in
             guard kind == "get", self != .log else {

@@ -1,9 +1,9 @@
 import ProtocolKit
 
-/// What a turn's messages from the leader have established at a follower: one answer covers them all.
+/// A follower's pending acknowledgement, which covers all messages from the leader in one event loop pass.
 @usableFromInline
 package struct Acknowledgement: Sendable {
-    /// Whether the leader is to be answered when the turn ends.
+    /// Whether to reply to the leader at the end of the pass.
     @usableFromInline package var isOwed = false
     /// The logs agree through here.
     @usableFromInline package var match = LogIndex.zero
@@ -14,7 +14,7 @@ package struct Acknowledgement: Sendable {
     @inlinable
     package init() {}
 
-    /// The logs agree through an index, by a message of a round.
+    /// Records that a message of `round` matched the log through `match`.
     @inlinable
     package mutating func owe(_ match: LogIndex, round: UInt64 = 0) {
         isOwed = true

@@ -24,7 +24,7 @@ package struct ClientOrder<Read: Sendable>: Sendable {
         }
     }
 
-    /// What is known of a connection.
+    /// The state of one connection.
     @usableFromInline
     package struct Lane: Sendable {
         @usableFromInline package var lastWrite = UInt64(0)
@@ -42,7 +42,7 @@ package struct ClientOrder<Read: Sendable>: Sendable {
     @inlinable
     package init() {}
 
-    /// Connections that are told apart: more than a node has at once, unless it is set to have more.
+    /// The number of connection slots, which exceeds a node's default connection limit.
     @inlinable
     package static var places: UInt64 { 1 << 14 }
 
@@ -71,7 +71,7 @@ package struct ClientOrder<Read: Sendable>: Sendable {
         return place < lanes.count ? lanes[place].lastWrite : 0
     }
 
-    /// Keeps a read until a write of its connection, which was noted, is applied.
+    /// Queues a read until a previously noted write of its connection is applied.
     @inlinable
     package mutating func wait(_ read: Read, for write: UInt64, of connection: ConnectionID) {
         let place = Self.place(of: connection)

@@ -1,8 +1,8 @@
 import ProtocolKit
 
-/// How far a node's own log is durable, told from tickets.
+/// Tracks the durable prefix of a node's log from completed tickets.
 ///
-/// Tickets complete in order, so one note a turn (this ticket covers the log through this index) is enough.
+/// Tickets complete in order, so it is enough to record one pair of ticket and log index per event loop pass.
 public struct DurableIndex: Sendable {
     /// The last index that is durable.
     public var index = LogIndex.zero
@@ -33,7 +33,7 @@ public struct DurableIndex: Sendable {
         notes.removeAll()
     }
 
-    /// The log through `last` is durable once `ticket` is. True when that is so already.
+    /// Records that `ticket` covers the log through `last`, and returns true if it is already durable.
     @inlinable
     package mutating func note(_ last: LogIndex, after ticket: Ticket) -> Bool {
         guard last > notedIndex else { return false }
@@ -47,7 +47,7 @@ public struct DurableIndex: Sendable {
         return false
     }
 
-    /// A ticket is durable. True when more of the log is.
+    /// Records a durable ticket and returns whether the durable index advanced.
     @inlinable
     public mutating func persisted(through ticket: Ticket) -> Bool {
         if ticket > persistedThrough { persistedThrough = ticket }

@@ -1,11 +1,11 @@
 import ProtocolKit
 import Workload
 
-/// When a node gives its leader up: after a time without a word from it. The time is drawn anew each time, from the shortest
-/// timeout up to twice as much, so that two nodes seldom stand at once.
+/// The timer that fires when a node has not heard from its leader.
+///
+/// Each timeout is random, between the shortest timeout and twice that, so that two nodes rarely campaign at once.
 @usableFromInline
 package struct ElectionTimer: Sendable {
-    /// The timer's name.
     package static let name = TimerID(1)
 
     /// The shortest timeout in nanoseconds.
@@ -26,22 +26,23 @@ package struct ElectionTimer: Sendable {
         wait(shortest + random.below(shortest), at: now, effects: &effects)
     }
 
-    /// Begins a timeout of so many nanoseconds.
+    /// Starts a timeout of `duration` nanoseconds.
     package mutating func wait(_ duration: UInt64, at now: Now, effects: inout Effects<some ProtocolNode>) {
         quietSince = now.monotonic
         timeout = duration
         effects.setTimer(Self.name, at: quietSince + timeout)
     }
 
-    /// A current leader has said something. The timer isn't moved with every message: when it fires, it looks how long it has
-    /// been quiet.
+    /// Records a message from a current leader.
+    ///
+    /// The timer isn't reset on every message; the elapsed time is checked when it fires.
     @inlinable
     package mutating func heard(at now: Now) {
         heardAt = now.monotonic
         quietSince = now.monotonic
     }
 
-    /// The timer has fired: whether the timeout is over. If not, it is set again.
+    /// Returns whether the timeout has expired, and rearms the timer if it hasn't.
     package func isOver(at now: Now, effects: inout Effects<some ProtocolNode>) -> Bool {
         let due = quietSince + timeout
         guard now.monotonic < due else { return true }

@@ -1,6 +1,6 @@
-/// What an entry of a replicated log is for.
+/// The kind of an entry in a replicated log.
 public enum EntryKind: UInt8, Sendable, CaseIterable {
-    /// Nothing: commits what precedes it in the leader's own term (Ongaro's thesis, section 6.4).
+    /// A no-op in the leader's own term, which commits all earlier entries (Ongaro's thesis, section 6.4).
     case noOperation = 0
     /// A client's command.
     case command = 1

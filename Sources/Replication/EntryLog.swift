@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Verification
 
-/// A log in memory: the entries after `baseIndex`, which stand in one array without gaps.
+/// An in-memory log that stores the entries after `baseIndex` in one contiguous array.
 ///
 /// An entry's tag says under which leader it was appended: Raft's term, Zab's zxid. Tags never fall in a log, and two logs
 /// that have an entry of the same index and tag agree on everything up to it.
@@ -29,7 +29,7 @@ public struct EntryLog: ReplicaLog {
     @inlinable
     public var lastTag: UInt64 { records.count == head ? baseTag : records[records.count &- 1].tag }
 
-    /// The tag of the entry at an index; nil where the log doesn't know (discarded, or not there yet).
+    /// The tag of the entry at an index, or nil if the entry is discarded or not yet appended.
     @inlinable
     public func tag(at index: LogIndex) -> UInt64? {
         if index.rawValue > baseIndex.rawValue {
@@ -71,8 +71,9 @@ public struct EntryLog: ReplicaLog {
         return ContiguousArray(records[start..<end])
     }
 
-    /// A copy of the entries that follow an index: at most `count`, and no more than about `bytes` of payload (at least one).
-    /// Empty where there are none, or where the log has given them up.
+    /// Copies up to `count` entries after an index, limited to about `bytes` of payload but at least one entry.
+    ///
+    /// The result is empty if there are no such entries or they were discarded.
     public func entries(after previous: LogIndex, count: Int, bytes: Int) -> ContiguousArray<LogRecord> {
         guard previous >= baseIndex, previous < lastIndex else { return [] }
         return entries(from: previous.next, through: lastIndex, count: count, bytes: bytes)
@@ -85,7 +86,7 @@ public struct EntryLog: ReplicaLog {
         truncations += 1
     }
 
-    /// Gives up the entries through an index.
+    /// Discards the entries through an index.
     public mutating func discard(through index: LogIndex) {
         guard index > baseIndex, let tag = tag(at: index) else { return }
         let count = Int(index.rawValue - baseIndex.rawValue)
@@ -119,13 +120,13 @@ public struct EntryLog: ReplicaLog {
     }
 }
 
-// Where tags are terms.
+// For logs whose tags are terms.
 extension EntryLog {
     /// The term of the last entry, or of the last discarded one.
     @inlinable
     package var lastTerm: Term { Term(lastTag) }
 
-    /// The term of the entry at an index; nil where the log doesn't know.
+    /// The term of the entry at an index, or nil if it is unknown.
     @inlinable
     package func term(at index: LogIndex) -> Term? {
         guard let tag = tag(at: index) else { return nil }

@@ -1,5 +1,7 @@
-/// A first-in, first-out queue in one array: the front moves on and the room before it is given back in bulk, so that
-/// both ends cost constant time on average and a queue that runs empty never grows.
+/// A first-in, first-out queue backed by one array.
+///
+/// Space at the front is reclaimed in bulk, so both ends take amortised constant time and a queue that drains regularly
+/// never grows.
 @usableFromInline
 package struct Fifo<Element: Sendable>: Sendable {
     @usableFromInline package var storage: ContiguousArray<Element> = []
@@ -35,7 +37,7 @@ package struct Fifo<Element: Sendable>: Sendable {
         storage.append(element)
     }
 
-    /// Removes the `count` oldest elements, of which there must be as many.
+    /// Removes the `count` oldest elements, which must exist.
     @inlinable
     package mutating func removeFirst(_ count: Int = 1) {
         assert(count <= self.count, "the queue holds fewer elements")
@@ -49,7 +51,7 @@ package struct Fifo<Element: Sendable>: Sendable {
         }
     }
 
-    /// Removes the `count` newest elements, of which there must be as many.
+    /// Removes the `count` newest elements, which must exist.
     @inlinable
     package mutating func removeLast(_ count: Int) {
         assert(count <= self.count, "the queue holds fewer elements")

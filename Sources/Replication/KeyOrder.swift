@@ -1,6 +1,8 @@
 import ProtocolKit
 
-/// A connection and a key. Where two keys have the same hash, operations wait that needn't.
+/// A connection and a key hash.
+///
+/// A hash collision only causes unnecessary waiting.
 package struct KeyLane: Hashable, Sendable {
     package let connection: ConnectionID
     package let keyHash: UInt64
@@ -11,8 +13,9 @@ package struct KeyLane: Hashable, Sendable {
     }
 }
 
-/// Keeps a connection's operations on one key in the order in which it sent them, where no log orders them: an operation
-/// begins when the one before it has ended. Operations on other keys and of other connections run at the same time.
+/// Serialises a connection's operations on each key, for protocols without a log.
+///
+/// Operations on other keys or from other connections run concurrently.
 package struct KeyOrder<Operation: Sendable>: Sendable {
     /// The lanes in which an operation is under way, with those that wait for it.
     private var lanes: [KeyLane: Fifo<Operation>] = [:]
@@ -21,7 +24,9 @@ package struct KeyOrder<Operation: Sendable>: Sendable {
 
     package init() {}
 
-    /// Whether an operation may begin. If not, it is kept, and ``end(_:)`` returns it when its turn has come.
+    /// Returns whether an operation may start now.
+    ///
+    /// Otherwise it is queued, and ``end(_:)`` returns it later.
     package mutating func admit(_ operation: Operation, in lane: KeyLane) -> Bool {
         guard var waiting = lanes.updateValue(Fifo(), forKey: lane) else { return true }
         waiting.append(operation)
@@ -41,7 +46,7 @@ package struct KeyOrder<Operation: Sendable>: Sendable {
         return next
     }
 
-    /// The operation under way in a lane won't be answered, and its connection ends: those behind it never begin.
+    /// Drops a lane's running and queued operations because their connection is being closed.
     package mutating func abandon(_ lane: KeyLane) {
         guard let waiting = lanes.removeValue(forKey: lane) else { return }
         waitingCount -= waiting.count

@@ -5,13 +5,13 @@ import ProtocolKit
 package enum WireLimits {
     /// Log records or requests in a message.
     package static let entries = 1 << 16
-    /// Bytes of one.
+    /// Bytes per record or request.
     package static let entryBytes = 64 << 20
-    /// Bytes of all of a message.
+    /// Total payload bytes per message.
     package static let messageBytes = 256 << 20
     /// Bytes of a part of a snapshot.
     package static let chunkBytes = 64 << 20
-    /// Indices, terms and counts stay so far below the end of their type that no arithmetic on them overflows.
+    /// The bound on indices, terms and counts, low enough that arithmetic on them cannot overflow.
     package static let number = UInt64(1) << 56
 }
 
@@ -22,7 +22,7 @@ extension ByteWriter {
     /// Bytes of a row of the table.
     package static let recordBytes = 13
 
-    /// Appends records that follow each other in their log.
+    /// Appends consecutive log records.
     public mutating func write(_ records: ContiguousArray<LogRecord>) {
         write(UInt32(records.count))
         for record in records {
@@ -46,7 +46,7 @@ extension ByteReader {
 
     /// Reads the records that follow `previous`.
     ///
-    /// - Parameter check: throws where a record's tag or content can't be.
+    /// - Parameter check: throws if a record's tag or content is invalid.
     public mutating func readRecords(
         after previous: LogIndex,
         _ check: (_ record: LogRecord) throws(WireError) -> Void = { (_) throws(WireError) in }

@@ -2,9 +2,8 @@ import ProtocolKit
 
 /// The clients that wait for commands, in the order of the log.
 ///
-/// A deposed leader keeps them: a later leader may still commit the command, and then its client gets the true answer.
-/// A refusal would claim that the command had no effect. When another entry is committed in the command's place, its
-/// client is sent away.
+/// A deposed leader keeps them, because a later leader may still commit the command and a refusal would claim that it
+/// had no effect. The client is redirected once another entry is committed at the command's index.
 @usableFromInline
 package struct PendingReplies: Sendable {
     @usableFromInline
@@ -23,7 +22,7 @@ package struct PendingReplies: Sendable {
     }
 
     @usableFromInline package var commands = Fifo<Command>()
-    /// Commands of an earlier leadership of this node, in whose place it has appended others since.
+    /// Commands from an earlier leadership of this node whose log positions it has since reused.
     @usableFromInline package var overwritten = ContiguousArray<Command>()
 
     @inlinable
@@ -54,7 +53,7 @@ package struct PendingReplies: Sendable {
         return first.token
     }
 
-    /// Whether a client waits for a command that has lost its place at or before an applied index.
+    /// Whether a client may be waiting for a command that was overwritten at or before an applied index.
     @inlinable
     package func hasOthers(through index: LogIndex) -> Bool {
         !overwritten.isEmpty || !commands.isEmpty && commands[0].index <= index

@@ -1,13 +1,14 @@
 import ProtocolKit
 
-/// What a leader knows of a follower's log, and how it sends it entries: nextIndex and matchIndex (Raft paper, figure 2), one
-/// message at a time until the logs are known to agree, then as many as the window holds.
+/// The leader's replication state for one follower: nextIndex and matchIndex (Raft paper, figure 2).
+///
+/// The leader sends one message at a time until the logs are known to match, then pipelines up to the window size.
 public struct Progress: Sendable {
     @usableFromInline
     package enum Mode: UInt8, Sendable {
         /// One message at a time, until the logs are known to agree.
         case probe
-        /// Several messages at once: `next` moves on as they leave.
+        /// Pipelined: `next` advances as messages are sent.
         case replicate
         /// Its next entry is compacted away: it was told to fetch a snapshot.
         case snapshot
@@ -15,7 +16,7 @@ public struct Progress: Sendable {
 
     /// How entries are sent.
     @usableFromInline package var mode = Mode.probe
-    /// The first entry that hasn't left.
+    /// The first entry that hasn't been sent.
     public var next: LogIndex
     /// The last entry up to which the logs are known to agree, durably.
     public var match = LogIndex.zero
@@ -29,14 +30,14 @@ public struct Progress: Sendable {
     @usableFromInline package var sentRound = UInt64(0)
     @usableFromInline package var acknowledgedRound = UInt64(0)
 
-    /// What a new leader knows of a follower: nothing, so it begins at the end of its own log.
+    /// Creates the initial state, which probes from the end of the leader's log.
     public init(window: Int, after last: LogIndex = .zero, at now: UInt64 = 0) {
         inFlight = InFlight(window: window)
         next = last.next
         contact = now
     }
 
-    /// The position before the first entry to send; while the follower fetches a snapshot, nothing is claimed.
+    /// The index before the next entry to send, or zero while the follower fetches a snapshot.
     @inlinable
     public var previous: LogIndex { mode == .snapshot ? .zero : LogIndex(next.rawValue &- 1) }
 
@@ -67,7 +68,7 @@ public struct Progress: Sendable {
         inFlight.removeAll()
     }
 
-    /// Notes that entries through `last` have left.
+    /// Records that the entries through `last` were sent.
     @inlinable
     public mutating func sent(through last: LogIndex) {
         if mode == .replicate {
@@ -80,8 +81,8 @@ public struct Progress: Sendable {
 
     /// The follower's log agrees through an index, durably.
     ///
-    /// - Parameter base: the last entry that the leader's log has given up.
-    /// - Returns: whether that is more than was known.
+    /// - Parameter base: the last entry discarded from the leader's log.
+    /// - Returns: whether `match` advanced.
     @inlinable
     public mutating func matched(_ index: LogIndex, base: LogIndex) -> Bool {
         guard index > match else {
@@ -100,7 +101,7 @@ public struct Progress: Sendable {
     public mutating func backtrack(
         _ previous: LogIndex, _ conflictTerm: Term, _ conflictIndex: LogIndex, in log: EntryLog
     ) {
-        // An answer to a message that later ones have overtaken says nothing new.
+        // Ignore rejections of outdated messages.
         guard mode != .snapshot, previous > match, previous <= log.lastIndex else { return }
         guard mode == .replicate || previous == self.previous else { return }
         var guess = conflictIndex
@@ -120,7 +121,9 @@ public struct Progress: Sendable {
         }
     }
 
-    /// The link is down: what was under way may be lost. It is probed again when the link is up or at the next heartbeat.
+    /// Handles a lost link, which may have dropped messages in flight.
+    ///
+    /// The follower is probed again on reconnection or at the next heartbeat.
     public mutating func linkLost() {
         guard mode == .replicate else { return }
         probe()

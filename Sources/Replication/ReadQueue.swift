@@ -21,14 +21,15 @@ package struct PlacedRead: Sendable {
     }
 }
 
-/// Reads that wait until a quorum has confirmed that their leader still is one, and the rounds of heartbeats that confirm
-/// it (Ongaro's thesis, section 6.4): what Raft, multi-Paxos and primary-backup have in common.
+/// Queues reads until a heartbeat round confirms the leadership with a quorum (Ongaro's thesis, section 6.4).
+///
+/// Raft, multi-Paxos and primary-backup share this type.
 ///
 /// **The order of a connection.** A read sees the writes that its connection had sent before it, and none that it sent
 /// later. So it is answered from the state after some entry between ``PlacedRead/after`` and ``PlacedRead/end``:
-/// - A read that is confirmed before its connection's last write is applied waits for that write (``ClientOrder``). That
-///   the write is committed doesn't replace the confirmation: its followers may have acknowledged it before the read came,
-///   and have turned to a newer leader since.
+/// - A read that is confirmed before its connection's last write is applied waits for that write (``ClientOrder``).
+///   Committing the write doesn't confirm the read: the followers may have acknowledged the write before the read
+///   arrived and then switched to a newer leader.
 /// - Before the first entry beyond `end` is applied, the answer of a read that isn't confirmed yet is taken from the
 ///   state, and kept until the read is confirmed. Applying never waits for a read.
 ///
@@ -56,7 +57,7 @@ package struct ReadQueue<Machine: StateMachine>: Sendable {
     @usableFromInline
     package struct Round: Sendable {
         @usableFromInline package let number: UInt64
-        /// When it began: no message of it left earlier.
+        /// The start time, before any message of the round was sent.
         @usableFromInline package let sentAt: UInt64
 
         @inlinable
@@ -68,9 +69,9 @@ package struct ReadQueue<Machine: StateMachine>: Sendable {
 
     /// The last writes of all connections, and confirmed reads that wait for them.
     @usableFromInline package var order = ClientOrder<PlacedRead>()
-    /// The reads that aren't confirmed, as they came; the first ones belong to `batches`, in order.
+    /// Unconfirmed reads in arrival order; the first ones belong to `batches`, in order.
     @usableFromInline package var waiting = Fifo<PlacedRead>()
-    /// The answers to the first of them that were taken before the reads were confirmed.
+    /// Answers computed ahead of confirmation for the first reads in `waiting`.
     @usableFromInline package var answers = Fifo<Machine.Response>()
     /// The last entry that may be applied before the next answer has to be taken.
     @usableFromInline package var horizon = LogIndex(.max)
@@ -89,7 +90,7 @@ package struct ReadQueue<Machine: StateMachine>: Sendable {
     @inlinable
     package init() {}
 
-    /// Rounds under way at once; reads that come when there are as many share the next.
+    /// The maximum number of rounds in flight; further reads share the next round.
     @inlinable
     package static var maximumRounds: Int { 64 }
 
@@ -97,17 +98,17 @@ package struct ReadQueue<Machine: StateMachine>: Sendable {
     @inlinable
     package var isRoundDue: Bool { waiting.count > batched && batches.count < Self.maximumRounds }
 
-    /// Whether a lease of so many nanoseconds runs.
+    /// Whether a lease of `duration` nanoseconds is still valid.
     @inlinable
     package func isLeased(for duration: UInt64, at now: Now) -> Bool {
         guard let start = leaseStart else { return false }
         return now.monotonic < start &+ duration
     }
 
-    /// Begins a round: it confirms the reads that wait, at what is committed now, if the leader knows how far that is.
+    /// Starts a heartbeat round, which covers the waiting reads if the leader may serve reads.
     ///
-    /// How far need not be noted: a leader applies what it commits at once, so that by the time the round is confirmed
-    /// everything committed now is applied.
+    /// No read index is stored. A leader applies entries as it commits them, so everything committed now is applied by
+    /// the time the round is confirmed.
     @inlinable
     package mutating func beginRound(at now: UInt64, mayServe: Bool) {
         round &+= 1
@@ -119,9 +120,9 @@ package struct ReadQueue<Machine: StateMachine>: Sendable {
         batched &+= count
     }
 
-    /// A quorum has acknowledged a round: the lease runs from its sending.
+    /// Records that a quorum acknowledged a round, and renews the lease from the round's send time.
     ///
-    /// - Parameter leaseStart: when the lease runs from instead: a planted fault.
+    /// - Parameter leaseStart: overrides the start of the lease, for a planted fault.
     /// - Returns: how many of the first reads can be answered, by ``answer(first:from:applied:effects:)``.
     @inlinable
     package mutating func confirm(through confirmed: UInt64, leaseStart: UInt64? = nil) -> Int {
@@ -146,7 +147,7 @@ extension ReadQueue {
     @inlinable
     package var count: Int { waiting.count &+ order.count }
 
-    /// The last write of a connection in this leadership; what is older is applied before any read is confirmed.
+    /// A connection's last write in this leadership; older writes are applied before any read is confirmed.
     @inlinable
     package func lastWrite(of connection: ConnectionID) -> LogIndex { LogIndex(order.lastWrite(of: connection)) }
 
@@ -169,8 +170,9 @@ extension ReadQueue {
         }
     }
 
-    /// Answers a read that came under a lease, after all that wait: the lease confirms those, too. So none of them is
-    /// overtaken by a later read of its connection.
+    /// Answers all waiting reads, which the lease also confirms, and then the new read.
+    ///
+    /// This preserves the order of each connection's reads.
     @inlinable
     package mutating func answerUnderLease<Node: ProtocolNode>(
         _ read: PlacedRead, from machine: Machine, applied: LogIndex, effects: inout Effects<Node>
@@ -203,7 +205,7 @@ extension ReadQueue {
         moveHorizon()
     }
 
-    /// An entry is about to be applied: takes the answers that must not show it.
+    /// Computes the answers of reads that must not see the entry about to be applied.
     @inlinable
     package mutating func willApply(_ index: LogIndex, to machine: Machine) {
         guard index > horizon else { return }

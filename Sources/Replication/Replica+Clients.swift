@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-// Clients of the node that leads, and the application of what is committed.
+// Serving clients on the leader, and applying committed entries.
 extension Replica {
     /// This node leads from now on.
     ///
@@ -15,8 +15,9 @@ extension Replica {
         snapshots.abandonFetch()
     }
 
-    /// This node ceases to lead. Reads are sent away, since none has had an effect; commands keep waiting, because they may
-    /// still be committed.
+    /// Steps down as leader.
+    ///
+    /// Reads are redirected, since they have no effect. Commands keep waiting, because they may still be committed.
     public mutating func endLeading(effects: inout Effects<some ProtocolNode>) {
         leader = nil
         leadershipStart = LogIndex(.max)
@@ -24,8 +25,9 @@ extension Replica {
         reads = ReadQueue()
     }
 
-    /// Whether this node, as leader, has applied everything that its predecessors had committed. Before that it doesn't know
-    /// how far that was, and must not serve reads.
+    /// Whether the leader has applied everything that its predecessors committed.
+    ///
+    /// Until then it doesn't know the commit index and must not serve reads.
     @inlinable
     public var mayServeReads: Bool { lastApplied >= leadershipStart }
 
@@ -45,7 +47,7 @@ extension Replica {
         if Machine.givesNotices { sessions.note(request.session, at: token.connection) }
     }
 
-    /// A client's request at a node that leads for certain: a read is answered from the state, a command is appended.
+    /// Serves a request without confirming leadership: answers a read from the state, or appends a command.
     @inlinable
     public mutating func accept<Node: ProtocolNode>(
         _ request: Machine.Request, of token: RequestToken, tag: UInt64 = 0, at now: Now, effects: inout Effects<Node>
@@ -87,7 +89,7 @@ extension Replica {
 
     /// A quorum has acknowledged a round: answers the reads that it confirms.
     ///
-    /// - Parameter leaseStart: when the lease runs from instead of the round's beginning: a planted fault.
+    /// - Parameter leaseStart: overrides the start of the lease, for a planted fault.
     @inlinable
     public mutating func confirmReads<Node: ProtocolNode>(
         through round: UInt64, leaseStart: UInt64? = nil, effects: inout Effects<Node>
@@ -128,7 +130,7 @@ extension Replica {
         }
     }
 
-    /// Answers the clients whose entry had lost its place here: it came back by another leader, or another entry has it.
+    /// Settles overwritten commands: replies if another leader restored the entry, and redirects the client otherwise.
     @usableFromInline
     package mutating func settleOthers<Node: ProtocolNode>(
         _ record: LogRecord, _ response: Machine.Response?, effects: inout Effects<Node>

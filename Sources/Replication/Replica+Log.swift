@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-/// What a leader's entries have come to at a follower.
+/// The result of merging a leader's entries into a follower's log.
 public enum LogAgreement: Hashable, Sendable {
     /// The logs agree through this index.
     case matched(LogIndex)
@@ -10,12 +10,14 @@ public enum LogAgreement: Hashable, Sendable {
     case conflict(previousIndex: LogIndex, conflictTerm: Term, conflictIndex: LogIndex)
 }
 
-/// Which of a follower's entries a leader's replace. Only `conflicting` is right; the others are planted faults.
+/// Selects which existing entries a follower overwrites.
+///
+/// Only `conflicting` is correct; the others are planted faults.
 public enum ReplacedEntries: UInt8, Sendable { case conflicting, all, none }
 
-// The log that followers take over from their leader.
+// Log replication.
 extension Replica where Log == EntryLog {
-    /// Appends an entry at the node that leads.
+    /// Appends an entry on the leader.
     @inlinable
     public mutating func append(
         _ kind: EntryKind, _ payload: Bytes, tag: UInt64, effects: inout Effects<some ProtocolNode>
@@ -26,7 +28,9 @@ extension Replica where Log == EntryLog {
         log.append(record)
     }
 
-    /// Appends a client's command at the node that leads. The client is answered once it is applied.
+    /// Appends a client's command on the leader.
+    ///
+    /// The client is answered once it is applied.
     @inlinable
     public mutating func append(
         command request: Machine.Request, of token: RequestToken, tag: UInt64, at now: Now,
@@ -38,7 +42,9 @@ extension Replica where Log == EntryLog {
         noteAppended(command: request, of: token, tag: tag)
     }
 
-    /// Moves replicated time on where that is due. The node that leads calls it with its heartbeats.
+    /// Advances replicated time if a tick is due.
+    ///
+    /// The leader calls this on every heartbeat.
     public mutating func tick(
         tag: UInt64, isBeforeCommand: Bool = false, at now: Now, effects: inout Effects<some ProtocolNode>
     ) {
@@ -46,15 +52,15 @@ extension Replica where Log == EntryLog {
         append(.tick, Tick.payload(time), tag: tag, effects: &effects)
     }
 
-    /// Notes that the log is durable once its last record is. True where more of it is already.
+    /// Records that `ticket` covers the whole log, and returns whether the durable index advanced immediately.
     @inlinable
     public mutating func noteWritten(through ticket: Ticket) -> Bool {
         durable.note(log.lastIndex, after: ticket)
     }
 
-    /// Brings the log in line with a leader's: its entries follow the one at `previous`, of a certain tag.
+    /// Merges the leader's entries, which follow the entry with index `previous` and tag `tag`.
     ///
-    /// - Returns: nil where the leader contradicts what is committed; the node has halted.
+    /// - Returns: nil if the leader contradicts a committed entry, which halts the node.
     @inlinable
     public mutating func merge(
         _ entries: ContiguousArray<LogRecord>, after previous: LogIndex, of tag: UInt64,
@@ -77,7 +83,7 @@ extension Replica where Log == EntryLog {
         replacing replaced: ReplacedEntries, effects: inout Effects<some ProtocolNode>
     ) -> LogAgreement? {
         let match = LogIndex(previous.rawValue + UInt64(entries.count))
-        // What is compacted away was committed and applied, so the leader has the same.
+        // Compacted entries were committed, so they match the leader's.
         guard match > log.baseIndex else { return .matched(match) }
         if previous >= log.baseIndex, log.tag(at: previous) != tag { return conflict(at: previous) }
         for entry in entries where entry.index > log.baseIndex {
@@ -97,7 +103,7 @@ extension Replica where Log == EntryLog {
         return .matched(match)
     }
 
-    /// The logs differ at an index: says where they may agree, by whole terms.
+    /// Describes a conflict at an index so that the leader can backtrack by whole terms.
     private func conflict(at index: LogIndex) -> LogAgreement {
         guard let term = log.term(at: index) else {
             return .conflict(previousIndex: index, conflictTerm: .zero, conflictIndex: log.lastIndex.next)
@@ -117,10 +123,12 @@ extension Replica where Log == EntryLog {
 
 // Recovery and snapshots.
 extension Replica where Log == EntryLog {
-    /// Takes over what was found on disk. Snapshot and log are read in this one step: together about twice the state, or the
-    /// state and ``ReplicaOptions/snapshotBytes`` of log where that is more.
+    /// Restores the snapshot and the log from disk in one step.
     ///
-    /// - Throws: what can't be read. A log with a gap halts the node.
+    /// This reads about twice the size of the state, or the state plus ``ReplicaOptions/snapshotBytes`` if that is
+    /// more.
+    ///
+    /// - Throws: `WireError` if the data can't be decoded. A log with a gap halts the node.
     public mutating func recover(_ recovery: Recovery, effects: inout Effects<some ProtocolNode>) throws(WireError) {
         if let (mark, data) = recovery.snapshot {
             machine = try snapshots.recover(mark, data)
@@ -133,8 +141,10 @@ extension Replica where Log == EntryLog {
         durable.reset(to: log.lastIndex)
     }
 
-    /// The records after the discarded prefix. A crash may have come between a leader's snapshot and the removal of the log
-    /// that it replaces: then that is done now.
+    /// Restores the records after the discarded prefix.
+    ///
+    /// If the node crashed between storing a leader's snapshot and removing the log that it replaces, this removes the
+    /// log.
     private mutating func recoverLog(_ records: [LogRecord], effects: inout Effects<some ProtocolNode>) {
         let mark = snapshots.stored ?? SnapshotMark(index: .zero, tag: 0)
         log.reset(to: mark)
@@ -158,7 +168,7 @@ extension Replica where Log == EntryLog {
         }
     }
 
-    /// Begins a snapshot of what is applied.
+    /// Starts a snapshot of the applied state.
     ///
     /// - Parameter header: the protocol's own part, if it has one.
     public mutating func beginSnapshot(header: Bytes? = nil, at now: Now, effects: inout Effects<some ProtocolNode>) {
@@ -183,7 +193,7 @@ extension Replica where Log == EntryLog {
         }
     }
 
-    /// Gives up the log that a stored snapshot stands for, but for a tail.
+    /// Discards the entries covered by a stored snapshot, except for a short tail.
     private mutating func compact(_ mark: SnapshotMark, effects: inout Effects<some ProtocolNode>) {
         let kept = snapshots.keptTail(log, through: mark.index)
         guard kept > discardTarget else { return }
@@ -191,7 +201,9 @@ extension Replica where Log == EntryLog {
         effects.discardPrefix(through: kept)
     }
 
-    /// Puts a peer's snapshot in the place of the state. Entries that follow it stay if the logs agree there.
+    /// Replaces the state with a peer's snapshot.
+    ///
+    /// Later entries are kept if the log matches the snapshot's last entry.
     ///
     /// - Returns: whether the log was replaced, too.
     public mutating func install(_ snapshot: FetchedSnapshot<Machine>, effects: inout Effects<some ProtocolNode>)
@@ -203,15 +215,15 @@ extension Replica where Log == EntryLog {
         lastApplied = mark.index
         appliedTag = mark.tag
         effects.count(.snapshotInstalled)
-        // What became of the commands in it isn't known here.
+        // The outcomes of the commands covered by the snapshot are unknown.
         for connection in pending.removeAll(through: mark.index) { effects.disconnect(connection) }
-        // Nor were the notices of its commands given here. Those clients connect again and ask.
+        // Their notices weren't sent either. The clients reconnect and query the state.
         if Machine.givesNotices { for connection in sessions.removeAll() { effects.disconnect(connection) } }
         let isInLog = log.tag(at: mark.index) == mark.tag
         if isInLog {
             log.discard(through: mark.index)
         } else {
-            // The disk may have given up more than memory has so far.
+            // The log on disk may be compacted further than the log in memory.
             let first = max(log.baseIndex, discardTarget).next
             if log.lastIndex >= first { effects.truncateSuffix(from: first) }
             log.reset(to: mark)

@@ -2,22 +2,23 @@ import ByteCoding
 import ProtocolKit
 import Verification
 
-/// A log in memory, as far as a ``Replica`` applies it and gives up what is applied.
+/// The operations that a ``Replica`` needs to apply and compact an in-memory log.
 public protocol ReplicaLog: Sendable {
     /// An empty log.
     init()
-    /// The last entry that was given up; zero where none was.
+    /// The index of the last discarded entry, or zero.
     var baseIndex: LogIndex { get }
     /// The last entry.
     var lastIndex: LogIndex { get }
     /// An entry after the base.
     subscript(index: LogIndex) -> LogRecord { get }
-    /// Gives up the entries through an index.
+    /// Discards the entries through an index.
     mutating func discard(through index: LogIndex)
 }
 
-/// What the nodes of all protocols that replicate a log have in common: the log, the state machine that applies it, the
-/// clients that wait for answers, and snapshots. The protocols add elections, quorum rules and messages.
+/// The state common to all log-based protocols: log, state machine, waiting clients and snapshots.
+///
+/// The protocols add elections, quorum rules and messages.
 ///
 /// A node keeps its replica in a stored property. It moves `commitIndex` by its own rules and then calls
 /// ``apply(through:effects:)``. The other calls are in the order of a node's life: ``recover(_:effects:)``;
@@ -28,7 +29,7 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
     /// The node.
     public let id: NodeID
     @usableFromInline package let options: ReplicaOptions
-    /// The node that leads, once known.
+    /// The current leader, if known.
     public var leader: NodeID?
     /// The node has stopped: it ignores everything from then on.
     public var isHalted = false
@@ -39,7 +40,7 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
     public var durable = DurableIndex()
     /// The last index known to be committed.
     public var commitIndex = LogIndex.zero
-    /// Entries through here are to be dropped from memory, some each turn.
+    /// The index through which entries are dropped from memory, a batch per event loop pass.
     @usableFromInline package var discardTarget = LogIndex.zero
 
     /// The replicated state machine.
@@ -64,8 +65,8 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
     /// The replica of a node before its start.
     ///
     /// - Parameters:
-    ///   - patience: nanoseconds after which a peer that doesn't send its snapshot is asked again.
-    ///   - hasHeader: whether snapshots begin with a part of the protocol's own.
+    ///   - patience: nanoseconds to wait before repeating a snapshot request.
+    ///   - hasHeader: whether snapshots begin with a protocol-specific header.
     public init(id: NodeID, options: ReplicaOptions, patience: UInt64, hasHeader: Bool = false) {
         self.id = id
         self.options = options
@@ -87,7 +88,7 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
         }
     }
 
-    /// The same for a protocol that never sends a snapshot to another node.
+    /// Handles the common inputs for a protocol that never sends snapshots to other nodes.
     public mutating func stepAlone<Node: ProtocolNode>(
         _ input: Input<Node>, at now: Now, effects: inout Effects<Node>
     ) {
@@ -98,7 +99,7 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
         }
     }
 
-    /// Goes on with a snapshot that is being written, and with dropping entries from memory.
+    /// Continues writing the current snapshot and dropping compacted entries from memory.
     @inlinable
     public mutating func endPass(at now: Now, effects: inout Effects<some ProtocolNode>) {
         if snapshots.writer.isWriting { snapshots.continueWriting(at: now, effects: &effects) }
@@ -107,7 +108,7 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
         }
     }
 
-    /// How far it is, for people.
+    /// The log and snapshot indices, for status output.
     public var facts: [(name: String, value: String)] {
         [
             ("commit_index", "\(commitIndex)"), ("last_applied", "\(lastApplied)"),
@@ -116,23 +117,23 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
         ]
     }
 
-    /// What the node is at the moment, for people.
+    /// Returns the node's status for display.
     public func status(role: String) -> NodeStatus {
         NodeStatus(role: role, isLeader: leader == id, leader: leader, facts: facts)
     }
 
-    /// How far it is, for the check that replicas end up equal.
+    /// The applied index and state digest, for the convergence check.
     public var state: ReplicaState {
         ReplicaState(replica: "n\(id)", applied: lastApplied.rawValue, digest: machine.digest)
     }
 
-    /// Stops for a reason that people read.
+    /// Halts the node with a human-readable reason.
     public mutating func halt(_ reason: String, effects: inout Effects<some ProtocolNode>) {
         isHalted = true
         effects.halt(reason)
     }
 
-    /// Sends a client to the leader. Nothing has been done for it.
+    /// Redirects a client to the leader without executing its request.
     public func redirect(_ token: RequestToken, effects: inout Effects<some ProtocolNode>) {
         if let leader, leader != id {
             effects.count(.redirected)
@@ -142,7 +143,7 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
         }
     }
 
-    /// Refuses a request for lack of room.
+    /// Refuses a request because the node is overloaded.
     @usableFromInline
     package func refuse(_ token: RequestToken, effects: inout Effects<some ProtocolNode>) {
         effects.count(.refused)
@@ -152,8 +153,8 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
 
 /// The timers of a replica, beside those of its protocol.
 package enum ReplicaTimer {
-    /// The next chunk of a snapshot is due though nothing else happens.
+    /// Writes the next snapshot chunk on an idle node.
     package static let writing = TimerID(100)
-    /// The peer that a snapshot is fetched from may have to be asked again.
+    /// Retries a snapshot request.
     package static let fetching = TimerID(101)
 }

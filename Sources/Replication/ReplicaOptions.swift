@@ -1,21 +1,20 @@
 import ProtocolKit
 import Workload
 
-/// What every replica of a log is set to.
+/// The options common to all log replicas.
 public struct ReplicaOptions: SystemOptions {
-    /// The fewest bytes of applied entries between two snapshots.
+    /// The minimum bytes of applied entries between snapshots.
     @usableFromInline package var snapshotBytes: Int
-    /// Bytes of a piece in which snapshots are written and sent.
+    /// The chunk size for writing and sending snapshots.
     @usableFromInline package var snapshotChunkBytes = 64 << 10
-    /// The most commands, and the most payload bytes of them, that a leader holds unapplied before it refuses requests.
+    /// The limits on a leader's unapplied commands, by count and payload bytes, at which it refuses requests.
     @usableFromInline package var maximumUncommittedEntries = 1 << 16
     @usableFromInline package var maximumUncommittedBytes = 64 << 20
-    /// The most reads that wait.
     @usableFromInline package var maximumWaitingReads = 1 << 16
     /// A planted fault: a read doesn't wait for the write that its connection sent before it.
     @usableFromInline package var readsOvertakeWrites = false
 
-    /// Declares the options and takes the user's choice of them.
+    /// Declares the options and reads their values.
     public init(_ options: inout OptionReader) {
         snapshotBytes = options.integer(
             "snapshot-bytes", 4_096...1 << 32, default: 8 << 20,
@@ -24,8 +23,7 @@ public struct ReplicaOptions: SystemOptions {
 }
 
 extension VariantOptions {
-    /// What makes rare paths common in a system that replicates a log, by a simulation's seed: snapshots after every few
-    /// entries, messages of few entries, short pipelines.
+    /// Returns seeded options that exercise rare paths: frequent snapshots, small batches and short pipelines.
     public static func rareForReplicatedLogs(seed: UInt64) -> VariantOptions {
         var random = SeededGenerator(seed: seed)
         var options: [(name: String, value: String)] = []

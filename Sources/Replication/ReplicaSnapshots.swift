@@ -1,11 +1,11 @@
 import ByteCoding
 import ProtocolKit
 
-/// A message type that has room for parts of snapshots.
+/// A message type that supports snapshot transfer.
 public protocol SnapshotMessages: WireCodable, Sendable {
-    /// A part is asked for.
+    /// Wraps a request for snapshot parts.
     static func snapshotRequest(_ request: SnapshotFetchRequest) -> Self
-    /// A part.
+    /// Wraps a snapshot part.
     static func snapshotPart(_ part: SnapshotFetchPart) -> Self
 }
 
@@ -20,19 +20,18 @@ public struct FetchedSnapshot<Machine: StateMachine>: Sendable {
     }
 }
 
-/// A replica's snapshots: the one that it keeps on disk, the next that it writes, and the one that it fetches from a peer
-/// when it has fallen behind what the others still have.
+/// Stores and writes a replica's snapshots, and fetches a peer's when the entries it needs have been compacted.
 public struct ReplicaSnapshots<Machine: StateMachine>: Sendable {
-    /// The fewest bytes of applied commands between two snapshots.
+    /// The minimum bytes of applied commands between snapshots.
     @usableFromInline package let dueBytes: Int
-    /// Bytes of a piece in which snapshots are written and sent.
+    /// The chunk size for writing and sending snapshots.
     @usableFromInline package let chunkBytes: Int
     /// Nanoseconds after which a peer that is silent is asked again.
     @usableFromInline package let patience: UInt64
-    /// Whether snapshots begin with a part of the protocol's own.
+    /// Whether snapshots begin with a protocol-specific header.
     @usableFromInline package let hasHeader: Bool
 
-    /// That part of the last snapshot that was recovered or fetched.
+    /// The header of the last recovered or fetched snapshot.
     package private(set) var header: Bytes?
     @usableFromInline package var writer = SnapshotWriter<Machine>()
     @usableFromInline package var fetch: SnapshotFetch<Machine>?
@@ -41,11 +40,10 @@ public struct ReplicaSnapshots<Machine: StateMachine>: Sendable {
     /// Bytes applied since the last snapshot.
     @usableFromInline package var appliedBytes = 0
 
-    /// What has become durable.
+    /// The snapshot that a ticket made durable, if any.
     package enum Event {
-        /// Nothing of a snapshot.
         case none
-        /// A snapshot of the own state.
+        /// A snapshot of the local state.
         case taken(SnapshotMark)
         /// A peer's snapshot, with the state.
         case fetched(SnapshotMark, Machine)
@@ -58,23 +56,25 @@ public struct ReplicaSnapshots<Machine: StateMachine>: Sendable {
         self.hasHeader = hasHeader
     }
 
-    /// Parts with which a peer answers a request, read and sent one after the other.
+    /// The number of parts sent, one after another, in reply to a request.
     package static var partsPerRequest: Int { 16 }
 
-    /// What stands on disk.
+    /// The mark of the snapshot on disk.
     @inlinable
     package var stored: SnapshotMark? { writer.stored }
 
-    /// Bytes of applied commands after which the next snapshot is due: as many as the last one had at least, so that a large
-    /// state isn't written over and over, and recovery reads at most about as much log as snapshot.
+    /// The bytes of applied commands that trigger the next snapshot.
+    ///
+    /// This is at least the size of the last snapshot, so that a large state isn't rewritten constantly and recovery
+    /// reads at most about as much log as snapshot.
     @inlinable
     package var threshold: Int { max(dueBytes, writer.bytes) }
 
-    /// Whether one is to be begun.
+    /// Whether it is time to start a snapshot.
     @inlinable
     public var isDue: Bool { appliedBytes >= threshold }
 
-    /// Whether ``persisted(through:)`` has something to look at.
+    /// Whether a snapshot is being committed or fetched, so that ``persisted(through:)`` must be called.
     @inlinable
     public var isPending: Bool { writer.ticket != .none || fetch != nil }
 
@@ -91,29 +91,30 @@ public struct ReplicaSnapshots<Machine: StateMachine>: Sendable {
 
     /// Begins a snapshot of a state, if none is under way.
     ///
-    /// - Parameter header: what the protocol itself needs to have in it.
+    /// - Parameter header: protocol-specific data to include.
     @usableFromInline
     package mutating func begin(
         _ machine: Machine, at mark: SnapshotMark, header: Bytes? = nil, now: Now,
         effects: inout Effects<some ProtocolNode>
     ) {
         guard writer.isIdle, fetch == nil, mark.index > (stored?.index ?? .zero) else { return }
-        // A peer that fetches the stored snapshot would have to begin again with the next. That may wait a while, but not
-        // for ever.
+        // A new snapshot would restart a peer's fetch, so postpone it, up to a limit.
         if let servedAt, now.monotonic < servedAt + 2 * patience, appliedBytes < 8 * threshold { return }
         appliedBytes = 0
         writer.begin(machine, at: mark, header: header, effects: &effects)
     }
 
-    /// Writes a chunk: one a turn, and one a millisecond where no turns come.
+    /// Writes one chunk per event loop pass, or one per millisecond on an idle node.
     @usableFromInline
     package mutating func continueWriting(at now: Now, effects: inout Effects<some ProtocolNode>) {
         writer.writeNext(chunkBytes: chunkBytes, effects: &effects)
         if writer.isWriting { effects.setTimer(ReplicaTimer.writing, at: now.monotonic + .milliseconds(1)) }
     }
 
-    /// A ticket is durable. Where that makes both a snapshot of the own state and a peer's durable, the peer's counts: it
-    /// was begun later and has taken the other's place.
+    /// Handles a durable ticket.
+    ///
+    /// If it completes both a local and a fetched snapshot, the fetched one wins: it started later and replaced the
+    /// other.
     package mutating func persisted(through ticket: Ticket) -> Event {
         let isTaken = writer.persisted(through: ticket)
         guard let fetch, let complete = fetch.complete, complete.ticket <= ticket, let mark = fetch.mark else {
@@ -127,8 +128,9 @@ public struct ReplicaSnapshots<Machine: StateMachine>: Sendable {
         return .fetched(mark, complete.machine)
     }
 
-    /// Up to where a log may be given up once the entries through `index` are in the stored snapshot: a tail that is small
-    /// beside it spares those that are a little behind the whole snapshot.
+    /// Returns how far to compact the log once a stored snapshot covers `index`.
+    ///
+    /// A short tail is kept so that slightly lagging followers don't need the whole snapshot.
     package func keptTail(_ log: some ReplicaLog, through index: LogIndex) -> LogIndex {
         var kept = index
         var bytes = 0
@@ -160,7 +162,7 @@ extension ReplicaSnapshots {
         effects.setTimer(ReplicaTimer.fetching, at: now.monotonic + patience)
     }
 
-    /// Asks again where no part has come for a while; a peer that stays silent is given up.
+    /// Repeats the request if no part has arrived in time, and eventually abandons the fetch.
     package mutating func retryFetch<Node: ProtocolNode>(
         at now: Now, effects: inout Effects<Node>
     ) where Node.Message: SnapshotMessages {
@@ -176,16 +178,16 @@ extension ReplicaSnapshots {
         if fetch?.complete == nil { fetch = nil }
     }
 
-    /// A part has come; it is of use where it leads beyond `decided`.
+    /// Handles a received part, provided that its snapshot is ahead of `decided`.
     ///
-    /// - Parameter isHeader: whether the protocol's own part of a snapshot is readable.
+    /// - Parameter isHeader: validates the protocol-specific header.
     package mutating func take<Node: ProtocolNode>(
         _ part: SnapshotFetchPart, from peer: NodeID, decided: LogIndex, at now: Now, effects: inout Effects<Node>,
         isHeader: (Bytes) -> Bool = { _ in true }
     ) where Node.Message: SnapshotMessages {
         guard fetch?.source == peer else { return }
         guard part.mark.index > decided else { return abandonFetch() }
-        // What was being written of the own state is given up for it.
+        // The fetched snapshot supersedes the local one being written.
         if fetch?.mark == nil { writer.abandon() }
         switch fetch!.take(part, effects: &effects, isHeader: isHeader) {
         case .ask: ask(at: now, effects: &effects)

@@ -3,11 +3,11 @@ import ProtocolKit
 
 /// The content of an ``EntryKind/tick``: the next value of replicated time.
 ///
-/// Replicated time is no wall clock. It begins at 0, and only the node that leads moves it on, by its own monotonic clock. So
-/// it stands still while there is no leader, and neither a wrong clock nor a new leader makes it jump. What ends by it ends
-/// late rather than early, as with ZooKeeper's and LogCabin's sessions (Ongaro's thesis, section 6.3).
+/// Replicated time is not wall-clock time. It starts at 0, and only the leader advances it, using its monotonic clock.
+/// It pauses while there is no leader, and neither a wrong clock nor a new leader makes it jump. Deadlines therefore
+/// expire late rather than early, like ZooKeeper's and LogCabin's sessions (Ongaro's thesis, section 6.3).
 package enum Tick {
-    /// The content of a tick to a replicated time in milliseconds.
+    /// Encodes a replicated time in milliseconds.
     package static func payload(_ milliseconds: UInt64) -> Bytes {
         var writer = ByteWriter(capacity: 64)
         writer.write(milliseconds)
@@ -20,16 +20,15 @@ package enum Tick {
         return min(replicated, .max - step) + step
     }
 
-    /// How often replicated time moves on at most where nothing but sessions depends on it, and by how much it does, in
-    /// nanoseconds.
+    /// The minimum period and the size of a tick, in nanoseconds, if only sessions depend on replicated time.
     package static let interval = UInt64.seconds(5)
 }
 
-/// Replicated time at the node that leads.
+/// The leader's source of replicated time.
 ///
-/// It moves on by ``Tick/interval`` after that time, if commands were applied meanwhile: an idle cluster stays silent. Where
-/// commands set deadlines (``StateMachine/hasDeadlines``) it moves on when the next one has come, and before each command, so
-/// that a command's deadline counts from the command.
+/// Time advances once per
+/// ``Tick/interval``, but only if commands were applied, so an idle cluster stays silent. If commands set deadlines (``StateMachine/hasDeadlines``),
+/// it advances when a deadline is reached and before each command, so that a deadline is measured from its command.
 @usableFromInline
 package struct LeaderClock: Sendable {
     /// The last value that this leader has written or began with, in milliseconds, and when that was.
@@ -67,8 +66,10 @@ package struct LeaderClock: Sendable {
     }
 }
 
-/// Replicated time where every node proposes and none leads: a node moves it on when it has seen it stand still for
-/// ``Tick/interval``. The values are absolute, so that two nodes that do so at once move it on once.
+/// Replicated time for leaderless protocols.
+///
+/// Any node advances it after seeing it unchanged for ``Tick/interval``. Values are absolute, so concurrent proposals
+/// advance it only once.
 package struct SharedTick: Sendable {
     private var seen = UInt64(0)
     private var seenAt: UInt64?
@@ -77,7 +78,7 @@ package struct SharedTick: Sendable {
 
     /// The replicated time for the node's next proposal, in milliseconds.
     ///
-    /// - Parameter replicated: that of the state machine.
+    /// - Parameter replicated: the state machine's current time.
     package mutating func next(after replicated: UInt64, at now: Now) -> UInt64 {
         guard let seenAt, seen == replicated else {
             seen = replicated
@@ -89,7 +90,7 @@ package struct SharedTick: Sendable {
 }
 
 extension StateMachine {
-    /// Moves replicated time to that of a tick; one that can't be read is ignored, by every replica alike.
+    /// Advances replicated time to a tick's value; all replicas ignore a malformed tick.
     @usableFromInline
     package mutating func applyTick(_ payload: Bytes) {
         let time = payload.withUnsafeBytes { (region) -> UInt64? in

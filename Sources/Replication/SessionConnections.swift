@@ -24,7 +24,7 @@ package struct SessionConnections: Sendable {
         sessions[connection, default: []].append(session)
     }
 
-    /// A command of a session has come by another node.
+    /// Forgets a session's connection, for example because the session moved to another node.
     package mutating func forget(_ session: SessionID) {
         guard let connection = connections.removeValue(forKey: session) else { return }
         sessions[connection]?.removeAll { $0 == session }
@@ -37,7 +37,7 @@ package struct SessionConnections: Sendable {
 
     /// Forgets all sessions.
     ///
-    /// - Returns: the connections that they were at, in the order in which those were made.
+    /// - Returns: their connections, oldest first.
     package mutating func removeAll() -> [ConnectionID] {
         defer { self = SessionConnections() }
         return sessions.keys.sorted()

@@ -3,11 +3,10 @@ import ProtocolKit
 
 /// Writes a state's snapshot to disk, a chunk at a time, from a frozen copy: no step does all of it.
 ///
-/// On disk each chunk follows its length in 32 bits, because a snapshot is sent and read back in other pieces than it
-/// was written in.
+/// Each chunk on disk has a 32-bit length prefix, because reads and transfers don't preserve chunk boundaries.
 @usableFromInline
 package struct SnapshotWriter<Machine: SnapshottableState>: Sendable {
-    /// What stands on disk complete, if anything.
+    /// The mark of the complete snapshot on disk, if any.
     @usableFromInline package var stored: SnapshotMark?
     /// The frozen copy that is being written.
     @usableFromInline package var frozen: Machine.Snapshot?
@@ -31,7 +30,7 @@ package struct SnapshotWriter<Machine: SnapshottableState>: Sendable {
 
     /// Begins a snapshot of a state.
     ///
-    /// - Parameter header: what the protocol itself needs to have in it, as the first chunk.
+    /// - Parameter header: protocol-specific data, written as the first chunk.
     @usableFromInline
     package mutating func begin(
         _ machine: Machine, at mark: SnapshotMark, header: Bytes? = nil, effects: inout Effects<some ProtocolNode>
@@ -64,7 +63,7 @@ package struct SnapshotWriter<Machine: SnapshottableState>: Sendable {
         }
     }
 
-    /// Gives up the snapshot that is being written; one that is complete stays so.
+    /// Abandons the snapshot being written, unless it is already complete.
     @usableFromInline
     package mutating func abandon() {
         frozen = nil
@@ -80,16 +79,16 @@ package struct SnapshotWriter<Machine: SnapshottableState>: Sendable {
     }
 }
 
-/// Puts a state together from the pieces of a stored snapshot, wherever they were cut.
+/// Reassembles a state from arbitrarily split pieces of a stored snapshot.
 @usableFromInline
 package struct SnapshotAssembler<Machine: SnapshottableState>: Sendable {
     private var machine = Machine()
     private var pending: [UInt8] = []
     private let hasHeader: Bool
-    /// The first chunk, where that is the protocol's own.
+    /// The protocol-specific first chunk, if any.
     package private(set) var header: Bytes?
 
-    /// A chunk is far smaller: a state gives it at about 64 KiB, or one item.
+    /// A generous limit on the chunk size; real chunks hold about 64 KiB or a single item.
     private static var limit: Int { WireLimits.messageBytes }
 
     /// - Parameter hasHeader: whether the first chunk is the protocol's own.
@@ -115,7 +114,7 @@ package struct SnapshotAssembler<Machine: SnapshottableState>: Sendable {
         pending = gathered[offset..<gathered.count].array
     }
 
-    /// The length of the chunk that starts at an offset, once that much is there.
+    /// The length of the chunk at an offset, or nil if its length prefix is incomplete.
     private func length(at offset: Int) throws(WireError) -> Int? {
         guard pending.count >= offset + 4 else { return nil }
         let length = (0..<4).reduce(0) { $0 | Int(pending[offset + $1]) << ($1 * 8) }

@@ -11,7 +11,7 @@ public struct SnapshotFetchRequest: Hashable, Sendable {
 
 /// A part of a peer's stored snapshot.
 public struct SnapshotFetchPart: Hashable, Sendable {
-    /// What the snapshot stands for.
+    /// The last log entry that the snapshot covers.
     public var mark: SnapshotMark
     /// Where the part starts, in bytes.
     public var offset: UInt64
@@ -30,11 +30,11 @@ public struct SnapshotFetchPart: Hashable, Sendable {
 
 /// A snapshot that a node fetches from a peer, part by part, and puts together beside the state in use.
 ///
-/// The node that lags asks for all parts, some at a time, so that the peer keeps no state of it: a node that has crashed or
-/// lost a message asks again.
+/// The lagging node pulls the parts in batches, so the peer keeps no transfer state. After a crash or a lost message,
+/// the node asks again.
 @usableFromInline
 package struct SnapshotFetch<Machine: StateMachine>: Sendable {
-    /// What comes next.
+    /// The result of handling a part.
     package enum Next {
         /// More parts are on their way, or the part was of no use.
         case nothing
@@ -42,7 +42,7 @@ package struct SnapshotFetch<Machine: StateMachine>: Sendable {
         case ask
         /// All parts are there and on their way to the disk.
         case stored
-        /// The parts make no sense: give up.
+        /// The snapshot can't be decoded, so the fetch must be abandoned.
         case malformed
     }
 
@@ -61,7 +61,7 @@ package struct SnapshotFetch<Machine: StateMachine>: Sendable {
     @usableFromInline package var askedAt = UInt64(0)
     @usableFromInline package var attempts = 0
 
-    /// - Parameter hasHeader: whether snapshots begin with a part of the protocol's own.
+    /// - Parameter hasHeader: whether snapshots begin with a protocol-specific header.
     package init(source: NodeID, hasHeader: Bool) {
         self.source = source
         self.hasHeader = hasHeader
@@ -76,7 +76,7 @@ package struct SnapshotFetch<Machine: StateMachine>: Sendable {
         return SnapshotFetchRequest(offset: nextOffset)
     }
 
-    /// Takes a part in. Where the peer has replaced its snapshot meanwhile, the fetch begins again with the new one.
+    /// Handles a part, and restarts the fetch if the peer has replaced its snapshot.
     package mutating func take(
         _ part: SnapshotFetchPart, effects: inout Effects<some ProtocolNode>, isHeader: (Bytes) -> Bool
     ) -> Next {

@@ -25,17 +25,16 @@ private struct ABDOptions: SystemOptions {
     }
 }
 
-/// The register of Attiya, Bar-Noy & Dolev for many writers: the catalogue's entry.
+/// The catalogue entry for the multi-writer register of Attiya, Bar-Noy & Dolev.
 ///
-/// It serves reads and writes only. A consensus number of 1 (Herlihy 1991) is what it costs to need no leader: nothing
-/// that depends on the current value can be done atomically, so there is no compare-and-set, no increment, and no delete
-/// that truthfully says whether it removed something.
+/// It serves only reads and writes. It needs no leader, but its consensus number is 1 (Herlihy 1991), so it has no
+/// atomic read-modify-write: no compare-and-set, no increment, and no delete that reports whether the key existed.
 public struct ABDSystem: ClusterSystem {
     /// A replica that coordinates, too.
     public typealias Node = RegisterReplica
     /// A client of one replica.
     public typealias Client = KeyValueClient<Node>
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = KeyValueService
 
     private let options: RegisterOptions
@@ -52,7 +51,7 @@ public struct ABDSystem: ClusterSystem {
         self.options = try ABDOptions(options, mutation: mutation, for: Self.descriptor).registers
     }
 
-    /// A replica before its start.
+    /// Creates a replica that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         var assignment = VoteAssignment(majorityOf: members.count)
         if options.fault == .smallQuorum {
@@ -62,10 +61,10 @@ public struct ABDSystem: ClusterSystem {
         return RegisterReplica(id: id, members: members, assignment: assignment, options: options)
     }
 
-    /// A client before its start.
+    /// Creates a client that hasn't started yet.
     ///
-    /// Every node serves alike, so clients choose theirs by their numbers. A client whose node is gone asks the next. It
-    /// sends nothing again that may have had its effect, except reads.
+    /// All nodes are equivalent, so clients are spread over them by number and fail over to the next node. A write that
+    /// may have taken effect is never retried.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> Client {
@@ -76,15 +75,15 @@ public struct ABDSystem: ClusterSystem {
     /// Reads and writes.
     public static var operationKinds: [String] { ["get", "put"] }
 
-    /// By the paper (ABD, section 3; Lynch & Shvartsman, section 3), with the coordinator one of the replicas: it answers
-    /// itself at once, so that a phase is N−1 messages and N−1 answers, and takes two delays.
+    /// The costs according to ABD, section 3, and Lynch & Shvartsman, section 3.
+    ///
+    /// The coordinator is one of the replicas, so a phase takes N−1 requests, N−1 replies and two delays.
     ///
     /// - A write queries and stores: 2 + 2 delays and the client's 2, 4(N−1) messages. Its stores are made durable by all
     ///   replicas at the same time, the coordinator's too: 1 sync delay. The query needs none, and the tag none of its
     ///   own because it carries the incarnation.
-    /// - A read queries and writes back: the same delays and messages. When all replicas agree, which they do when nothing
-    ///   else is under way, the write-back finds what it brings durable already: no sync. (A replica that is behind syncs
-    ///   it; then it is 1.)
+    /// - A read queries and writes back, with the same delays and messages. Without concurrent operations all replicas
+    ///   agree, so the value is already durable and needs no sync. (A lagging replica needs 1.)
     /// - A read in one phase answers when a majority is found to hold the same tag durably: that is what the second phase
     ///   would bring about. 2 delays and the client's 2, 2(N−1) messages, no sync.
     ///
@@ -103,7 +102,9 @@ public struct ABDSystem: ClusterSystem {
         ]
     }
 
-    /// A minority may fail. A replica that has lost its disk answers no query until the others have told it what they hold.
+    /// A minority may fail.
+    ///
+    /// A replica that lost its disk answers no queries until it has copied the others' state.
     public func faultModel(nodes: Int) -> FaultModel { FaultModel(tolerated: (nodes - 1) / 2, replacesNodes: true) }
 
     /// The properties that make the register atomic.

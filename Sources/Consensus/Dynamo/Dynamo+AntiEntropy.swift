@@ -4,13 +4,12 @@ import ProtocolKit
 /// Anti-entropy (section 4.7 of the Dynamo paper): replicas compare the ranges of keys that they share by their digests,
 /// from the root of a tree with sixteen branches downwards, and exchange only the keys that differ.
 ///
-/// Each message is answered from what its receiver holds then, so nothing is remembered between them, and a lost one
-/// costs no more than the wait for the next comparison. Messages are bounded: what doesn't fit is found by a later one,
-/// since what did fit is alike by then.
+/// The exchange is stateless, so a lost message only delays repair until the next comparison. Messages are bounded in
+/// size; later comparisons find the differences that didn't fit.
 extension Dynamo {
-    /// The most keys that two replicas hold of a range when they are listed one by one.
+    /// A range's keys are listed individually if both replicas together hold at most this many.
     private static let listed = 64
-    /// The most ranges, or keys, that one message makes a replica send.
+    /// The maximum number of ranges or keys handled per message.
     private static let answered = 64
 
     /// Begins a comparison with the next peer that can be reached.
@@ -25,7 +24,7 @@ extension Dynamo {
         }
     }
 
-    /// What this node holds of a range, as far as a peer is a replica of it too.
+    /// The digest of the keys in a range that both this node and `peer` replicate.
     private func digest(_ range: HashRange, sharedWith peer: Int) -> RangeDigest {
         var (sum, count) = (UInt64(0), 0)
         let first = PreferenceRing.partition(of: range.prefix)
@@ -47,8 +46,7 @@ extension Dynamo {
         comparesRange(partition) && ring.isReplica(me, of: partition) && ring.isReplica(peer, of: partition)
     }
 
-    /// Answers a peer's digests: where they differ, with those of the branches below, or with the keys where these are
-    /// few.
+    /// Answers each differing digest with the digests of its subranges, or with its keys if there are few.
     mutating func compare(_ ranges: [RangeDigest], with peer: Int) {
         var branches: [RangeDigest] = []
         var answered = 0
@@ -78,7 +76,7 @@ extension Dynamo {
         return keys
     }
 
-    /// Answers a peer's list of keys: with what it lacks, and with the wish for what is lacking here.
+    /// Answers a peer's key list by sending the versions that it lacks and requesting those missing here.
     mutating func compare(_ keys: [KeyDigest], in range: HashRange, with peer: Int) {
         let theirs = Set(keys)
         let mine = keyDigests(in: range, sharedWith: peer)
@@ -90,7 +88,7 @@ extension Dynamo {
         }
     }
 
-    /// Sends a peer what is known of the keys with some hashes.
+    /// Sends a peer the records of the keys with the given hashes.
     mutating func send(_ hashes: [UInt64], to peer: Int) {
         var bytes = 0
         for hash in hashes.prefix(Self.answered) {
@@ -124,7 +122,7 @@ struct HashRange: Hashable, Sendable, BitwiseCopyable {
     }
 }
 
-/// A range with what its sender holds of it.
+/// A summary of the sender's keys in a range.
 struct RangeDigest: Hashable, Sendable, BitwiseCopyable {
     let range: HashRange
     /// The sum of the keys' digests.
@@ -133,7 +131,7 @@ struct RangeDigest: Hashable, Sendable, BitwiseCopyable {
     let count: UInt32
 }
 
-/// A key, by its hash, with the digest of what its sender knows of it.
+/// A key's hash and the digest of the sender's versions of it.
 struct KeyDigest: Hashable, Sendable, BitwiseCopyable {
     let hash: UInt64
     let digest: UInt64

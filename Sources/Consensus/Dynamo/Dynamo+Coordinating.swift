@@ -4,7 +4,7 @@ import Replication
 
 // Which node coordinates a request, and which nodes it asks (sections 4.5 and 4.6).
 extension Dynamo {
-    /// Takes a client's request, which begins when the one before it of its connection for the same key is answered.
+    /// Accepts a client's request, which starts after the connection's previous request for that key is answered.
     mutating func accept(
         _ request: DynamoRequest, _ token: RequestToken, at now: Now, effects: inout Effects<Self>
     ) {
@@ -40,7 +40,7 @@ extension Dynamo {
         }
     }
 
-    /// An operation that is about to begin.
+    /// Registers a new operation and returns its slot.
     mutating func open(
         _ kind: DynamoOperation.Kind, _ task: DynamoTask, quorum: Int, at now: Now, effects: inout Effects<Self>
     ) -> Int {
@@ -61,9 +61,10 @@ extension Dynamo {
         }
     }
 
-    /// Asks the first N healthy nodes of the preference list (section 4.6): the replicas, and for each that can't be
-    /// reached, where quorums are sloppy, the next node that can. A replica that is merely suspected is asked all the
-    /// same. One that a node which has just started isn't linked with yet is asked when it is.
+    /// Sends the request to the first N healthy nodes of the preference list (section 4.6).
+    ///
+    /// With sloppy quorums, the next reachable node substitutes for each unreachable replica. Suspected replicas are
+    /// still asked. After startup, a replica that isn't connected yet is asked once it connects.
     mutating func askReplicas(_ slot: Int, at now: Now, effects: inout Effects<Self>) {
         for rank in 0..<ring.replicas {
             let replica = ring.node(operations[slot].task.partition, rank: rank)
@@ -73,7 +74,6 @@ extension Dynamo {
         }
     }
 
-    /// Asks a node.
     mutating func ask(_ node: Int, _ slot: Int, hintFor replica: Int?) {
         let name = operations.name(slot, incarnation: incarnation)
         operations[slot].asked.insert(node)
@@ -85,8 +85,9 @@ extension Dynamo {
         }
     }
 
-    /// Asks the next healthy node of the preference list in a replica's place. Where there is none, the coordinator
-    /// itself keeps a hint of the write, which doesn't count.
+    /// Asks the next healthy node of the preference list instead of a replica.
+    ///
+    /// If there is none, the coordinator keeps a hint itself, which doesn't count towards the quorum.
     mutating func findSubstitute(for replica: Int, _ slot: Int, at now: Now, effects: inout Effects<Self>) {
         guard options.hasHints else { return }
         for rank in ring.replicas..<ring.nodes {
@@ -98,18 +99,20 @@ extension Dynamo {
         if let record = operations[slot].record { owe(record, to: NodeSet(replica), at: now, effects: &effects) }
     }
 
-    /// What this node holds of a key, as a replica or in a replica's place.
+    /// The local cell of a key, from the store or from a hint.
     func localCell(_ key: Bytes, hash: UInt64) -> Cell? {
         if ring.isReplica(me, of: PreferenceRing.partition(of: hash)) { return store.cell(key, hash: hash) }
         return hints.find(key, hash: hash).flatMap { hints[$0].cell }
     }
 }
 
-// Requests for keys that this node is no replica of go to the first node of the preference list that can be reached
-// (section 4.5). That costs 2 delays and 2 messages more: a write 6, 2N, 1; a read 6, 2N, 0.
+// Requests for keys that this node doesn't replicate go to the first reachable node of the preference list (section
+// 4.5). This adds 2 delays and 2 messages, for a total of 6 delays, 2N messages and, for a write, 1 sync delay.
 extension Dynamo {
-    /// Forwards a request. A node that has just started waits for its links first: it would answer that a key isn't there
-    /// which all replicas hold.
+    /// Forwards a request to a replica.
+    ///
+    /// A newly started node first waits for its links; otherwise it could report a key as absent that all replicas
+    /// hold.
     private mutating func forward(_ task: DynamoTask, at now: Now, effects: inout Effects<Self>) {
         let replica = replica(of: task, besides: [], at: now)
         let isAwaited = (0..<ring.replicas).contains {
@@ -126,7 +129,7 @@ extension Dynamo {
         coordinate(task, at: now, effects: &effects)
     }
 
-    /// The first replica of the preference list that is healthy, or at least linked where no other node may stand in.
+    /// The first healthy replica in the preference list; with strict quorums, falls back to a connected one.
     private func replica(of task: DynamoTask, besides tried: NodeSet, at now: Now) -> Int? {
         var linked: Int?
         for rank in 0..<ring.replicas {
@@ -158,8 +161,10 @@ extension Dynamo {
         operations.remove(slot)
     }
 
-    /// The coordinator is silent, or gone. A read is asked of another; a write isn't, since it may have been made: made
-    /// again it would be another version, and could take the place of what was written since.
+    /// Handles an unresponsive or disconnected coordinator.
+    ///
+    /// A read is retried on another replica. A write is not: a duplicate would create another version, which could
+    /// overwrite later writes.
     mutating func chaseForward(_ slot: Int, at now: Now, effects: inout Effects<Self>) {
         let (task, asked) = (operations[slot].task, operations[slot].asked)
         if asked.isEmpty || task.request.kind == .get {
@@ -187,14 +192,14 @@ extension Dynamo {
 
 // Operations whose nodes are silent, and links that come and go.
 extension Dynamo {
-    /// Starts the timer that looks after the operations under way.
+    /// Starts the timer that checks pending operations for timeouts.
     mutating func setPatrol(at now: Now, effects: inout Effects<Self>) {
         guard !isPatrolSet else { return }
         isPatrolSet = true
         effects.setTimer(DynamoTimer.patrol, at: now.monotonic + max(options.quorumTimeout / 20, 1))
     }
 
-    /// Looks for operations that replicas leave waiting.
+    /// Retries or expires overdue operations.
     mutating func patrol(at now: Now, effects: inout Effects<Self>) {
         isPatrolSet = false
         for slot in operations.slots.indices where operations[slot].kind != .free {
@@ -208,8 +213,7 @@ extension Dynamo {
         if operations.count > 0 { setPatrol(at: now, effects: &effects) }
     }
 
-    /// Looks after the replicas that haven't answered an operation for a while: they are taken to be down (section 4.8.3),
-    /// asked again, and others in their place.
+    /// Marks unresponsive replicas as suspected (section 4.8.3), retries them, and asks substitutes.
     private mutating func chase(_ slot: Int, at now: Now, effects: inout Effects<Self>) {
         if operations[slot].kind == .forward { return chaseForward(slot, at: now, effects: &effects) }
         let silent = silentReplicas(slot)
@@ -233,7 +237,7 @@ extension Dynamo {
         ring.replicas(of: operations[slot].task.partition).subtracting(operations[slot].answered.union(NodeSet(me)))
     }
 
-    /// Ends a write that not all replicas have acknowledged: it is owed to those that haven't.
+    /// Ends a write and stores a hint for the replicas that haven't acknowledged it.
     private mutating func endWrite(_ slot: Int, at now: Now, effects: inout Effects<Self>) {
         let silent = silentReplicas(slot)
         if options.hasHints, !silent.isEmpty, let record = operations[slot].record {
@@ -242,8 +246,9 @@ extension Dynamo {
         operations.remove(slot)
     }
 
-    /// Gives an operation up. A read surely had no effect; a write may be stored at some replicas, so its client is not
-    /// told anything: its connection ends.
+    /// Times out an operation.
+    ///
+    /// A read is refused. A write may be stored on some replicas, so its client is disconnected without a reply.
     private mutating func expire(_ slot: Int, at now: Now, effects: inout Effects<Self>) {
         let (origin, isAnswered) = (operations[slot].task.origin, operations[slot].isAnswered)
         switch operations[slot].kind {
@@ -258,14 +263,16 @@ extension Dynamo {
         }
     }
 
-    /// Leaves a client without an answer. One whose request was forwarded is left by the node that forwarded it.
+    /// Disconnects a client without a reply.
+    ///
+    /// For a forwarded request, the forwarding node does this.
     mutating func abandon(_ origin: DynamoTask.Origin, effects: inout Effects<Self>) {
         guard case .client(let token, let lane) = origin else { return }
         effects.disconnect(token.connection)
         order.abandon(lane)
     }
 
-    /// Messages to a peer may arrive from now on: it is asked what it wasn't, or what may have been lost.
+    /// Sends a newly connected peer the requests that were held back or may have been lost.
     mutating func linkIsUp(to node: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard let peer = position(of: node), peer != me else { return }
         peers[peer].isLinked = true

@@ -34,7 +34,7 @@ extension Dynamo {
         }
     }
 
-    /// The coordinator's own copy: in its store, or kept for the replicas that can't be reached.
+    /// Stores the coordinator's copy, either in its store or as a hint for unreachable replicas.
     ///
     /// - Returns: whether there was room.
     private mutating func storeOwn(
@@ -65,7 +65,7 @@ extension Dynamo {
         let reason: String
     }
 
-    /// Last writer wins: the coordinator's clock orders the write; its counter makes the version unlike any other.
+    /// Creates a last-writer-wins version, ordered by the coordinator's clock and made unique by its counter.
     private mutating func nextRegister(_ task: DynamoTask, at now: Now) -> NewVersion {
         let request = task.request
         let version = nextVersion(of: actor(generation: 0), at: now)
@@ -81,8 +81,9 @@ extension Dynamo {
         return made
     }
 
-    /// Version vectors: the write replaces what its client has seen, and stands beside what it hasn't. Without a context
-    /// it replaces what the coordinator holds.
+    /// Creates a version that replaces those its client has seen and becomes a sibling of the others.
+    ///
+    /// Without a context, it replaces all of the coordinator's versions.
     private mutating func nextSiblings(_ task: DynamoTask, at now: Now) throws(RefusedWrite) -> NewVersion {
         let request = task.request
         let isPut = request.kind == .put
@@ -102,7 +103,7 @@ extension Dynamo {
         }
         var generation = generation(of: task)
         if set.clock[actor(generation: generation)] > counter, countsVersions {
-            // A context that was made up has gone through another coordinator: under that name nothing would be new.
+            // Another coordinator accepted a forged context that covers this actor's next versions, so use a new actor.
             generations += 1
             generation = generations
         }
@@ -126,7 +127,7 @@ extension Dynamo {
         return made
     }
 
-    /// 0 at a replica; elsewhere that of what is kept of the key, or a new one where nothing is.
+    /// Returns 0 on a replica; otherwise the generation of the key's hint, or a new generation.
     private mutating func generation(of task: DynamoTask) -> UInt32 {
         if ring.isReplica(me, of: task.partition) { return 0 }
         if let position = hints.find(task.request.key, hash: task.hash), hints[position].generation > 0 {
@@ -161,7 +162,7 @@ extension Dynamo {
 
 // Reads, and read repair.
 extension Dynamo {
-    /// Asks all replicas; the answer is what the first R of them know together (section 4.5).
+    /// Queries all replicas and answers with the merge of the first R replies (section 4.5).
     mutating func beginRead(_ task: DynamoTask, at now: Now, effects: inout Effects<Self>) {
         let slot = open(.read, task, quorum: readQuorum, at: now, effects: &effects)
         let own = localCell(task.request.key, hash: task.hash)
@@ -173,11 +174,11 @@ extension Dynamo {
         advanceRead(slot, at: now, effects: &effects)
     }
 
-    /// Merges a node's answer with what is gathered, and notes which nodes lack something of it.
+    /// Merges a node's reply into the result and records which nodes are stale.
     ///
     /// - Parameters:
-    ///   - theirs: what the node holds, nil for nothing.
-    ///   - isSame: whether it holds what the coordinator held when it asked.
+    ///   - theirs: the node's cell, if any.
+    ///   - isSame: whether the node's cell matches the digest in the request.
     mutating func noteRead(
         _ name: DynamoPart.OperationName, _ theirs: Cell?, isSame: Bool = false, by node: Int, at now: Now,
         effects: inout Effects<Self>
@@ -217,8 +218,9 @@ extension Dynamo {
         return .versions(context: set.clock.encoded(), values: set.newestFirst.map(\.value))
     }
 
-    /// Ends a read whose client is answered: the replicas whose answers lacked something are given it (section 5: read
-    /// repair). Those that stand in for a replica are left to hand over what they have.
+    /// Ends a read and sends the merged result to stale replicas (read repair, section 5).
+    ///
+    /// Substitutes aren't repaired; they only hand off their hints.
     mutating func endRead(_ slot: Int, at now: Now, effects: inout Effects<Self>) {
         let stale = operations[slot].stale.intersection(ring.replicas(of: operations[slot].task.partition))
         if options.hasReadRepair, !stale.isEmpty, let cell = operations[slot].cell {

@@ -2,10 +2,11 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-// What a replica does for coordinators.
+// Handling requests from coordinators.
 extension Dynamo {
-    /// Stores a write that another node coordinates, or keeps it for a replica, and says so once it is durable. One that
-    /// is superseded already is acknowledged when what superseded it is durable.
+    /// Stores a coordinator's write, or a hint for it, and acknowledges it once it is durable.
+    ///
+    /// A superseded write is acknowledged once the newer version is durable.
     mutating func store(
         _ record: VersionedRecord, hintFor replica: UInt8?, as name: DynamoPart.OperationName, for coordinator: Int,
         at now: Now, effects: inout Effects<Self>
@@ -21,7 +22,7 @@ extension Dynamo {
         peers[coordinator].tellOnceDurable(.written(name))
     }
 
-    /// Tells a coordinator what this node holds of a key.
+    /// Replies to a coordinator's read with the local cell.
     mutating func answerRead(_ name: DynamoPart.OperationName, _ key: Bytes, _ digest: UInt64, for sender: Int) {
         let cell = localCell(key, hash: KeyHash.hash(key))
         if (cell?.digest ?? 0) == digest {
@@ -31,13 +32,14 @@ extension Dynamo {
         }
     }
 
-    /// Merges a record with what this replica holds of the key, and writes what has changed to the log.
+    /// Merges a record into the store and logs any change.
     mutating func takeOver(_ record: VersionedRecord, at now: Now, effects: inout Effects<Self>) {
         guard ring.isReplica(me, of: PreferenceRing.partition(of: record.hash)) else { return }
         if record.cell.isTombstone, isPastGrace(record.cell.deletedAt, at: now),
             store.cell(record.key, hash: record.hash) == nil
         {
-            // It was collected here; taking it back would keep it for ever, passed to and fro among the replicas.
+            // The tombstone was already collected here. Accepting it would make it circulate among the replicas
+            // forever.
             return
         }
         guard let changed = merge(record) else { return }
@@ -50,12 +52,10 @@ extension Dynamo {
 
 // Tombstones: a deletion is a version like any other, because a replica that has missed it would bring the value back.
 //
-// It is kept until the time of grace is over by the replica's wall clock, which must therefore exceed the longest time
-// that a replica, or a hint, can be cut off, and the error of the clocks; then each replica forgets it by itself. A
-// replica that comes back later than that brings the deleted value back. Past ``DynamoLimits/tombstones`` of them the
-// oldest go before their time.
+// Each replica drops a tombstone independently when the grace period ends on its wall clock. The period must exceed the
+// longest time that a replica or hint can be cut off, plus clock error; a replica that returns later resurrects the
+// value. Beyond ``DynamoLimits/tombstones``, the oldest tombstones are dropped early.
 extension Dynamo {
-    /// Whether a deletion's time of grace is over.
     private func isPastGrace(_ deletedAt: UInt64, at now: Now) -> Bool {
         deletedAt < now.wall && now.wall - deletedAt > grace
     }
@@ -73,7 +73,9 @@ extension Dynamo {
         effects.setTimer(DynamoTimer.collection, at: now.monotonic + interval)
     }
 
-    /// Forgets the keys whose deletion is long enough ago. The log isn't told: a restarted node forgets them again.
+    /// Removes expired tombstones.
+    ///
+    /// This isn't logged: a restarted node removes them again.
     mutating func collectTombstones(at now: Now, effects: inout Effects<Self>) {
         isCollectionSet = false
         var looked = 0
@@ -106,9 +108,9 @@ extension Dynamo {
 
 // Hinted handoff (section 4.6).
 extension Dynamo {
-    /// Keeps a write for replicas that can't be reached, merged with what is kept of the key already.
+    /// Stores a hint for unreachable replicas, merging it with any existing hint for the key.
     ///
-    /// - Parameter generation: the name under which this node wrote it as its coordinator, 0 where it didn't.
+    /// - Parameter generation: the generation in which this node coordinated the write, or 0 if it didn't.
     /// - Returns: whether there was room.
     mutating func keep(
         _ record: VersionedRecord, for targets: NodeSet, generation: UInt32 = 0, at now: Now,
@@ -176,7 +178,7 @@ extension Dynamo {
         effects.setTimer(DynamoTimer.handoff, at: now.monotonic + options.handoffInterval)
     }
 
-    /// Sends each peer that can be reached some of what is kept for it.
+    /// Sends a batch of hints to each reachable peer.
     mutating func handoffIsDue(at now: Now, effects: inout Effects<Self>) {
         isHandoffSet = false
         for position in peers.indices where position != me && peers[position].isLinked {
@@ -187,11 +189,11 @@ extension Dynamo {
         setHandoff(at: now, effects: &effects)
     }
 
-    /// The most hints that are looked at for a batch, and the most in one.
+    /// The maximum number of hints scanned for a batch, and the maximum batch size.
     private static let searched = 1_024
     private static let batch = 64
 
-    /// Sends a peer the next of what is kept for it.
+    /// Sends a peer its next batch of hints.
     private mutating func handOff(to peer: Int, at now: Now, effects: inout Effects<Self>) {
         var (sent, bytes) = (0, 0)
         var ended: [(key: Bytes, hash: UInt64)] = []
@@ -202,7 +204,7 @@ extension Dynamo {
             guard hints[position].targets.contains(peer) else { continue }
             let item = hints.items[position]
             guard let cell = item.content.cell ?? store.cell(item.key, hash: item.hash) else {
-                // A deletion that was collected meanwhile needn't be told any more.
+                // The tombstone has been collected, so there is nothing to deliver.
                 ended.append((item.key, item.hash))
                 continue
             }
@@ -218,7 +220,7 @@ extension Dynamo {
         for (key, hash) in ended { end(key, hash, for: peer, effects: &effects) }
     }
 
-    /// A peer has stored what was kept for it.
+    /// Handles a peer's acknowledgement of a hint.
     mutating func noteHandedOff(
         _ key: Bytes, _ revision: UInt64, by peer: Int, at now: Now, effects: inout Effects<Self>
     ) {
@@ -234,7 +236,7 @@ extension Dynamo {
         if peers[peer].handoff.outstanding == 0, hints.count > 0 { handOff(to: peer, at: now, effects: &effects) }
     }
 
-    /// A replica needn't be given a key any more.
+    /// Removes a replica from the targets of a key's hint.
     private mutating func end(_ key: Bytes, _ hash: UInt64, for replica: Int, effects: inout Effects<Self>) {
         guard let position = hints.find(key, hash: hash) else { return }
         hints[position].targets.remove(replica)

@@ -16,54 +16,54 @@ import Replication
 ///       │◀────────────┤ noteWritten, noteRead: W or R of N have answered    │
 ///       │      answer ├── repair ── endRead ───────────────────────────────▶│ takeOver: it had missed a write
 ///
-/// What happens where nodes can't be reached or have missed something, with the paper's sections:
+/// The handling of unreachable and stale nodes, with the paper's sections:
 ///
 ///     a node that is no replica forwards the request (4.5)        forward, chaseForward (+Coordinating)
 ///     another node stands in for a replica that is down (4.6)     findSubstitute, and handOff (+Replica) later
 ///     replicas compare what they hold, and exchange it (4.7)      compareWithNextPeer (+AntiEntropy)
 ///
-/// Replicas are found on a ring of virtual nodes (4.2, 4.3: ``PreferenceRing``). Versions are reconciled by wall clock or
-/// kept as siblings (4.4: ``Cell``). What a client reads under such quorums, and how stale it may be, is the subject of
-/// Bailis et al., "Probabilistically Bounded Staleness for Practical Partial Quorums" (VLDB 2012): even R + W > N is not
-/// linearizable here, since a read writes nothing back before it answers.
+/// Replicas are placed on a ring of virtual nodes (4.2, 4.3:
+/// ``PreferenceRing``). Versions are reconciled by wall clock or kept as siblings (4.4: ``Cell``). For the staleness of
+/// reads, see Bailis et al., "Probabilistically Bounded Staleness for Practical Partial Quorums" (VLDB 2012). Even R +
+/// W > N is not linearizable here, since a read doesn't write back before it answers.
 ///
 /// A write costs 4 message delays (request, write, acknowledgement, answer), 2(N−1) messages and 1 sync delay, the
 /// replicas syncing at once; a read 4, 2(N−1) and none. A quorum of 1 is the coordinator itself: 2 delays. A node that is
 /// no replica of the key forwards the request, which adds 2 delays and 2 messages.
 ///
-/// A request begins when the one before it of the same connection for the same key is answered: so a pipelined read finds
-/// what was written before it, as far as the quorums meet.
+/// A connection's requests for the same key run in order, so a pipelined read sees the preceding write if the quorums
+/// intersect.
 public struct Dynamo: ProtocolNode, Sendable {
-    /// Between nodes.
+    /// The messages between nodes.
     public typealias Message = DynamoMessage
-    /// From clients.
+    /// The requests from clients.
     public typealias Request = DynamoRequest
-    /// To clients.
+    /// The replies to clients.
     public typealias Response = DynamoResponse
 
-    /// The node's own name.
+    /// This node's identifier.
     public let id: NodeID
     let options: DynamoOptions
     /// All nodes; elsewhere a node is its position here.
     let members: [NodeID]
-    /// The own position.
+    /// This node's position in `members`.
     let me: Int
     let ring: PreferenceRing
     let readQuorum: Int
     let writeQuorum: Int
-    /// It stopped: it ignores everything from then on.
+    /// Whether the node has halted and ignores all input.
     var isHalted = false
 
     // What is kept on disk.
     /// The keys that this node is a replica of.
     var store = ReplicaStore()
-    /// What is kept for others, by key.
+    /// Writes held for other replicas, by key.
     var hints = KeyTable<Hint>()
     var disk: WriteLog<DynamoState>
 
-    // Names for versions.
+    // Version identifiers.
     var incarnation: UInt64 = 0
-    /// Whether the disk was lost, and all promises with it.
+    /// Whether the node lost its disk, including the writes that it had acknowledged.
     var isReplacement = false
     /// The number of the last write that this incarnation coordinated.
     var counter: UInt64 = 0
@@ -72,7 +72,7 @@ public struct Dynamo: ProtocolNode, Sendable {
     /// The last revision of a hint.
     var revisions: UInt64 = 0
 
-    // What is under way.
+    // Work in progress.
     var peers: ContiguousArray<DynamoPeer>
     var operations = OperationTable()
     /// Clients' requests that wait for an earlier one of their connection for the same key.
@@ -88,23 +88,23 @@ public struct Dynamo: ProtocolNode, Sendable {
     var isHandoffSet = false
     var isCollectionSet = false
 
-    /// What the last step did, for the invariants.
+    /// The changes made by the last step, for the invariants.
     var journal = StepJournal()
 
-    /// A write of this coordinator on its way to the own disk.
+    /// A coordinated write that is waiting for the local disk.
     struct OwnWrite: Sendable {
         let ticket: Ticket
         let name: DynamoPart.OperationName
     }
 
-    /// A key that was deleted, to be forgotten after the time of grace.
+    /// A deleted key, to be dropped after the grace period.
     struct Tombstone: Sendable {
         let deletedAt: UInt64
         let key: Bytes
         let hash: UInt64
     }
 
-    /// A node as it is before its start.
+    /// Creates a node that hasn't started yet.
     ///
     /// - Parameter members: all nodes, this one included; at most 63, in the same order everywhere.
     init(id: NodeID, members: [NodeID], options: DynamoOptions = DynamoOptions()) {
@@ -188,7 +188,7 @@ public struct Dynamo: ProtocolNode, Sendable {
         if peers[sender].hasGatheredEnough { flush(sender, effects: &effects) }
     }
 
-    /// Sends what the turn has gathered.
+    /// Sends the messages batched during this pass.
     private mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         for position in peers.indices where peers[position].hasGathered { flush(position, effects: &effects) }
         if disk.isSnapshotDue {
@@ -197,8 +197,7 @@ public struct Dynamo: ProtocolNode, Sendable {
         disk.continueSnapshot(at: now, effects: &effects)
     }
 
-    /// Sends a peer what is gathered for it: at once what needs no disk, and once all that was written before is durable
-    /// what says so.
+    /// Sends a peer's batched parts, holding back acknowledgements until all earlier writes are durable.
     mutating func flush(_ position: Int, effects: inout Effects<Self>) {
         let (parts, onceDurable) = peers[position].takeGathered()
         if !parts.isEmpty { effects.send(DynamoMessage(parts: parts), to: peers[position].id) }
@@ -216,14 +215,14 @@ public struct Dynamo: ProtocolNode, Sendable {
         disk.endSnapshot(effects: &effects)
     }
 
-    /// The position of a node; nil for a stranger.
+    /// The position of a node, or nil if it isn't a member.
     func position(of node: NodeID) -> Int? {
         let guess = Int(node.rawValue)
         if guess < members.count, members[guess] == node { return guess }
         return members.firstIndex(of: node)
     }
 
-    /// Takes over what was found on disk.
+    /// Restores the state from disk.
     private mutating func start(_ recovery: Recovery, at now: Now, effects: inout Effects<Self>) {
         incarnation = recovery.incarnation
         isReplacement = recovery.isReplacement
@@ -245,13 +244,13 @@ public struct Dynamo: ProtocolNode, Sendable {
         buryRecovered(at: now, effects: &effects)
         setHandoff(at: now, effects: &effects)
         guard options.antiEntropyInterval > 0, members.count > 1 else { return }
-        // Nodes that start together don't compare together.
+        // Stagger anti-entropy across nodes that start together.
         let phase = recovery.seed % options.antiEntropyInterval
         nextComparison = Int(recovery.seed >> 32) % members.count
         effects.setTimer(DynamoTimer.antiEntropy, at: now.monotonic + 1 + phase)
     }
 
-    /// How much is kept, and what is under way.
+    /// Counts of stored items and pending operations.
     public var status: NodeStatus {
         NodeStatus(
             role: "replica", isLeader: true, leader: nil,
@@ -265,14 +264,14 @@ public struct Dynamo: ProtocolNode, Sendable {
 
 /// The timers of a node.
 enum DynamoTimer {
-    /// Looks for operations that a replica leaves waiting.
+    /// Checks pending operations for timeouts.
     static let patrol = TimerID(1)
     /// Looks for hints that can be delivered.
     static let handoff = TimerID(2)
     /// The next comparison is due.
     static let antiEntropy = TimerID(3)
-    /// Tombstones may have outlived their time.
+    /// Collects expired tombstones.
     static let collection = TimerID(4)
-    /// The next chunk of a snapshot is due though nothing else happens.
+    /// Writes the next snapshot chunk on an idle node.
     static let snapshot = TimerID(5)
 }

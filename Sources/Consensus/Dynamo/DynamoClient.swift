@@ -4,17 +4,18 @@ import ProtocolKit
 import RESP
 import Replication
 
-/// A client of a Dynamo store: it asks a replica of the key, or any node, and, where writes carry contexts, remembers
-/// what it has seen of each key, passes it on with its next write (section 4.4), and takes the latest writer's of several
-/// siblings for its user.
+/// A Dynamo client, which sends each request to a replica of the key or to any node.
 ///
-/// A write that may have arrived is never sent again: made twice, it would be two versions.
+/// With version vectors, it remembers each key's context and sends it with the next write (section 4.4). It resolves
+/// siblings by returning the latest value.
+///
+/// A write that may have arrived is never retried, because a duplicate would create a second version.
 public struct DynamoClient: RetryingClient {
     /// The nodes it talks to.
     public typealias Node = Dynamo
-    /// What users ask: reads, writes and deletions.
+    /// A read, write or deletion.
     public typealias Operation = KeyValueCommand
-    /// What users get.
+    /// The result of an operation.
     public typealias Result = KeyValueResponse
 
     /// The operations under way.
@@ -23,17 +24,17 @@ public struct DynamoClient: RetryingClient {
     /// The position of the client's own node among the members.
     private let preferred: Int
     private let hasContexts: Bool
-    /// The ring, where the client looks for the key's replicas itself.
+    /// The ring, if the client routes requests itself.
     private let ring: PreferenceRing?
     /// Until when each node is avoided, on the monotonic clock: it couldn't be reached, or was silent.
     private var avoidedUntil: [UInt64]
-    /// How often in a row each node failed: the longer it is avoided.
+    /// Each node's consecutive failures, which determine its backoff.
     private var failures: [UInt64]
     private var seen = SeenContexts()
 
     /// A client of `members` that gives an operation `timeoutNanoseconds`.
     ///
-    /// - Parameter number: which of the clients it is: clients spread over a key's replicas by it.
+    /// - Parameter number: the client's index, used to spread clients over a key's replicas.
     public init(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, options: DynamoOptions,
         routing: DynamoRouting
@@ -48,7 +49,7 @@ public struct DynamoClient: RetryingClient {
         failures = avoidedUntil
     }
 
-    /// The request of a command, with what was seen of the key.
+    /// Builds the request for a command, including the key's context.
     public func content(for command: KeyValueCommand) throws(OperationError) -> DynamoRequest {
         switch command {
         case .get(let key): DynamoRequest(.get, key: key, context: hasContexts ? Bytes() : nil)
@@ -59,7 +60,7 @@ public struct DynamoClient: RetryingClient {
         }
     }
 
-    /// Reads.
+    /// Only reads can be retried safely.
     public func isRepeatable(_ request: DynamoRequest) -> Bool { request.kind == .get }
 
     /// Sends a request to the node that is best to ask now.
@@ -68,8 +69,10 @@ public struct DynamoClient: RetryingClient {
         effects.request(requests[slot], id: requests.sent(slot, to: server), to: server)
     }
 
-    /// The first node that isn't avoided: of the key's replicas, beginning with the own node or a place of the client's
-    /// number, and then of all; where all are avoided, the one that was avoided first.
+    /// Picks the first node that isn't in backoff.
+    ///
+    /// It tries the key's replicas, starting with the preferred node or at an offset given by the client's number, and
+    /// then all nodes. Failing that, it picks the node whose backoff ends first.
     private func choose(_ hash: UInt64, _ now: Now) -> Int {
         if let ring {
             let partition = PreferenceRing.partition(of: hash)
@@ -98,7 +101,7 @@ public struct DynamoClient: RetryingClient {
         requests.end(slot, .answered(result(of: response, to: requests[slot])), &effects)
     }
 
-    /// What the user gets. Of siblings that is the latest writer's value; what was seen is remembered.
+    /// Converts a response to a result, choosing the latest sibling and remembering the context.
     private mutating func result(of response: DynamoResponse, to request: DynamoRequest) -> KeyValueResponse {
         switch response {
         case .done: return .done
@@ -116,7 +119,7 @@ public struct DynamoClient: RetryingClient {
         }
     }
 
-    /// Asks others first for a while: at first as long as a retry takes, at most sixteen times that.
+    /// Avoids a node with exponential backoff, from one to sixteen retry intervals.
     public mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now) {
         guard let place = requests.members.firstIndex(of: server) else { return }
         avoidedUntil[place] = now.monotonic &+ .milliseconds(20) << failures[place]
@@ -124,7 +127,7 @@ public struct DynamoClient: RetryingClient {
     }
 }
 
-/// What a client has seen of each key, for the latest keys that it has asked for.
+/// The contexts of the keys that a client has recently accessed.
 private struct SeenContexts: Sendable {
     /// How many keys are remembered.
     private static let limit = 1 << 16
@@ -135,7 +138,7 @@ private struct SeenContexts: Sendable {
     /// The context for a write of a key, empty where nothing is remembered.
     subscript(key: Bytes) -> Bytes { contexts[key] ?? Bytes() }
 
-    /// Adds what an answer shows to what was seen before: answers may come in another order than they were given.
+    /// Merges a reply's context into the stored one, because replies may arrive out of order.
     mutating func add(_ context: Bytes, to key: Bytes) {
         guard !context.isEmpty else { return }
         guard let old = contexts[key] else {
@@ -154,14 +157,14 @@ private struct SeenContexts: Sendable {
     }
 }
 
-/// What a client asks of a Dynamo node.
+/// A client's request to a Dynamo node.
 ///
 /// In the plain form (`GET`, `SET`, `DEL`) any Redis client can ask: a read answers the latest writer's value, and a write
 /// replaces what its coordinator holds. In the form with a context (`DYNAMO.GET key`, `DYNAMO.PUT key context value`,
 /// `DYNAMO.DEL key context`) answers are an array of the context and the siblings' values, and a write replaces just what
 /// its context has seen: the get() and put() of section 4.1 of the Dynamo paper. The context is opaque to clients.
 public struct DynamoRequest: Hashable, Sendable {
-    /// What is to be done.
+    /// The operation to perform.
     public enum Kind: UInt8, WireCase, Sendable {
         /// Reads a key.
         case get = 0
@@ -171,16 +174,16 @@ public struct DynamoRequest: Hashable, Sendable {
         case delete = 2
     }
 
-    /// What is to be done.
+    /// The operation to perform.
     public let kind: Kind
     /// The key.
     public let key: Bytes
     /// The value to be written.
     public let value: Bytes
-    /// What the client has seen of the key, empty for nothing; nil in the plain form.
+    /// The versions that the client has seen, possibly none; nil in the plain form.
     public let context: Bytes?
 
-    /// A request of its parts.
+    /// Creates a request.
     public init(_ kind: Kind, key: Bytes, value: Bytes = Bytes(), context: Bytes? = nil) {
         self.kind = kind
         self.key = key
@@ -258,7 +261,7 @@ extension DynamoRequest {
         writer.write(kind, key, value, context)
     }
 
-    /// Reads what another node forwards.
+    /// Decodes a forwarded request.
     init(forwardedFrom reader: inout ByteReader) throws(WireError) {
         kind = try reader.read()
         key = try reader.readBytes(limit: KeyValueLimits.keyBytes)
@@ -267,7 +270,7 @@ extension DynamoRequest {
     }
 }
 
-/// What a Dynamo node answers.
+/// A Dynamo node's reply to a client.
 public enum DynamoResponse: Hashable, Sendable {
     /// A write in the plain form was done.
     case done
@@ -275,17 +278,18 @@ public enum DynamoResponse: Hashable, Sendable {
     case value(Bytes)
     /// The key is absent.
     case absent
-    /// After a deletion in the plain form whether there was something, 1 or 0.
+    /// The result of a plain deletion: 1 if the key existed, otherwise 0.
     case integer(Int64)
-    /// What the client has now seen, and the values in place, the latest writer's first. After a write the values are
-    /// those beside the one written.
+    /// The new context and the current values, latest first.
+    ///
+    /// After a write, the values exclude the one just written.
     case versions(context: Bytes, values: [Bytes])
     /// The node didn't serve the request.
     case refused(Refusal)
 }
 
 extension DynamoResponse: ClientResponse {
-    /// The answer that isn't one.
+    /// Wraps a refusal.
     public static func refusal(_ refusal: Refusal) -> DynamoResponse { .refused(refusal) }
 
     /// The refusal, if it is one.
@@ -338,12 +342,12 @@ extension DynamoResponse: ClientResponse {
 }
 
 extension DynamoResponse {
-    /// Appends what a coordinator answers the node that forwarded a request to it: the same as it would answer the client.
+    /// Encodes the reply to a forwarded request, in the same format as for a client.
     func encodeForwarded(into writer: inout ByteWriter) {
         if let refusal { refusal.encode(into: &writer) { "\($0)" } } else { encode(into: &writer) }
     }
 
-    /// Reads what a coordinator answers.
+    /// Decodes the reply to a forwarded request.
     init(forwardedFrom reader: inout ByteReader) throws(WireError) {
         var ahead = reader
         let region = try ahead.readRegion(count: reader.remaining)

@@ -36,13 +36,14 @@ struct VersionUniqueness: Invariant {
     }
 }
 
-/// What a replica holds of a key never goes back (sections 4.4 and 4.7 of the Dynamo paper): a version is replaced by a
-/// greater one only, and a version that was overwritten or deleted doesn't come back, even after the deletion is
-/// forgotten.
+/// A replica's versions never regress (sections 4.4 and 4.7 of the Dynamo paper).
+///
+/// Only a greater version replaces another, and an overwritten or deleted version never reappears, even after its
+/// tombstone is collected.
 struct ReplicaOrder: Invariant {
     typealias Node = Dynamo
 
-    /// For each node all that it has known in its present incarnation.
+    /// All versions that each node has seen in its current incarnation.
     private var known = GrowingArray(of: KnownCells())
     private var incarnations = GrowingArray(of: UInt64(0))
 
@@ -51,7 +52,7 @@ struct ReplicaOrder: Invariant {
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         guard !nodes[changed].journal.stored.isEmpty else { return nil }
         if incarnations[changed] != nodes.incarnation(changed) {
-            // What the crash took it may be given again.
+            // The node may receive versions again that it lost in the crash.
             incarnations[changed] = nodes.incarnation(changed)
             known[changed].removeAll()
         }
@@ -83,7 +84,7 @@ struct ReplicaOrder: Invariant {
 struct SiblingConcurrency: Invariant {
     typealias Node = Dynamo
 
-    /// What the client of each write had seen.
+    /// The context of each write.
     private var contexts: [Dot: VersionVector] = [:]
 
     var name: String { "sibling-concurrency" }
@@ -108,11 +109,12 @@ struct SiblingConcurrency: Invariant {
     }
 }
 
-/// With version vectors no write is lost to another that happened at the same time (sections 4.4 and 6.3 of the Dynamo
-/// paper): a node that takes a write for overwritten has it from a client that had seen the write.
+/// With version vectors, concurrent writes never overwrite each other (sections 4.4 and 6.3 of the Dynamo paper).
 ///
-/// With this, and with acknowledged writes being held, the siblings that the replicas agree upon in the end are the
-/// acknowledged writes that no later write has replaced, and some that weren't acknowledged.
+/// A node treats a write as overwritten only if the client of another write had seen it.
+///
+/// Since acknowledged writes are also durable, the replicas converge on the acknowledged writes that no later write
+/// replaced, plus some unacknowledged ones.
 struct NoLostUpdate: Invariant {
     typealias Node = Dynamo
 
@@ -151,15 +153,15 @@ struct NoLostUpdate: Invariant {
     }
 }
 
-/// A write that is acknowledged to its client is held by W nodes, those that stand in for replicas among them (sections
-/// 4.5 and 4.6 of the Dynamo paper), and a node that has acknowledged it still holds it, or what superseded it, after a
-/// crash.
+/// An acknowledged write is stored on W nodes, including substitutes (sections 4.5 and 4.6 of the Dynamo paper).
+///
+/// After a crash, a node that acknowledged it still holds it or a newer version.
 struct AcknowledgedWrites: Invariant {
     typealias Node = Dynamo
 
-    /// What each node has promised to hold as a replica.
+    /// The writes that each node acknowledged as a replica.
     private var promised = GrowingArray(of: KnownCells())
-    /// What each node has promised to hold in a replica's place: it, or a replica.
+    /// The writes that each node acknowledged as a substitute, which it or a replica must hold.
     private var kept = GrowingArray(of: KnownCells())
     /// Deletions, which every node forgets in time, and what they superseded.
     private var deleted = KnownCells()
@@ -196,7 +198,7 @@ struct AcknowledgedWrites: Invariant {
             let hasAnswered = write.holders.contains(node)
             let holds = nodes.isUp(node) && nodes.holds(node, write.key, write.hash, write.cell)
             let mayHaveHandedOver = isReplicaAway && !replicas.contains(node)
-            // One that has lost its disk may have answered before.
+            // A node may have replied before it lost its disk.
             if holds || hasAnswered && (!nodes.isUp(node) || replaced.contains(node) || mayHaveHandedOver) {
                 holders += 1
             }
@@ -240,19 +242,19 @@ struct AcknowledgedWrites: Invariant {
     }
 }
 
-/// A hint is kept until its replica has what it stands for (section 4.6 of the Dynamo paper).
+/// A hint is kept until its target replica has the write (section 4.6 of the Dynamo paper).
 struct HintDelivery: Invariant {
     typealias Node = Dynamo
 
     private struct Kept: Sendable {
         var targets: NodeSet
-        /// What was to be delivered.
+        /// The versions to deliver.
         var cell: Cell
     }
 
     /// The hints of each node in its present incarnation.
     private var kept = GrowingArray(of: KeyTable<Kept>())
-    /// What nodes that were down had been given by then.
+    /// Writes considered delivered to nodes that are down, to be checked when they restart.
     private var delivered = GrowingArray(of: KnownCells())
     private var deleted = KnownCells()
     private var incarnations = GrowingArray(of: UInt64(0))
@@ -308,7 +310,7 @@ struct HintDelivery: Invariant {
         return nil
     }
 
-    /// Takes down a node's hint as it is.
+    /// Records the current state of a node's hint.
     private mutating func note(_ nodes: NodeStates<Node>, _ node: Int, _ key: Bytes) {
         let hash = KeyHash.hash(key)
         let before = kept[node].find(key, hash: hash)
@@ -320,7 +322,7 @@ struct HintDelivery: Invariant {
         }
         let targets = nodes[node].hints[place].targets
         if let before, nodes[node].hints[place].cell == nil {
-            // What a replica owes is what it held when it last came to owe something, not what it has stored since.
+            // A replica owes the versions that it held when the last target was added, not later ones.
             if targets.isSubset(of: kept[node][before].targets) { cell = kept[node][before].cell }
         }
         let now = Kept(targets: targets, cell: cell)
@@ -332,22 +334,21 @@ struct HintDelivery: Invariant {
     }
 }
 
-/// What one step of a node did that invariants look at; empty again when the next step begins.
+/// The changes made by one step, recorded for the invariants and cleared when the next step begins.
 struct StepJournal: Sendable {
     /// A write that a coordinator has made.
     struct Issue: Sendable {
         let key: Bytes
         /// The new version; nil for a deletion under version vectors, which leaves none.
         let version: Version?
-        /// What its client had seen.
+        /// The versions that the client had seen.
         let context: VersionVector
     }
 
-    /// A write that a coordinator has answered as done.
+    /// A write that a coordinator has acknowledged.
     struct Acknowledgement: Sendable {
         let key: Bytes
         let hash: UInt64
-        /// What was to be stored.
         let cell: Cell
         /// The nodes that had stored it.
         let holders: NodeSet
@@ -371,7 +372,7 @@ struct StepJournal: Sendable {
 }
 
 extension NodeStates where Node == Dynamo {
-    /// Whether a node that is up knows all that a cell knows, as a replica or in a replica's place.
+    /// Whether a running node's store or hints include all versions of a cell.
     func holds(_ position: Int, _ key: Bytes, _ hash: UInt64, _ cell: Cell) -> Bool {
         if let mine = self[position].store.cell(key, hash: hash), mine.includes(cell) { return true }
         guard let place = self[position].hints.find(key, hash: hash) else { return false }
@@ -397,11 +398,10 @@ extension NodeStates where Node == Dynamo {
     }
 }
 
-/// For some keys, all that is known from several cells together.
+/// The merge of all cells seen for each key.
 struct KnownCells: Sendable {
     private(set) var table = KeyTable<Cell>()
 
-    /// Adds what a cell knows.
     mutating func add(_ key: Bytes, _ hash: UInt64, _ cell: Cell) {
         if let place = table.find(key, hash: hash) {
             _ = table[place].merge(cell)
@@ -414,7 +414,7 @@ struct KnownCells: Sendable {
         table.find(key, hash: hash).map { table[$0] }
     }
 
-    /// Whether everything that a cell knows is known.
+    /// Whether the key's merged cell includes all versions of `cell`.
     func include(_ key: Bytes, _ hash: UInt64, _ cell: Cell) -> Bool {
         self[key, hash]?.includes(cell) ?? false
     }

@@ -1,45 +1,48 @@
 import ByteCoding
 import KeyValue
 
-/// What a Dynamo node sends another at the end of a turn: everything that the turn has gathered for it.
+/// A batch of everything that a Dynamo node sends to one peer in an event loop pass.
 public struct DynamoMessage: Hashable, Sendable {
-    /// The parts, in order.
     var parts: ContiguousArray<DynamoPart>
 }
 
-/// One thing that a node tells another.
+/// A single request or reply between nodes.
 enum DynamoPart: Hashable, Sendable {
-    /// The name of an operation at its coordinator: unique over its incarnations.
+    /// Identifies an operation at its coordinator, uniquely across restarts.
     typealias OperationName = UInt64
 
-    /// Store this and say so. A hint names the replica, as a position among the members, for which it is to be kept.
+    /// Asks the receiver to store a record.
+    ///
+    /// If set, `hintFor` is the position of the replica that it substitutes for.
     case write(OperationName, hintFor: UInt8?, VersionedRecord)
-    /// It is stored durably.
+    /// Acknowledges that a write is durable.
     case written(OperationName)
-    /// Tell what is known of a key, unless its digest is this; 0 for nothing.
+    /// Asks for a key's cell unless it matches the digest, which is 0 for an absent key.
     case read(OperationName, key: Bytes, digest: UInt64)
-    /// What is known has the digest that was asked with.
+    /// Replies that the cell matches the digest.
     case readSame(OperationName)
-    /// What is known, nil for nothing.
+    /// Replies with the cell, or nil if the key is absent.
     case readAnswer(OperationName, Cell?)
 
-    /// Coordinate a client's request. The number counts what the sender's incarnation has forwarded to the receiver.
+    /// Asks the receiver to coordinate a request.
+    ///
+    /// The sequence number is per receiver and sender incarnation.
     case forward(OperationName, incarnation: UInt64, number: UInt64, DynamoRequest)
     /// The answer to the client.
     case forwardAnswer(OperationName, DynamoResponse)
 
-    /// Take this over: a replica that was found stale is brought up to date. Needs no answer.
+    /// Updates a stale replica, which doesn't reply.
     case repair(VersionedRecord)
-    /// Take this over: it was kept for the receiver. The number names the state of the hint.
+    /// Delivers a revision of a hint to its target.
     case handoff(VersionedRecord, revision: UInt64)
-    /// What was kept is stored durably.
+    /// Acknowledges that a delivered hint is durable.
     case handedOff(key: Bytes, revision: UInt64)
 
     /// Digests of some ranges as the sender has them.
     case ranges([RangeDigest])
     /// All the keys of a range as the sender has them.
     case keys(HashRange, [KeyDigest])
-    /// Send what is known of the keys with these hashes.
+    /// Requests the records of the keys with these hashes.
     case want([UInt64])
 }
 

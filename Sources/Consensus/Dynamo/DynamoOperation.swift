@@ -7,7 +7,7 @@ struct DynamoTask: Sendable {
     enum Origin: Sendable {
         /// A client of this node. Requests that have connection and key in common begin one after the other.
         case client(RequestToken, KeyLane)
-        /// The node at a position, for the operation that it has forwarded under a name.
+        /// The forwarding node's position and its name for the operation.
         case peer(Int, DynamoPart.OperationName)
     }
 
@@ -29,35 +29,35 @@ struct DynamoOperation: Sendable {
     var task: DynamoTask
     /// How many answers it waits for.
     var quorum: Int
-    /// Of a read what has been gathered so far, of a write what is written.
+    /// The merged replies of a read, or the cell of a write.
     var cell: Cell?
-    /// Of a read the digest of what the coordinator itself held, 0 for nothing.
+    /// For a read, the digest of the coordinator's cell, or 0 if it had none.
     var ownDigest: UInt64 = 0
-    /// Of a write the coded form.
+    /// For a write, the encoded record.
     var record: VersionedRecord?
-    /// Of a write what is answered in the end.
+    /// For a write, the reply to send once it has a quorum.
     var response = DynamoResponse.done
-    /// Nodes that were asked; of a forward the one that coordinates.
+    /// The nodes that were asked; for a forwarded request, its coordinator.
     var asked = NodeSet()
-    /// Nodes that have answered.
     var answered = NodeSet()
-    /// Of a read, those whose answer lacked something.
+    /// For a read, the nodes that replied with stale data.
     var stale = NodeSet()
-    /// Whether the client is answered; what remains is to learn which nodes have missed it.
+    /// Whether the client has its reply; the operation then only tracks stale nodes.
     var isAnswered = false
-    /// When silent replicas are looked after, on the monotonic clock.
+    /// When to retry unresponsive replicas, on the monotonic clock.
     var silentAt: UInt64
-    /// When it is given up.
+    /// When the operation times out.
     var deadline: UInt64
 
     /// Whether enough nodes have answered.
     var hasQuorum: Bool { answered.count >= quorum }
-    /// Whether nothing more can be learned.
+    /// Whether the client has its reply and every node that was asked has answered.
     var isComplete: Bool { isAnswered && asked.isSubset(of: answered) }
 }
 
-/// The operations under way: slots that are used again under another generation, so that an answer that comes late, or
-/// to another incarnation, finds nothing.
+/// The table of pending operations.
+///
+/// A reused slot gets a new generation, so late replies and replies to another incarnation match nothing.
 struct OperationTable: Sendable {
     private(set) var slots: ContiguousArray<DynamoOperation> = []
     private var free: ContiguousArray<Int32> = []
@@ -76,7 +76,7 @@ struct OperationTable: Sendable {
         return slot
     }
 
-    /// Ends an operation and lets go of what it holds.
+    /// Ends an operation and releases its buffers.
     mutating func remove(_ slot: Int) {
         slots[slot].kind = .free
         slots[slot].generation = (slots[slot].generation + 1) & 0xFF_FFFF
@@ -97,7 +97,7 @@ struct OperationTable: Sendable {
         incarnation << 40 | UInt64(slots[slot].generation) << 16 | UInt64(slot)
     }
 
-    /// The slot of a name, nil when the operation has ended or is another kind's.
+    /// The slot for a name, or nil if the operation has ended or is of another kind.
     func slot(of name: DynamoPart.OperationName, incarnation: UInt64, _ kind: DynamoOperation.Kind) -> Int? {
         let slot = Int(name & 0xFFFF)
         guard slot < slots.count, slots[slot].kind == kind, name == self.name(slot, incarnation: incarnation) else {
@@ -107,19 +107,18 @@ struct OperationTable: Sendable {
     }
 }
 
-/// What a node knows of another and has gathered for it.
+/// A peer's health and outgoing messages.
 struct DynamoPeer: Sendable {
     let id: NodeID
-    /// Whether messages may arrive.
+    /// Whether the link is up.
     var isLinked = false
-    /// Until when it is taken to be down for having been silent, on the monotonic clock; 0 when it isn't.
+    /// The monotonic time until which the unresponsive peer is suspected, or 0.
     var suspectedUntil: UInt64 = 0
-    /// How long this node waits for its first link to the peer, as a time on the monotonic clock. Until then the peer isn't
-    /// taken to be down.
+    /// The monotonic deadline for the first connection, before which the peer isn't considered down.
     var awaitedUntil: UInt64 = 0
     /// How many requests this incarnation has forwarded to it.
     var forwards: UInt64 = 0
-    /// What it has forwarded here.
+    /// The requests that the peer has forwarded to this node.
     var forwarded = ForwardWindow()
     var handoff = Handoff()
 
@@ -127,13 +126,13 @@ struct DynamoPeer: Sendable {
     private var onceDurable: ContiguousArray<DynamoPart> = []
     private var gatheredBytes = 0
 
-    /// How far the delivery of hints to it is: one batch at a time.
+    /// The progress of hint delivery, which sends one batch at a time.
     struct Handoff: Sendable {
         /// Where among the hints the next search begins.
         var cursor = 0
         /// How many of the batch are not acknowledged.
         var outstanding = 0
-        /// When the batch is given up, on the monotonic clock.
+        /// When the batch times out, on the monotonic clock.
         var deadline: UInt64 = 0
     }
 
@@ -141,19 +140,19 @@ struct DynamoPeer: Sendable {
         self.id = id
     }
 
-    /// Whether it is worth asking alone.
+    /// Whether the peer is connected and not suspected.
     func isHealthy(at now: Now) -> Bool { isLinked && suspectedUntil <= now.monotonic }
 
     /// Whether another node has to stand in for it.
     func isDown(at now: Now) -> Bool { !isHealthy(at: now) && awaitedUntil <= now.monotonic }
 
-    /// Adds a part that carries about this many bytes to what is sent at the end of the turn.
+    /// Queues a part of about `bytes` bytes for the end of the pass.
     mutating func tell(_ part: DynamoPart, bytes: Int = 0) {
         outbox.append(part)
         gatheredBytes += bytes
     }
 
-    /// Adds a part to what is sent once everything written in the turn is durable.
+    /// Queues a part to be sent once all writes of this pass are durable.
     mutating func tellOnceDurable(_ part: DynamoPart) {
         onceDurable.append(part)
     }
@@ -165,21 +164,23 @@ struct DynamoPeer: Sendable {
             || gatheredBytes >= DynamoLimits.gatheredBytes
     }
 
-    /// Gives out what is gathered: what needs no disk, and what has to wait for it.
+    /// Removes and returns the parts to send now and those that must wait for the disk.
     mutating func takeGathered() -> (parts: ContiguousArray<DynamoPart>, onceDurable: ContiguousArray<DynamoPart>) {
         defer { (outbox, onceDurable, gatheredBytes) = ([], [], 0) }
         return (outbox, onceDurable)
     }
 }
 
-/// Which forwarded requests have come, so that one that the network repeats isn't carried out twice. What is 1,024 numbers
-/// of the sender's incarnation, or a multiple of that, behind one that has come is taken to have come.
+/// Detects duplicates of forwarded requests.
+///
+/// A request also counts as a duplicate if its sequence number is a multiple of 1,024 below one already received from
+/// the same incarnation.
 struct ForwardWindow: Sendable {
     private var incarnation: UInt64 = 0
     /// The latest number for each remainder.
     private var latest: ContiguousArray<UInt64> = []
 
-    /// Whether a number, from 1, comes for the first time.
+    /// Records a sequence number, which starts at 1, and returns whether it is new.
     mutating func admit(_ number: UInt64, of sender: UInt64) -> Bool {
         guard sender >= incarnation else { return false }
         if sender > incarnation || latest.isEmpty {

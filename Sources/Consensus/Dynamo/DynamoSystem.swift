@@ -4,11 +4,11 @@ import Replication
 import Verification
 import Workload
 
-/// How writes of one key that happen at once are reconciled (section 4.4 of the Dynamo paper).
+/// How concurrent writes to a key are reconciled (section 4.4 of the Dynamo paper).
 public enum DynamoConflicts: String, Sendable, CaseIterable {
-    /// The greatest of (wall time, node, incarnation, counter) stays: timestamp-based reconciliation.
+    /// The version with the greatest (wall time, node, incarnation, counter) wins.
     case lastWriterWins = "lww"
-    /// All stay as siblings until a client that has read them writes over them: version vectors.
+    /// Concurrent versions are kept as siblings until a client that has read them overwrites them.
     case versionVectors = "version-vectors"
 }
 
@@ -20,9 +20,9 @@ public enum DynamoRouting: String, Sendable, CaseIterable {
     case server
 }
 
-/// What a Dynamo node is set to.
+/// The options of a Dynamo node.
 public struct DynamoOptions: SystemOptions {
-    /// N: how many replicas a key has; fewer where there are fewer nodes.
+    /// N, the number of replicas per key, capped at the number of nodes.
     public var replicas: Int
     /// R and W: how many answers a read and a write wait for; 0 for a majority of the replicas.
     var readQuorum: Int
@@ -40,7 +40,7 @@ public struct DynamoOptions: SystemOptions {
     var quorumTimeout: UInt64
     var routing: DynamoRouting
     var snapshotBytes: Int
-    /// Bytes of a piece in which snapshots are written.
+    /// The chunk size for writing snapshots.
     var snapshotChunkBytes = 64 << 10
     var fault: DynamoFault?
 
@@ -79,7 +79,7 @@ public struct DynamoOptions: SystemOptions {
         }
     }
 
-    /// R and W among so many replicas.
+    /// R and W for a given number of replicas.
     func quorums(replicas: Int) -> (read: Int, write: Int) {
         let majority = replicas / 2 + 1
         return (
@@ -92,11 +92,11 @@ public struct DynamoOptions: SystemOptions {
     var silence: UInt64 { quorumTimeout / 4 }
     /// How often a node looks for hints that can be delivered, in nanoseconds.
     var handoffInterval: UInt64 { .milliseconds(100) }
-    /// How long a silent node is taken to be down unless it is heard from, in nanoseconds.
+    /// How long an unresponsive node stays suspected unless it sends a message, in nanoseconds.
     var suspicion: UInt64 { .seconds(1) }
 }
 
-/// Rules that can be left out, for tests of the checkers.
+/// Planted faults that each disable one rule, to test the checkers.
 enum DynamoFault: String, PlantedFault {
     case dropHint = "drop-hint: a hinted replica is kept until it is delivered (section 4.6)"
     case acknowledgeBeforeW = "ack-before-w: a write succeeds once W nodes have responded (section 4.5)"
@@ -114,19 +114,19 @@ enum DynamoFault: String, PlantedFault {
         "read-overtakes-write: a read sees the writes of its key that its connection sent before it"
 }
 
-// The rules that planted faults leave out.
+// The rules that planted faults disable.
 extension Dynamo {
     var keepsHints: Bool { options.fault != .dropHint }
     /// The answers that a write waits for.
     var awaitedWrites: Int { options.fault == .acknowledgeBeforeW ? 1 : writeQuorum }
     var awaitsDisk: Bool { options.fault != .skipSync }
-    /// Whether versions are told apart across restarts.
+    /// Whether versions are unique across restarts.
     var countsVersions: Bool { options.fault != .reuseVersionCounter }
     /// The actor under whose name this node coordinates writes of a key.
     func actor(generation: UInt32) -> UInt64 {
         Dot.actor(node: id, incarnation: countsVersions ? incarnation : 1, generation: generation)
     }
-    /// What a write with a context replaces.
+    /// The versions that a write with this context replaces.
     func replaced(by context: VersionVector) -> VersionVector {
         options.fault == .ignoreContext ? VersionVector() : context
     }
@@ -134,14 +134,14 @@ extension Dynamo {
     func comparesRange(_ partition: Int) -> Bool { options.fault != .skipRange || partition & 1 == 0 }
     var keepsOrder: Bool { options.fault != .readOvertakesWrite }
 
-    /// Merges a record with what the replica holds.
+    /// Merges a record into the store.
     ///
-    /// - Returns: what it holds now, nil where everything was known.
+    /// - Returns: the merged record, or nil if nothing changed.
     mutating func merge(_ record: VersionedRecord) -> VersionedRecord? {
         guard options.fault == .overwriteNewer || options.fault == .forgetSibling else { return store.merge(record) }
         var kept = record
         if options.fault == .forgetSibling, let mine = store.cell(record.key, hash: record.hash) {
-            // The one of two concurrent sets that comes replaces the one that is there, seen or not.
+            // The incoming set replaces the stored one even if they are concurrent.
             if mine.includes(record.cell) { return store.merge(record) }
             if case .siblings(var set) = record.cell, case .siblings(let other) = mine {
                 set.clock.join(other.clock)
@@ -157,39 +157,39 @@ extension Dynamo {
 enum DynamoLimits {
     /// Operations that a coordinator has under way; more are refused.
     static let pending = 1 << 16
-    /// Hints that a node keeps; what is beyond is left to anti-entropy.
+    /// Hints per node; anti-entropy repairs writes beyond this limit.
     static let hints = 1 << 20
-    /// Concurrent values of a key beyond which a write is refused that doesn't replace any.
+    /// Siblings per key; a write that would exceed this is refused.
     static let siblings = 256
-    /// Concurrent values that a peer's message may hold: what two partitions' worth of them merge to, several times.
+    /// Siblings per key in a message, with headroom for merges after partitions.
     static let siblingsOnWire = 1 << 14
     /// Entries of a version vector; beyond them those of the oldest incarnations are dropped (section 4.4).
     static let clockEntries = 256
     /// Entries of a version vector that a message may hold.
     static let clockEntriesOnWire = 1 << 12
-    /// Counters and wall times stay so far below the end of their type that no arithmetic on them overflows.
+    /// The bound on counters and wall times, low enough that arithmetic on them cannot overflow.
     static let number = UInt64(1) << 62
     /// Parts of a message.
     static let parts = 1 << 16
-    /// Parts that a node gathers before it sends them within a turn.
+    /// The number of queued parts that triggers a send before the pass ends.
     static let gatheredParts = 4_096
-    /// About the most bytes that a node gathers before it sends them within a turn.
+    /// The approximate number of queued bytes that triggers a send before the pass ends.
     static let gatheredBytes = 1 << 20
     /// Bytes of a record: a key and its siblings.
     static let recordBytes = 256 << 20
     /// Ranges, or keys, in one message of a comparison.
     static let compared = 1_024
-    /// Tombstones that a node keeps: beyond them the oldest go before their time.
+    /// Tombstones per node; beyond this, the oldest are dropped early.
     static let tombstones = 1 << 20
 }
 
-/// Dynamo as a key-value store of gets, puts and deletions: the catalogue's entry.
+/// The catalogue entry for Dynamo, a key-value store with get, put and delete.
 public struct DynamoSystem: ClusterSystem {
     /// A node of the store.
     public typealias Node = Dynamo
     /// A client of it.
     public typealias Client = DynamoClient
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = KeyValueService
 
     let options: DynamoOptions
@@ -203,17 +203,17 @@ public struct DynamoSystem: ClusterSystem {
 
     /// Dynamo with a user's choice of options.
     ///
-    /// - Throws: ``OptionError`` also where a quorum is larger than the number of replicas.
+    /// - Throws: ``OptionError`` for invalid options, including a quorum larger than the number of replicas.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try DynamoOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// A node before its start.
+    /// Creates a node that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         Dynamo(id: id, members: members, options: options)
     }
 
-    /// A client before its start.
+    /// Creates a client that hasn't started yet.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> Client {
@@ -222,15 +222,18 @@ public struct DynamoSystem: ClusterSystem {
             options: options, routing: options.routing)
     }
 
-    /// Eventual, whatever R and W: a read writes nothing back before it answers, clocks order writes that are no
-    /// concurrent ones, and a sloppy quorum needn't meet another.
+    /// Eventual consistency, for any R and W.
+    ///
+    /// Reads don't write back before answering, clocks may misorder sequential writes, and sloppy quorums needn't
+    /// intersect.
     public var promise: ConsistencyModel { .eventual }
 
     /// A register's operations.
     public static var operationKinds: [String] { ["get", "put", "delete"] }
 
-    /// So many may fail that every key still has replicas enough to read and to write. A node that has lost its disk is
-    /// given everything again by anti-entropy and read repair.
+    /// Tolerates failures as long as every key keeps a read and a write quorum.
+    ///
+    /// Anti-entropy and read repair restore a node that lost its disk.
     public func faultModel(nodes: Int) -> FaultModel {
         let replicas = min(options.replicas, nodes)
         let quorums = options.quorums(replicas: replicas)
@@ -243,20 +246,21 @@ public struct DynamoSystem: ClusterSystem {
         return VariantOptions(random.chance(0.5) ? [("snapshot-bytes", "4096")] : [])
     }
 
-    /// The state of a node that is a replica of every key, where anti-entropy makes such nodes alike.
+    /// The state for the convergence check, if the node replicates every key and anti-entropy is on.
     public static func replicaState(of node: Node) -> ReplicaState? {
         guard node.ring.replicas == node.members.count, node.options.antiEntropyInterval > 0 else { return nil }
         return ReplicaState(
             replica: "\(node.id)", applied: node.disk.lastIndex.rawValue, digest: node.store.valueDigest)
     }
 
-    /// With N replicas, the coordinator among them: request, N−1 writes or reads, as many answers, and the answer to the
-    /// client; the coordinator and the other replicas sync a write at once. Where a quorum is 1 the coordinator is it and
-    /// answers alone: 2 delays, while the same messages go to the other replicas. A read waits for no disk.
+    /// The costs with N replicas, one of which coordinates.
     ///
-    /// These are the costs where the coordinator is a replica, which with `routing=server` and more nodes than replicas
-    /// it need not be. Otherwise 2 delays and 2 messages are added for the request that is forwarded and its answer
-    /// (section 4.5): 6, 2N, 1 for a write and 6, 2N, 0 for a read.
+    /// An operation takes the request, N−1 writes or reads, their replies, and the reply to the client. All replicas
+    /// sync a write in parallel; reads don't sync. With a quorum of 1 the coordinator answers alone, in 2 delays, but
+    /// sends the same messages.
+    ///
+    /// With `routing=server` and more nodes than replicas, a request may have to be forwarded (section 4.5). That adds
+    /// 2 delays and 2 messages, for a total of 6 delays, 2N messages and, for a write, 1 sync delay.
     public func costs(nodes: Int) -> [OperationCost] {
         let replicas = min(options.replicas, nodes)
         let quorums = options.quorums(replicas: replicas)
@@ -270,7 +274,7 @@ public struct DynamoSystem: ClusterSystem {
         }
     }
 
-    /// What must hold at every moment.
+    /// The invariants that are checked after every step.
     public static var invariants: [InvariantCheck<Node>] {
         [
             InvariantCheck(VersionUniqueness()), InvariantCheck(ReplicaOrder()), InvariantCheck(SiblingConcurrency()),

@@ -1,13 +1,15 @@
 import ProtocolKit
 import Replication
 
-/// What a leader knows of another acceptor.
+/// The leader's replication state for another acceptor.
 @usableFromInline
 struct AcceptorProgress: Sendable {
     @usableFromInline let id: NodeID
-    /// The next slot to send. There is no need to know that what came before has arrived: slots are independent.
+    /// The next slot to send.
+    ///
+    /// Slots are independent, so earlier ones needn't have arrived.
     @usableFromInline var next: LogIndex
-    /// Slots through here are counted for it.
+    /// The last slot for which its acceptance has been tallied.
     @usableFromInline var counted = LogIndex.zero
     @usableFromInline var inFlight: InFlight
     /// When it was last heard from, in this leader's ballot.
@@ -15,17 +17,17 @@ struct AcceptorProgress: Sendable {
     /// The latest round it was sent, and the latest it answered.
     @usableFromInline var sentRound = UInt64(0)
     @usableFromInline var acknowledgedRound = UInt64(0)
-    /// The latest round that it answered, be it ahead of what it had to write.
+    /// The latest round that it answered, including replies sent ahead of a sync.
     @usableFromInline var confirmedRound = UInt64(0)
-    /// A round whose answer shows whether everything sent before it has arrived, and what was sent before it.
+    /// The round used to detect message loss, and the last slot sent before that round.
     @usableFromInline var probeRound = UInt64(0)
     @usableFromInline var probedThrough = LogIndex.zero
-    /// What it needs next is compacted away: it has to fetch a snapshot.
+    /// Whether its next slot has been compacted, so that it must fetch a snapshot.
     @usableFromInline var needsSnapshot = false
     /// Whether its acceptances count.
     @usableFromInline var isVoter: Bool
 
-    /// What a new leader knows of an acceptor.
+    /// Creates the initial state at a new leader.
     ///
     /// - Parameter last: the last slot that it needn't be sent.
     init(id: NodeID, isVoter: Bool = true, window: Int, after last: LogIndex = .zero, at now: UInt64 = 0) {
@@ -36,7 +38,7 @@ struct AcceptorProgress: Sendable {
         contact = now
     }
 
-    /// Notes that a message of the latest round has left, with values through `last` where it has any.
+    /// Records a sent message and the last slot in it, if any.
     @inlinable
     mutating func sent(round: UInt64, through last: LogIndex?) {
         if let last {
@@ -50,7 +52,9 @@ struct AcceptorProgress: Sendable {
         }
     }
 
-    /// A round was answered: links keep the order of messages, so that what was sent before and isn't accepted is lost.
+    /// Records the reply to a round.
+    ///
+    /// Links preserve order, so values sent earlier but not accepted were lost and are resent.
     @inlinable
     mutating func acknowledged(round: UInt64, through: LogIndex) {
         acknowledgedRound = round
@@ -64,7 +68,7 @@ struct AcceptorProgress: Sendable {
     mutating func rewind(after slot: LogIndex) {
         next = slot.next
         inFlight.removeAll()
-        // What is sent now needs a round of its own before it counts as lost.
+        // Resent values can only be considered lost after a new round.
         probedThrough = .zero
     }
 }
@@ -92,7 +96,7 @@ struct Tally: Sendable {
     @inlinable
     mutating func open() { votes.append(0) }
 
-    /// An acceptor has accepted in the slots from one through another; those that aren't tallied are passed over.
+    /// Records an acceptor's votes for a range of slots, ignoring slots outside the tally.
     @inlinable
     mutating func count(_ acceptor: Int, from first: LogIndex, through last: LogIndex) {
         let bit = UInt16(1) << UInt16(acceptor)
@@ -119,7 +123,7 @@ struct Tally: Sendable {
         base = LogIndex(base.rawValue &+ UInt64(count))
     }
 
-    /// The slots through one turn out to be decided.
+    /// Drops the slots through `slot`, which are already decided.
     mutating func skip(through slot: LogIndex) {
         guard slot > base else { return }
         votes.removeFirst(min(votes.count, Int(slot.rawValue - base.rawValue)))

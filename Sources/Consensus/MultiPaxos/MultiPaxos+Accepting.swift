@@ -22,11 +22,11 @@ extension MultiPaxos {
         if known > replica.commitIndex { commit(through: known, effects: &effects) }
     }
 
-    /// Turns to a ballot's leader.
+    /// Starts following a ballot's leader.
     @usableFromInline
     mutating func follow(_ ballot: Ballot, at now: Now, effects: inout Effects<Self>) {
         if ballot > promised { promise(ballot, effects: &effects) }
-        // A leader that was outbid waits a short time only, which must not end a lease that it now helps to hold.
+        // Reset the timer: a preempted leader's short timeout could break the new leader's lease.
         if role == .leader {
             stepDown(at: now, effects: &effects)
         } else {
@@ -47,7 +47,7 @@ extension MultiPaxos {
         var last = LogIndex.zero
         for value in message.values where value.index.rawValue <= reach {
             last = value.index
-            // What is decided has the value already, whatever its ballot.
+            // A decided slot already has the right value, whatever its ballot.
             guard last > replica.commitIndex, replica.log.ballot(at: last) != message.ballot else { continue }
             replica.accept(value, in: message.ballot, effects: &effects)
         }
@@ -57,7 +57,7 @@ extension MultiPaxos {
         }
     }
 
-    /// Moves the acknowledgement over the accepted slots that follow it.
+    /// Extends the acknowledged prefix over consecutive accepted slots.
     @inlinable
     mutating func extendMatch() {
         var match = max(acknowledgement.match, replica.commitIndex)
@@ -65,10 +65,10 @@ extension MultiPaxos {
         acknowledgement.match = match
     }
 
-    /// Answers the turn's Accepts with one message, which leaves when everything it vouches for is durable.
+    /// Acknowledges all Accepts of this pass in one message, sent once the values are durable.
     ///
-    /// Where that would have to wait for a sync and reads wait for rounds, a new round is answered at once: that no higher
-    /// ballot is known needs no disk.
+    /// If that needs a sync and reads depend on rounds, a new round is confirmed immediately. Reporting that no higher
+    /// ballot is known needs no disk write.
     @inlinable
     mutating func acknowledge(effects: inout Effects<Self>) {
         acknowledgement.isOwed = false
@@ -93,17 +93,17 @@ extension MultiPaxos {
     }
 }
 
-// Garbage collection (van Renesse & Altinbuken 2015, section 4.5): a snapshot of the own state takes the place of the
-// slots that were applied, in memory and in the journal; and of what a node lacks that the others have given up.
+// Garbage collection (van Renesse & Altinbuken 2015, section 4.5). A snapshot replaces the applied slots in memory and
+// in the journal. A node that needs compacted slots fetches a peer's snapshot.
 extension MultiPaxos {
-    /// Begins a snapshot of what is applied.
+    /// Starts a snapshot of the applied state.
     @usableFromInline
     mutating func beginSnapshot(at now: Now, effects: inout Effects<Self>) {
         let mark = SnapshotMark(index: lastSlotOfSnapshot, tag: 0)
         replica.snapshots.begin(replica.machine, at: mark, now: now, effects: &effects)
     }
 
-    /// Puts a peer's snapshot in the place of the state once it is durable.
+    /// Installs a peer's snapshot once it is durable.
     @usableFromInline
     mutating func snapshotPersisted(through ticket: Ticket, at now: Now, effects: inout Effects<Self>) {
         guard let snapshot = replica.snapshotPersisted(through: ticket, effects: &effects) else { return }
@@ -112,18 +112,18 @@ extension MultiPaxos {
         extendMatch()
         switch role {
         case .follower: acknowledgement.isOwed = true
-        // Phase 1 asks for what comes after the snapshot.
+        // Restart phase 1 for the slots after the snapshot.
         case .candidate: campaign(at: now, effects: &effects)
         case .leader: break
         }
     }
 }
 
-/// What an acceptor must not forget beside its journal.
+/// An acceptor's durable state, apart from its journal.
 struct MultiPaxosHardState: Hashable {
     /// The highest ballot it has promised.
     var promised: Ballot
-    /// Whether its disk was lost and with it what it had promised before.
+    /// Whether it lost its disk and therefore its earlier promises.
     var isLearner: Bool
 }
 
@@ -137,7 +137,7 @@ extension MultiPaxosHardState: WireCodable {
 }
 
 extension MultiPaxos {
-    /// Takes over what was found on disk.
+    /// Restores the state from disk.
     mutating func start(_ recovery: Recovery, at now: Now, effects: inout Effects<Self>) {
         election.random = SeededGenerator(seed: recovery.seed)
         do {
@@ -149,7 +149,7 @@ extension MultiPaxos {
             if writesPromises { promised = max(promised, replay.highest) }
             highest = promised
             if recovery.isReplacement {
-                // It may have promised and accepted anything: no leader must count on it for that.
+                // Its earlier promises and acceptances are unknown, so it must not count towards a quorum.
                 isLearner = true
                 promise(promised, effects: &effects)
             }

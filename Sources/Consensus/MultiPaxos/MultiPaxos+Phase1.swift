@@ -1,20 +1,18 @@
 import ProtocolKit
 import Replication
 
-/// Phase 1 of a ballot, at the node that wants to lead it: a scout (van Renesse & Altinbuken 2015, section 4.3), once for
-/// all slots.
+/// A candidate's phase-1 state for all slots: the scout of van Renesse & Altinbuken 2015, section 4.3.
 @usableFromInline
 struct Scout: Sendable {
-    /// What the acceptors have reported after the slots that are known to be decided: the pvalue of the highest ballot of
-    /// each slot.
+    /// The highest-ballot pvalue reported for each slot that isn't known to be decided.
     var adopted = AcceptedSlots()
-    /// Every slot through this one is decided, as some acceptor knows.
+    /// The highest commit index that an acceptor reported.
     var decided: LogIndex
     /// For every other node the slot at which its next part begins; zero once it has promised in full.
     var expected: ContiguousArray<LogIndex>
-    /// How far each of them knew slots to be decided.
+    /// The commit index that each peer reported.
     var known: ContiguousArray<LogIndex>
-    /// Whether enough others have promised, so that the node itself promises last.
+    /// Whether the candidate has made its own promise, which it does last.
     @usableFromInline var isOwnPromiseAsked = false
 
     init(after decided: LogIndex, peers: Int) {
@@ -27,17 +25,17 @@ struct Scout: Sendable {
     /// How many others have promised in full.
     var promises: Int { expected.count { $0 == .zero } }
 
-    /// Takes a reported pvalue over where it is of a higher ballot than what is known for the slot.
+    /// Keeps a reported pvalue if it has the highest ballot so far for its slot.
     mutating func adopt(_ value: PValue) {
         let slot = value.record.index
-        // No acceptor leaves a larger gap: each slot in between takes a place.
+        // No acceptor leaves a larger gap, and every slot in a gap takes memory.
         guard slot.rawValue <= adopted.lastIndex.rawValue + PaxosLimits.reach else { return }
         guard slot > adopted.baseIndex, value.ballot > adopted.ballot(at: slot) else { return }
         adopted.set(value.record, in: value.ballot)
     }
 }
 
-// Phase 1 at the node that wants to take over.
+// Phase 1 at the candidate.
 extension MultiPaxos {
     mutating func electionTimerFired(at now: Now, effects: inout Effects<Self>) {
         guard role != .leader, !isLearner, election.isOver(at: now, effects: &effects) else { return }
@@ -46,10 +44,9 @@ extension MultiPaxos {
 
     /// Begins phase 1 of a ballot of its own, for every slot that isn't known to be decided.
     ///
-    /// The node itself promises last, when the others' promises make a quorum with its own: so a node that is cut off, or
-    /// that the others don't want while they hear from a leader, promises nothing that would shut it out from that
-    /// leader. Until then nothing is proposed in the ballot, so that to begin it again is only to ask again, even after a
-    /// crash; and from then on the durable promise keeps it from being begun again.
+    /// The candidate promises last, when its own promise completes a quorum. A partitioned or rejected candidate
+    /// therefore makes no promise that would lock out the current leader. Until that promise nothing is proposed, so
+    /// the ballot can safely be reused, even after a crash. Afterwards the durable promise prevents reuse.
     mutating func campaign(at now: Now, effects: inout Effects<Self>) {
         role = .candidate
         replica.leader = nil
@@ -70,7 +67,7 @@ extension MultiPaxos {
             message.first == scout.expected[position]
         else { return }
         guard message.base < message.first else {
-            // The slots are compacted away there: they have to come as a snapshot, then phase 1 is begun again.
+            // The acceptor has compacted these slots. Fetch its snapshot, then restart phase 1.
             return replica.snapshots.beginFetch(from: peers[position].id, at: now, effects: &effects)
         }
         if adoptsReportedValues {
@@ -79,7 +76,7 @@ extension MultiPaxos {
         scout.known[position] = message.decided
         scout.expected[position] = message.next
         guard message.next == .zero else {
-            // However many parts there are: to begin again while they come would never end.
+            // Extend the timeout, or a promise with many parts might never complete.
             election.quietSince = now.monotonic
             return effects.send(.prepare(ballot, from: message.next), to: peers[position].id)
         }
@@ -94,7 +91,7 @@ extension MultiPaxos {
         if promiseTicket <= replica.durable.persistedThrough { lead(at: now, effects: &effects) }
     }
 
-    /// Takes over: proposes again what phase 1 has found, and no-ops where it has found nothing.
+    /// Becomes leader, re-proposes the values found in phase 1, and fills gaps with no-ops.
     @usableFromInline
     mutating func lead(at now: Now, effects: inout Effects<Self>) {
         let decided = replica.commitIndex
@@ -107,14 +104,14 @@ extension MultiPaxos {
         replica.durable.reset(to: decided)
         tally.reset(after: decided, through: inherited)
         for position in peers.indices {
-            // One that hasn't promised is taken to be as far, until it says how far it is.
+            // Assume that an acceptor that hasn't promised is up to date until it reports otherwise.
             let known = scout.expected[position] == .zero ? scout.known[position] : decided
             peers[position] = AcceptorProgress(
                 id: peers[position].id, isVoter: peers[position].isVoter, window: options.window,
                 after: min(known, decided), at: now.monotonic)
         }
-        // What some acceptor of the quorum knows to be decided is: the value found for it is the decided one, since it is of
-        // the highest ballot (P2c).
+        // Slots that an acceptor reported as decided need no phase 2: the highest-ballot value is the decided one
+        // (P2c).
         let known = knownDecided(through: inherited)
         if known > decided {
             tally.skip(through: known)
@@ -140,9 +137,10 @@ extension MultiPaxos {
         scout.adopted = AcceptedSlots()
     }
 
-    /// An acceptor has promised a higher ballot. A leader tries again soon in a higher one: a node that has outbid it without
-    /// being able to lead is outbid, and one that does lead is heard of first, since nodes that hear from a leader promise
-    /// no other.
+    /// Handles an acceptor's report of a higher ballot.
+    ///
+    /// A preempted leader soon retries with an even higher one. This displaces a failed candidate but not a working
+    /// leader, because nodes that hear from a leader make no promises to others.
     mutating func preempted(by promised: Ballot, at now: Now, effects: inout Effects<Self>) {
         highest = max(highest, promised)
         guard promised > ballot else { return }
@@ -153,7 +151,6 @@ extension MultiPaxos {
         election.wait(pause, at: now, effects: &effects)
     }
 
-    /// Ceases to lead.
     mutating func stepDown(at now: Now, effects: inout Effects<Self>) {
         role = .follower
         effects.count(.leaderSteppedDown)
@@ -165,7 +162,7 @@ extension MultiPaxos {
 
 // Phase 1 at the acceptor.
 extension MultiPaxos {
-    /// Promises a ballot, durably before anything is said on the strength of it.
+    /// Promises a ballot; messages that depend on the promise wait until it is durable.
     @usableFromInline
     mutating func promise(_ ballot: Ballot, effects: inout Effects<Self>) {
         promised = ballot
@@ -175,10 +172,10 @@ extension MultiPaxos {
             MultiPaxosHardState(promised: promised, isLearner: isLearner).encoded())
     }
 
-    /// 1a: promises the ballot unless it has promised a higher one, and tells what it has accepted.
+    /// Handles 1a: promises the ballot unless a higher one is promised, and reports the accepted values.
     ///
-    /// Within the shortest election timeout of hearing from a leader no other node is promised anything: a lease relies on
-    /// it, and a node that was cut off can't disturb the others.
+    /// After hearing from a leader, the acceptor ignores other candidates for the shortest election timeout. Leases
+    /// depend on this, and it keeps a partitioned node from disrupting the others.
     mutating func prepare(
         _ ballot: Ballot, from first: LogIndex, by candidate: NodeID, at now: Now, effects: inout Effects<Self>
     ) {
@@ -204,7 +201,7 @@ extension MultiPaxos {
         effects.send(.promise(promise), to: candidate, after: promiseTicket)
     }
 
-    /// Tells a node that asks in too low a ballot.
+    /// Rejects a proposer whose ballot is too low.
     @usableFromInline
     func preempt(_ proposer: NodeID, effects: inout Effects<Self>) {
         effects.send(.preempted(promised), to: proposer, after: promiseTicket)

@@ -4,7 +4,7 @@ import Replication
 
 // Phase 2 at the leader: commanders for ranges of slots.
 extension MultiPaxos {
-    /// A client's request: a command is proposed for the next slot, a read goes where the option says.
+    /// Proposes a command for the next slot, or serves a read according to the `reads` option.
     @inlinable
     mutating func accept(_ request: Request, _ token: RequestToken, at now: Now, effects: inout Effects<Self>) {
         guard role == .leader else { return replica.redirect(token, effects: &effects) }
@@ -16,7 +16,7 @@ extension MultiPaxos {
         if options.batchValues == 1 { propose(at: now, effects: &effects) }
     }
 
-    /// Moves replicated time on where that is due.
+    /// Advances replicated time if a tick is due.
     @usableFromInline
     mutating func tick(isBeforeCommand: Bool = false, at now: Now, effects: inout Effects<Self>) {
         let time = replica.clock.next(for: replica.machine, isBeforeCommand: isBeforeCommand, at: now)
@@ -32,13 +32,13 @@ extension MultiPaxos {
         tally.open()
     }
 
-    /// Sends every acceptor what it wasn't sent and may be sent now, and the current round to each that hasn't got it.
+    /// Sends each acceptor as many new values as its window allows, and the current round if it is new.
     @inlinable
     mutating func propose(at now: Now, effects: inout Effects<Self>) {
         if replica.reads.isRoundDue, replica.mayServeReads { beginRound(at: now) }
         let ready = options.isParallel ? replica.log.lastIndex : max(replica.durable.index, replica.commitIndex)
         let last = min(ready, proposalLimit)
-        // Acceptors that are equally far share one array of values.
+        // Acceptors at the same position share one array of values.
         var first = LogIndex.zero
         var values = ContiguousArray<LogRecord>()
         for position in peers.indices {
@@ -68,7 +68,7 @@ extension MultiPaxos {
         peers[position].sent(round: replica.reads.round, through: values.last?.index)
     }
 
-    /// Tells an acceptor that what it needs next is compacted away.
+    /// Offers a snapshot to an acceptor whose next slot has been compacted.
     @usableFromInline
     mutating func offerSnapshot(to position: Int, effects: inout Effects<Self>) {
         peers[position].needsSnapshot = true
@@ -81,7 +81,7 @@ extension MultiPaxos {
         _ message: Message.Accepted, from: NodeID, at now: Now, effects: inout Effects<Self>
     ) {
         guard role == .leader, counts(message.ballot), let position = position(of: from) else { return }
-        // No node can have accepted more than was proposed: such an answer is another cluster's.
+        // A reply for slots that were never proposed must come from another cluster.
         let (through, last) = (message.through, replica.log.lastIndex)
         guard through <= last, message.strayLast <= last else { return }
         peers[position].contact = now.monotonic
@@ -90,7 +90,7 @@ extension MultiPaxos {
             if message.isVoter { tally.count(position, from: peers[position].counted.next, through: through) }
             peers[position].counted = through
         }
-        // Not only where it counts: one that has lost its disk is behind what was counted for it.
+        // Do this even if nothing new was counted: an acceptor that lost its disk is behind `counted`.
         peers[position].inFlight.free(through: through)
         if peers[position].next <= through { peers[position].next = through.next }
         if message.strayFirst > .zero, message.isVoter {
@@ -114,7 +114,7 @@ extension MultiPaxos {
         decide(effects: &effects)
     }
 
-    /// Decides the slots that a phase-2 quorum has accepted, as far as there is no gap.
+    /// Decides the consecutive slots that a phase-2 quorum has accepted.
     @inlinable
     mutating func decide(effects: inout Effects<Self>) {
         let count = tally.decidable(quorum: quorums.phase2)
@@ -123,7 +123,7 @@ extension MultiPaxos {
         commit(through: tally.base, effects: &effects)
     }
 
-    /// Shows every acceptor that the leader lives, and finds out what has been lost.
+    /// Sends heartbeats, which also detect lost messages.
     mutating func heartbeat(at now: Now, effects: inout Effects<Self>) {
         guard role == .leader else { return }
         // Without a phase-2 quorum nothing is decided, and clients are better served elsewhere.
@@ -139,9 +139,9 @@ extension MultiPaxos {
     }
 }
 
-// Reads outside the log: rounds of heartbeats by which a leader knows that it still leads.
+// Reads that bypass the log and confirm leadership with heartbeat rounds.
 extension MultiPaxos {
-    /// A read that isn't to go through the log.
+    /// Serves a read that bypasses the log.
     @inlinable
     mutating func read(_ request: Request, _ token: RequestToken, at now: Now, effects: inout Effects<Self>) {
         if leavesOut(.readWithoutQuorum) {
@@ -150,18 +150,17 @@ extension MultiPaxos {
         replica.read(request, token, isLeased: options.reads == .lease && holdsLease(at: now), effects: &effects)
     }
 
-    /// Whether a phase-2 quorum has promised to promise no other node until later than now.
+    /// Whether the leader holds a valid lease from a phase-2 quorum.
     ///
-    /// Every acceptor in it passes over other candidates for the shortest election timeout after it *received* a message
-    /// of the round, hence for as long after the round was *sent*; the lease ends a tenth earlier, for clocks that run at
-    /// different rates. A later leader needs a promise of one of them, since every phase-1 quorum meets every phase-2
-    /// quorum.
+    /// Each acceptor ignores other candidates for the shortest election timeout after *receiving* the round, hence at
+    /// least that long after it was *sent*. The lease is 10% shorter to allow for clock drift. A later leader needs a
+    /// promise from one of these acceptors, since phase-1 and phase-2 quorums intersect.
     @inlinable
     func holdsLease(at now: Now) -> Bool {
         replica.mayServeReads && replica.reads.isLeased(for: options.leaseDuration, at: now)
     }
 
-    /// Begins a round: it confirms the reads that wait, at what is decided now.
+    /// Starts a heartbeat round to confirm the waiting reads.
     @inlinable
     mutating func beginRound(at now: Now) {
         replica.reads.beginRound(at: now.monotonic, mayServe: replica.mayServeReads)
@@ -186,7 +185,7 @@ extension MultiPaxos {
         return best
     }
 
-    /// An acceptor's answer to a round, ahead of what it has yet to write.
+    /// Handles a round confirmation that an acceptor sent ahead of its sync.
     mutating func confirmed(
         _ ballot: Ballot, round: UInt64, by position: Int, at now: Now, effects: inout Effects<Self>
     ) {

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What a node is beside acceptor and replica, which it always is.
+/// A node's role in leadership; every node is also an acceptor and a replica.
 public enum MultiPaxosRole: UInt8, Sendable {
     /// Accepts what a leader proposes, or waits for one.
     case follower
@@ -28,36 +28,36 @@ public enum MultiPaxosRole: UInt8, Sendable {
 ///       │◀─────────────┤ commit: applies it                             │
 ///       │        reply ├── the next Accept, or a heartbeat ────────────▶│ commit: applies it
 ///
-/// It costs 4 message delays, 2(N−1) messages and 1 sync delay: all acceptors, the leader's own among them, write at the same
-/// time. The others learn what is decided from the next Accept, so that telling them costs nothing. What replicated logs
-/// have in common is the ``Replica``'s: a slot is an index of its log, and a decided slot is a committed one.
+/// A write costs 4 message delays, 2(N−1) messages and 1 sync delay, since all acceptors, including the leader's, write
+/// in parallel. Decisions are piggybacked on the next Accept. ``Replica`` provides the common log machinery: a slot is
+/// a log index, and a decided slot is a committed one.
 public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
-    /// Between nodes.
+    /// The messages between nodes.
     public typealias Message = MultiPaxosMessage
-    /// From clients.
+    /// The requests from clients.
     public typealias Request = Machine.Request
-    /// To clients.
+    /// The replies to clients.
     public typealias Response = Machine.Response
 
     @usableFromInline let options: MultiPaxosOptions
     @usableFromInline let quorums: QuorumSizes
-    /// Acceptances by which a value is chosen, by the protocol's rules: what is planted doesn't change it.
+    /// The true phase-2 quorum size, unaffected by planted faults.
     let choosingQuorum: Int
-    /// What it has accepted, how far that is decided and applied; the leader, once known; clients and snapshots.
+    /// The accepted values, state machine, current leader, clients and snapshots.
     @usableFromInline var replica: Replica<Machine, AcceptedSlots>
 
     // Acceptor.
     /// The highest ballot it has promised: it accepts in no lower one.
     @usableFromInline var promised = Ballot.zero
-    /// The ticket of that promise: what is said on its strength waits for it.
+    /// The ticket of that promise, which dependent messages wait for.
     @usableFromInline var promiseTicket = Ticket.none
-    /// It has lost its disk and with it its promises, so that it only learns.
+    /// Whether the node lost its disk and its promises, and therefore only learns.
     @usableFromInline var isLearner = false
     /// The ballot of the leader that it follows.
     @usableFromInline var followed = Ballot.zero
     /// The answer to that leader: every slot through `match` is accepted in its ballot or known to be decided.
     @usableFromInline var acknowledgement = Acknowledgement()
-    /// What the turn's Accepts have brought beyond a gap.
+    /// The slots accepted beyond a gap during this pass.
     @usableFromInline var strays: ContiguousArray<ClosedRange<LogIndex>> = []
 
     // Elections.
@@ -78,7 +78,7 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
     /// Nothing is proposed beyond this slot.
     @usableFromInline var proposalLimit = LogIndex(.max)
 
-    /// A node as it is before its start.
+    /// Creates a node that hasn't started yet.
     ///
     /// - Parameter members: all nodes, this one included.
     public init(id: NodeID, members: [NodeID], options: MultiPaxosOptions = MultiPaxosOptions()) {
@@ -97,7 +97,9 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
         scout = Scout(after: .zero, peers: members.count - 1)
     }
 
-    /// Handles one input. Inlined, so that the caller's input needn't be put together and taken apart.
+    /// Handles one input.
+    ///
+    /// Inlining avoids constructing and destructuring the `Input` value.
     @inlinable
     @inline(__always)
     public mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
@@ -151,7 +153,7 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
         }
     }
 
-    /// Sends what the turn has collected.
+    /// Sends the messages batched during this pass.
     @inlinable
     mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         if role == .leader {
@@ -180,14 +182,14 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
         replica.apply(through: slot, effects: &effects)
     }
 
-    /// The place of a node in `peers`; nil for a stranger.
+    /// The position of a node in `peers`, or nil if it is unknown.
     @inlinable
     func position(of peer: NodeID) -> Int? {
         for position in peers.indices where peers[position].id == peer { return position }
         return nil
     }
 
-    /// Role, ballots and how far the log is.
+    /// The role, ballots and log indices.
     public var status: NodeStatus {
         let name =
             switch role {
@@ -201,10 +203,10 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
     }
 }
 
-/// The timers of a node, beside its replica's.
+/// The node's timers, in addition to its replica's.
 enum MultiPaxosTimer {
-    /// No word from a leader for too long.
+    /// Fires when the leader has been silent for too long.
     static let election = ElectionTimer.name
-    /// The leader shows that it lives.
+    /// Triggers the leader's next heartbeat.
     static let heartbeat = TimerID(2)
 }

@@ -2,24 +2,24 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What the nodes of multi-paxos say to each other: the messages 1a to 2b of van Renesse & Altinbuken 2015, for ranges
-/// of slots, and what nodes that lag are brought up to date with.
+/// The Multi-Paxos messages: 1a to 2b of van Renesse & Altinbuken 2015, for ranges of slots, plus snapshot transfer.
 public enum MultiPaxosMessage: Hashable, Sendable {
-    /// 1a: a node that wants to lead a ballot asks for promises, for every slot from one on at once. Where an acceptor's
-    /// answer comes in parts, it asks for the next part from that part's first slot on.
+    /// 1a: a candidate requests promises for all slots starting at `from`.
+    ///
+    /// It also uses this to request the next part of a multi-part promise.
     case prepare(Ballot, from: LogIndex)
-    /// 1b: an acceptor promises, and tells what it has accepted.
+    /// 1b: an acceptor promises and reports its accepted values.
     case promise(Promise)
-    /// 2a: a leader proposes values, or shows that it lives.
+    /// 2a: a leader proposes values or sends a heartbeat.
     case accept(Accept)
     /// 2b: an acceptor has accepted.
     case accepted(Accepted)
     /// An acceptor of this ballot knows of no higher one, as of a leader's round. It says nothing of slots, and so needn't
     /// wait for the disk.
     case confirmed(Ballot, round: UInt64)
-    /// The answer to 1a or 2a in too low a ballot: an acceptor has promised itself to this one.
+    /// Rejects a 1a or 2a because the acceptor has promised this higher ballot.
     case preempted(Ballot)
-    /// The leader of this ballot has no longer what the receiver lacks, but a snapshot: slots through one are compacted away.
+    /// The leader offers a snapshot because it has compacted slots that the receiver needs.
     case snapshotOffer(Ballot, through: LogIndex)
     /// A node asks for a part of a snapshot.
     case snapshotRequest(SnapshotFetchRequest)
@@ -67,11 +67,11 @@ extension MultiPaxosMessage {
         public var ballot: Ballot
         /// The first slot that was asked for.
         public var first: LogIndex
-        /// Slots through this one are discarded; where `first` is one of them, a snapshot has to come first.
+        /// The last discarded slot; if it is at least `first`, the candidate must fetch a snapshot.
         public var base: LogIndex
         /// Every slot through this one is known to be decided.
         public var decided: LogIndex
-        /// What was accepted, in the order of the slots.
+        /// The accepted values, in slot order.
         public var values: ContiguousArray<PValue>
         /// Where the next part begins; zero after the last.
         public var next: LogIndex
@@ -83,12 +83,12 @@ extension MultiPaxosMessage {
         public var ballot: Ballot
         /// Every slot through this one is decided.
         public var decided: LogIndex
-        /// The leader's latest round, by whose answers it knows that it still leads.
+        /// The leader's latest heartbeat round, used to confirm its leadership.
         public var round: UInt64
         /// The values; indices are slots, without gaps.
         public var values: ContiguousArray<LogRecord>
 
-        /// A message of its parts.
+        /// Creates a message.
         @inlinable
         public init(ballot: Ballot, decided: LogIndex, round: UInt64, values: ContiguousArray<LogRecord>) {
             self.ballot = ballot
@@ -98,7 +98,7 @@ extension MultiPaxosMessage {
         }
     }
 
-    /// 2b for everything that a turn has brought.
+    /// 2b for all Accepts received in one event loop pass.
     public struct Accepted: Hashable, Sendable {
         /// The ballot.
         public var ballot: Ballot
@@ -110,10 +110,10 @@ extension MultiPaxosMessage {
         public var strayFirst = LogIndex.zero
         /// The last of them.
         public var strayLast = LogIndex.zero
-        /// Whether it counts: a node that has lost its disk only learns.
+        /// Whether the acceptance counts; false for a node that lost its disk.
         public var isVoter: Bool
 
-        /// A message of its parts, with nothing accepted beyond a gap.
+        /// Creates a message without slots beyond a gap.
         @inlinable
         public init(ballot: Ballot, through: LogIndex, round: UInt64, isVoter: Bool) {
             self.ballot = ballot
@@ -131,7 +131,9 @@ extension MultiPaxosMessage.Promise: WireCodable {
         writer.write(values)
     }
 
-    /// Reads the fields. Values are in the order of their slots, and none is older than the ballot that it was born in.
+    /// Reads the fields.
+    ///
+    /// Values must be in slot order and accepted no earlier than the ballot that first proposed them.
     public init(from reader: inout ByteReader) throws(WireError) {
         ballot = try reader.read()
         first = try reader.read()
@@ -158,7 +160,9 @@ extension MultiPaxosMessage.Accept: WireCodable {
         writer.write(values)
     }
 
-    /// Reads the fields. No value is born later than the ballot.
+    /// Reads the fields.
+    ///
+    /// No value may originate in a later ballot than the message's.
     public init(from reader: inout ByteReader) throws(WireError) {
         ballot = try reader.read()
         decided = try reader.read()

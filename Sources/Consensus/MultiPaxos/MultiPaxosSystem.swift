@@ -3,16 +3,15 @@ import ProtocolKit
 import Replication
 import Verification
 
-/// Multi-Paxos under a replicated key-value store: the catalogue's entry.
+/// The catalogue entry for a key-value store replicated by Multi-Paxos.
 public struct MultiPaxosSystem: ClusterSystem {
     /// A node of the key-value store.
     public typealias Node = MultiPaxos<KeyValueStore>
     /// A client that follows redirects.
     public typealias Client = KeyValueClient<Node>
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = KeyValueService
 
-    /// What every node is set to.
     let options: MultiPaxosOptions
 
     /// Name, source and options.
@@ -27,23 +26,25 @@ public struct MultiPaxosSystem: ClusterSystem {
         self.options = try MultiPaxosOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// Checks that the quorums can be had among so many nodes and meet.
+    /// Checks that the quorums fit the number of nodes and intersect.
     public func check(nodes: Int) throws(OptionError) { _ = try options.quorums.sizes(nodes: nodes) }
 
-    /// A node before its start.
+    /// Creates a node that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         MultiPaxos(id: id, members: members, options: options)
     }
 
-    /// As the option `sessions` says.
+    /// Whether the `sessions` option is on.
     public var hasSessions: Bool { options.hasSessions }
 
-    /// A write, and a read through the log: request, 2a, 2b, reply (Lamport 2001, section 3: phase 1 is run ahead for all
-    /// slots, so that a command costs phase 2 alone). The leader sends 2a to the N−1 other acceptors and each answers, so
-    /// 2(N−1) messages whatever the quorum's size; all acceptors sync at once, or the leader's first with `parallel=off`.
-    /// A phase-2 quorum of one is the leader's own acceptor: nothing is waited for but its sync, though the messages are
-    /// sent all the same. A read by `read-index` is as a write without the sync; under a lease it costs the client's two
-    /// messages only. Nothing is stated for a number of nodes that ``check(nodes:)`` refuses.
+    /// The theoretical costs, or none if ``check(nodes:)`` rejects the number of nodes.
+    ///
+    /// A write or logged read takes request, 2a, 2b and reply, since phase 1 has already run for all slots (Lamport
+    /// 2001, section 3). That is 2(N−1) messages for any quorum size. All acceptors sync in parallel, or the leader
+    /// first with `parallel=off`. With a phase-2 quorum of one, the leader waits only for its own sync but still sends
+    /// the messages.
+    ///
+    /// A `read-index` read costs the same without the sync. A lease read costs only the client's two messages.
     public func costs(nodes: Int) -> [OperationCost] {
         guard let sizes = try? options.quorums.sizes(nodes: nodes) else { return [] }
         let isAlone = sizes.phase2 == 1
@@ -52,21 +53,23 @@ public struct MultiPaxosSystem: ClusterSystem {
             syncDelays: options.isParallel || isAlone ? 1 : 2)
     }
 
-    /// So many may fail that a quorum is left for each phase. A node that has lost its disk comes back as a learner and
-    /// counts as failed for good: it may have promised and accepted anything.
+    /// Tolerates failures as long as both phases keep a quorum.
+    ///
+    /// A node that lost its disk returns as a learner and counts as permanently failed, because its earlier promises
+    /// and acceptances are unknown.
     public func faultModel(nodes: Int) -> FaultModel {
         FaultModel(
             tolerated: options.quorums.tolerated(nodes: nodes), clocks: options.reads == .lease ? .steady : .any,
             replacesNodes: true)
     }
 
-    /// How far a node has applied, and its state.
+    /// A node's applied index and state digest.
     public static func replicaState(of node: Node) -> ReplicaState? { node.replica.state }
 
     /// Snapshots after every few values, messages of few values, short pipelines.
     public static func rareOptions(seed: UInt64) -> VariantOptions { .rareForReplicatedLogs(seed: seed) }
 
-    /// Lamport's properties, and that replicas agree.
+    /// Lamport's safety properties and replica agreement.
     public static var invariants: [InvariantCheck<Node>] {
         [
             InvariantCheck(MultiPaxosPromises()), InvariantCheck(PaxosValidity(\Node.replica)),
@@ -75,24 +78,23 @@ public struct MultiPaxosSystem: ClusterSystem {
     }
 }
 
-/// What a multi-paxos node is set to.
+/// The options of a Multi-Paxos node.
 public struct MultiPaxosOptions: SystemOptions {
-    /// What it has in common with other replicas.
     @usableFromInline var replica: ReplicaOptions
     @usableFromInline var batchValues: Int
-    /// About the most payload bytes in one Accept; a larger value goes alone.
+    /// The approximate payload limit of an Accept; a larger value is sent alone.
     @usableFromInline var batchBytes = 1 << 20
     @usableFromInline var window: Int
     /// Whether the acceptors write in parallel with the leader.
     @usableFromInline var isParallel: Bool
     var quorums: QuorumOptions
     @usableFromInline var reads: LogReads
-    /// The shortest election timeout in nanoseconds; timeouts are drawn from it up to twice as much.
+    /// The shortest election timeout in nanoseconds; actual timeouts are random, up to twice this.
     @usableFromInline var electionTimeout: UInt64
     var hasSessions: Bool
     @usableFromInline var mutation: MultiPaxosMutation?
 
-    /// Declares the options and takes the user's choice of them.
+    /// Declares the options and reads their values.
     public init(_ options: inout OptionReader) {
         batchValues = options.integer(
             "batch", 1...65_536, default: 1_024, "most values in an Accept; 1 sends each request at once")
@@ -113,12 +115,12 @@ public struct MultiPaxosOptions: SystemOptions {
     /// Nanoseconds between heartbeats.
     var heartbeatInterval: UInt64 { electionTimeout / 6 }
 
-    /// How long a lease lasts: what the shortest election timeout leaves after clocks that differ by a tenth.
+    /// The lease duration: the shortest election timeout minus 10% for clock drift.
     @inlinable
     var leaseDuration: UInt64 { electionTimeout - electionTimeout / 10 }
 }
 
-/// Rules that can be left out, for tests of the checkers.
+/// Planted faults that each disable one rule, to test the checkers.
 public enum MultiPaxosMutation: String, PlantedFault {
     /// An acceptor accepts in any ballot.
     case acceptBelowPromise =
@@ -127,31 +129,31 @@ public enum MultiPaxosMutation: String, PlantedFault {
     case forgetPromise = "forget-promise: a promise is durable before it is given (section 2.5)"
     /// An acceptor says that it accepted before that is durable.
     case skipSync = "skip-sync-before-accepted: an acceptance is durable before it is told (section 2.5)"
-    /// A new leader passes over what the acceptors of its phase-1 quorum report.
+    /// A new leader ignores the values reported in phase 1.
     case proposeOwnValue =
         "propose-own-value: a leader proposes the value of the highest ballot found in phase 1 (P2c, section 2.2)"
-    /// A restarted leader goes on in the ballot that it led before.
+    /// A restarted leader reuses its previous ballot.
     case reuseBallot = "reuse-ballot: a proposer never uses a ballot twice, across restarts (section 2.5)"
-    /// A phase-1 quorum is one acceptor short of meeting every phase-2 quorum.
+    /// The phase-1 quorum is one acceptor too small to intersect every phase-2 quorum.
     case smallPhase1Quorum =
         "small-phase1-quorum: every phase-1 quorum meets every phase-2 quorum (Howard et al. 2016, section 3)"
-    /// An acceptance is counted whatever ballot it is of.
+    /// Acceptances of any ballot are counted.
     case countOtherBallot =
         "count-other-ballot: a value is chosen when a quorum has accepted it in one ballot (section 2.2)"
     /// The leader counts its own acceptance as a quorum.
     case acknowledgeBeforeQuorum =
         "ack-before-quorum: a value is chosen once a phase-2 quorum has accepted it (section 2.2)"
-    /// What phase 1 has found is taken for decided, without a phase 2.
+    /// Values found in phase 1 are treated as decided without phase 2.
     case adoptAsDecided =
         "adopt-as-decided: what phase 1 finds was accepted, not chosen: phase 2 is run for it again (section 3)"
     /// A new leader leaves the slots open in which phase 1 has found nothing.
     case leaveGaps = "leave-gaps: a new leader fills gaps with no-ops (section 3)"
-    /// An acceptor leaves out of its promise what it knows to be decided.
+    /// An acceptor omits decided values from its promise.
     case promiseWithoutDecided =
         "promise-without-decided: a promise tells of every accepted value, decided ones too (section 2.2)"
-    /// A snapshot is said to contain what was accepted and not yet applied.
+    /// A snapshot claims to cover slots that are accepted but not yet applied.
     case snapshotAhead = "snapshot-ahead: a snapshot stands for the slots that were applied, and for no more"
-    /// A node that takes itself for the leader answers reads at once.
+    /// A node that believes it is the leader answers reads immediately.
     case readWithoutQuorum =
         "read-without-quorum: leadership is confirmed before a read is answered outside the log"
     /// A read doesn't wait for the write that its connection sent before it.
@@ -169,7 +171,7 @@ extension MultiPaxosOptions {
     }
 }
 
-// The rules as the protocol asks for them: what each says in the papers, unless it is left out.
+// The rules that planted faults disable.
 extension MultiPaxos {
     @inlinable
     func leavesOut(_ rule: MultiPaxosMutation) -> Bool { options.mutation == rule }
@@ -184,7 +186,7 @@ extension MultiPaxos {
     /// Whether promises are written to the disk.
     var writesPromises: Bool { !leavesOut(.forgetPromise) }
 
-    /// The first slot that a promise tells of, where those from one on were asked for.
+    /// The first slot reported in a promise, given the first slot requested.
     func firstReported(of first: LogIndex) -> LogIndex {
         leavesOut(.promiseWithoutDecided) ? max(first, replica.commitIndex.next) : first
     }
@@ -195,7 +197,7 @@ extension MultiPaxos {
     /// Whether slots stay open in which phase 1 has found nothing.
     var leavesGaps: Bool { leavesOut(.leaveGaps) }
 
-    /// How far an acceptor of the phase-1 quorum knows slots to be decided, among those that phase 1 has found.
+    /// The last inherited slot that an acceptor of the phase-1 quorum knows to be decided.
     func knownDecided(through inherited: LogIndex) -> LogIndex {
         leavesOut(.adoptAsDecided) ? inherited : min(scout.decided, inherited)
     }
@@ -204,7 +206,7 @@ extension MultiPaxos {
     @inlinable
     func mayAccept(_ ballot: Ballot) -> Bool { ballot >= promised || leavesOut(.acceptBelowPromise) }
 
-    /// What has to be durable before an acceptance is told.
+    /// The ticket that must be durable before an acceptance is sent.
     @inlinable
     var toldAfter: Ticket {
         leavesOut(.skipSync) ? promiseTicket : max(promiseTicket, replica.log.journal.ticket)
@@ -214,6 +216,6 @@ extension MultiPaxos {
     @inlinable
     func counts(_ ballot: Ballot) -> Bool { ballot == self.ballot || leavesOut(.countOtherBallot) }
 
-    /// The last slot that a snapshot of the state stands for.
+    /// The last slot that a snapshot covers.
     var lastSlotOfSnapshot: LogIndex { leavesOut(.snapshotAhead) ? replica.log.lastIndex : replica.lastApplied }
 }

@@ -5,9 +5,9 @@ import Replication
 /// A ballot number (Lamport 2001, section 2.2): numbers are totally ordered, and no two proposers share one, because each
 /// ends with its proposer.
 ///
-/// From the top: the round, the proposer's durable incarnation where a protocol wants it in there, the proposer.
+/// From the most significant bit: the round, the proposer's durable incarnation (optional), and the proposer.
 public struct Ballot: Identifier {
-    /// All parts in one number, in the order in which they count.
+    /// All fields packed in order of significance.
     public let rawValue: UInt64
 
     private static var nodeBits: UInt64 { 8 }
@@ -15,7 +15,7 @@ public struct Ballot: Identifier {
     /// Rounds above it would overflow.
     public static var wireBound: UInt64 { 1 << 63 }
 
-    /// Takes the number over.
+    /// Wraps a raw value.
     @inlinable
     public init(_ rawValue: UInt64) { self.rawValue = rawValue }
 
@@ -49,8 +49,8 @@ extension Ballot: CustomStringConvertible {
 /// Bounds on what a peer may send.
 @usableFromInline
 enum PaxosLimits {
-    /// Values in a part of a promise at least, where there are so many: each part costs a candidate a round trip.
+    /// The minimum batch size for a part of a promise, since each part costs a round trip.
     static let promiseValues = 16
-    /// How far beyond what it knows to be decided an acceptor accepts: it keeps a place for each slot in between.
+    /// How many slots past its commit index an acceptor accepts, which bounds the memory for gaps.
     @usableFromInline static let reach = UInt64(1) << 17
 }

@@ -50,13 +50,13 @@ extension Paxos {
         effects.send(.accepted(slot, value.ballot), to: peers[place], after: toldAfter)
     }
 
-    /// What it has accepted for a slot.
+    /// The value accepted for a slot, if any.
     func accepted(at slot: LogIndex) -> PValue? {
         let ballot = replica.log.ballot(at: slot)
         return ballot > .zero ? PValue(ballot: ballot, record: replica.log[slot]) : nil
     }
 
-    /// Whether a proposal for a slot is to be looked at; a proposer in a decided slot is told the decision.
+    /// Returns whether to consider a proposal, and sends the decision if the slot is already decided.
     private mutating func isOpen(
         _ slot: LogIndex, _ ballot: Ballot, from place: Int, effects: inout Effects<Self>
     ) -> Bool {
@@ -64,7 +64,7 @@ extension Paxos {
             sendDecisions(from: slot, to: peers[place], effects: &effects)
             return false
         }
-        // It keeps a place for each slot in between; one that is further behind catches up first.
+        // Every slot in a gap takes memory, so an acceptor that is too far behind must catch up first.
         guard !isLearner, ballot.node == peers[place], slot.rawValue - replica.commitIndex.rawValue < PaxosLimits.reach
         else {
             return false

@@ -5,16 +5,16 @@ import Workload
 
 // The learner (section 2.3), and the replica that applies what it learns.
 extension Paxos {
-    /// What this node knows to be decided.
+    /// The last slot that this node knows to be decided, with its ballot.
     var notice: Message.Notice { Message.Notice(decided: replica.commitIndex, ballot: decidedBallot) }
 
-    /// Takes a value for the slot after `decided` as decided.
+    /// Records the decision for the first undecided slot and applies it.
     mutating func decide(_ record: LogRecord, in ballot: Ballot, effects: inout Effects<Self>) {
         let slot = record.index
         assert(slot == replica.commitIndex.next, "decisions are learned in the order of the slots")
         if replica.log.ballot(at: slot) < ballot {
-            // It is kept as if accepted in the highest promised ballot: every ballot from the choosing one on has no other
-            // value (P2c), and nothing is accepted below a promise.
+            // Store it as accepted in at least the promised ballot, since nothing may be accepted below a promise. This
+            // is safe because all ballots from the choosing one onwards have this value (P2c).
             replica.accept(record, in: max(ballot, promise(for: slot)), effects: &effects)
         }
         replica.commitIndex = slot
@@ -29,7 +29,7 @@ extension Paxos {
     private mutating func apply(_ slot: LogIndex, effects: inout Effects<Self>) {
         let record = replica.log[slot]
         guard let content = try? Decree(decoding: record.payload) else {
-            // What comes from a peer or the disk is checked where it comes in.
+            // Decrees were validated when they were received or recovered.
             return replica.halt("the decree of slot \(slot) can't be read", effects: &effects)
         }
         replica.machine.advance(toReplicatedMilliseconds: content.milliseconds)
@@ -57,13 +57,13 @@ extension Paxos {
         if notice.decided == replica.commitIndex.next, isChosen(notice) {
             return decide(replica.log[notice.decided], in: notice.ballot, effects: &effects)
         }
-        // What is under way may still come by itself; a question that was lost is asked again.
+        // Wait for the reply to a recent request before repeating it.
         if let askedAt, now.monotonic < askedAt + options.resendInterval / 5 { return }
         askedAt = now.monotonic
         effects.send(.learn(first: replica.commitIndex.next), to: peer)
     }
 
-    /// Tells a node the decisions from a slot on, as many as fit.
+    /// Sends a peer one batch of decisions, starting at `first`.
     func sendDecisions(from first: LogIndex, to peer: NodeID, effects: inout Effects<Self>) {
         guard first <= replica.commitIndex else { return }
         var values: ContiguousArray<PValue> = []
@@ -78,7 +78,7 @@ extension Paxos {
         effects.send(.decisions(after: replica.log.baseIndex, notice, values), to: peer)
     }
 
-    /// Decisions have come.
+    /// Handles a peer's decisions.
     mutating func learn(
         _ values: ContiguousArray<PValue>, after base: LogIndex, _ notice: Message.Notice, from peer: NodeID,
         at now: Now, effects: inout Effects<Self>
@@ -95,7 +95,7 @@ extension Paxos {
         }
     }
 
-    /// Puts a durable snapshot in the place of the state; what was accepted beyond it stays.
+    /// Replaces the state with a durable snapshot, keeping the values accepted for later slots.
     mutating func install(_ snapshot: FetchedSnapshot<Machine>, effects: inout Effects<Self>) {
         let passed = Int(snapshot.mark.index.rawValue - replica.commitIndex.rawValue)
         promises.removeFirst(min(passed, promises.count))
@@ -103,7 +103,7 @@ extension Paxos {
         decidedBallot = Self.unknownBallot
         if proposal != nil, proposal!.slot <= replica.commitIndex { proposal = nil }
         roundToOutbid = 0
-        // A decree that was proposed for one of these slots may have been decided: its clients can't be told.
+        // The outcome of a decree proposed for one of these slots is unknown, so disconnect its clients.
         guard let slot = decree?.proposedFor, slot <= replica.commitIndex, let tokens = decree?.tokens else { return }
         decree = nil
         var connections: [ConnectionID] = []
@@ -111,14 +111,15 @@ extension Paxos {
         for connection in connections { effects.disconnect(connection) }
     }
 
-    /// In which ballot the last value of a snapshot was chosen isn't known; that no acceptance is high enough to go by is
-    /// safe.
+    /// A placeholder for the ballot that chose a snapshot's last value.
+    ///
+    /// It exceeds all real ballots, so no peer mistakes its own accepted value for the decision.
     private static var unknownBallot: Ballot { Ballot(Ballot.wireBound) }
 }
 
 // Recovery.
 extension Paxos {
-    /// Takes over what was found on disk.
+    /// Restores the state from disk.
     mutating func start(_ recovery: Recovery, at now: Now, effects: inout Effects<Self>) {
         incarnation = recovery.incarnation
         random = SeededGenerator(seed: recovery.seed)
@@ -128,8 +129,8 @@ extension Paxos {
             return replica.halt("what was recovered can't be read: \(error)", effects: &effects)
         }
         if recovery.isReplacement {
-            // It may have promised and accepted anything, so it must never count as an acceptor again, after further starts
-            // neither. The hard state says nothing else.
+            // Its earlier promises and acceptances are unknown, so it must never be an acceptor again, even after a
+            // restart. The hard state records only this flag.
             isLearner = true
             effects.writeHardState(Bytes([1]))
         }

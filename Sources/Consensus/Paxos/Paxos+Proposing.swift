@@ -12,12 +12,13 @@ extension Paxos {
 
     /// The decree that a node wants decided, and the clients that wait for it.
     struct OwnDecree: Sendable {
-        /// The decree's name, in the form of a ballot: a number of the proposer's own, its incarnation, the proposer. By it
-        /// the proposer knows its decree whichever node has it decided.
+        /// The decree's identifier, packed like a ballot from a sequence number, incarnation and proposer.
+        ///
+        /// It lets the proposer recognise its decree even if another node gets it chosen.
         var name: Ballot
         var payload: Bytes
         var tokens: [RequestToken]
-        /// The slot for which it was proposed in phase 2: until another value is decided there it may be decided.
+        /// The slot of its last phase-2 proposal, for which it may still be chosen.
         var proposedFor: LogIndex?
     }
 
@@ -33,9 +34,9 @@ extension Paxos {
         let slot: LogIndex
         let ballot: Ballot
         var phase = Phase.prepare
-        /// The acceptors that have answered in this phase: peers by their places, then the own one.
+        /// The acceptors that replied in this phase, by peer position, with the local acceptor last.
         var answers = NodeSet()
-        /// The value of the highest ballot that phase 1 has found; in phase 2 what is proposed.
+        /// The highest-ballot value found in phase 1, or the value proposed in phase 2.
         var value: PValue?
         /// The ticket after which the own acceptor's answer counts.
         var ownTicket = Ticket.none
@@ -52,10 +53,10 @@ extension Paxos {
         waiting.append(Waiting(token: token, payload: request.payload))
     }
 
-    /// Proposes a decree for the first slot that isn't known to be decided, where commands wait and nothing is under way.
+    /// Proposes a decree for the first undecided slot if commands are waiting and no proposal is active.
     mutating func proposeNext(at now: Now, effects: inout Effects<Self>) {
         guard proposal == nil, pausedUntil == nil, decree != nil || !waiting.isEmpty else { return }
-        // Another proposer is at work: to outbid it now would cost both a ballot.
+        // Another proposer is active, and preempting it now would waste both ballots.
         if let foreignAt, !hasDeferred, now.monotonic < foreignAt + options.backOff {
             hasDeferred = true
             return pause(for: options.backOff, at: now, effects: &effects)
@@ -170,7 +171,7 @@ extension Paxos {
         contenders = []
     }
 
-    /// An acceptor has promised a higher ballot: gives way for a random time.
+    /// Backs off for a random time because an acceptor has promised a higher ballot.
     mutating func preempted(_ slot: LogIndex, by promised: Ballot, at now: Now, effects: inout Effects<Self>) {
         guard slot == replica.commitIndex.next else { return }
         roundToOutbid = max(roundToOutbid, promised.round)
@@ -182,8 +183,9 @@ extension Paxos {
         pause(for: meanBackOff, at: now, effects: &effects)
     }
 
-    /// Doubles with each preemption up to a second: however slow disks and links are, the pauses come to be longer than a
-    /// ballot, so that one gets through.
+    /// The mean backoff, which doubles with each preemption up to a second.
+    ///
+    /// Pauses eventually outlast a ballot, even with slow disks and links, so one proposer succeeds.
     private var meanBackOff: UInt64 {
         max(options.backOff, min(options.backOff << UInt64(min(preemptions - 1, 20)), .seconds(1)))
     }
@@ -195,7 +197,7 @@ extension Paxos {
         effects.setTimer(PaxosTimer.pause, at: end)
     }
 
-    /// Sends again what isn't answered, and says what is decided.
+    /// Resends unanswered messages and announces the last decided slot.
     mutating func tick(at now: Now, effects: inout Effects<Self>) {
         for peer in peers { effects.send(.notice(notice), to: peer) }
         if let current = proposal, now.monotonic >= current.sentAt + options.resendInterval {

@@ -14,40 +14,40 @@ import Workload
 ///       │               │◀── 2b accepted ────────────────────┤
 ///       │◀── reply ─────┤                                    │
 ///
-/// A node gathers its clients' commands into a decree and proposes it for the first slot that it doesn't know to be
-/// decided. Where phase 1 finds a value it has that one decided and tries its own decree in the next slot. Proposers that
-/// outbid each other pause for a random time that doubles (section 2.4 asks for a distinguished proposer; back-off makes
-/// one for a moment). Ballots carry the proposer's durable incarnation, so that none is used twice though none is written
-/// before it is used.
+/// A node batches its clients' commands into a decree and proposes it for the first slot not known to be decided. If
+/// phase 1 finds a value, the node completes that value and retries its own decree in the next slot. Competing
+/// proposers use randomised exponential backoff, which temporarily yields the distinguished proposer of section 2.4.
+/// Ballots include the proposer's durable incarnation, so they are unique without being persisted first.
 ///
 /// A write costs 6 message delays, 4(N−1) messages and 2 sync delays. Others learn the decision from the proposer's next
 /// 1a.
 public struct Paxos<Machine: StateMachine>: ProtocolNode, Sendable {
-    /// Between nodes.
+    /// The messages between nodes.
     public typealias Message = PaxosMessage
-    /// From clients.
+    /// The requests from clients.
     public typealias Request = Machine.Request
-    /// To clients.
+    /// The replies to clients.
     public typealias Response = Machine.Response
 
     let options: PaxosOptions
     let quorums: QuorumSizes
-    /// Acceptances by which a value is chosen, by the protocol's rules: what is planted doesn't change it.
+    /// The true phase-2 quorum size, unaffected by planted faults.
     let choosingQuorum: Int
     /// The other nodes, in the order of their numbers.
     let peers: [NodeID]
     var random = SeededGenerator(seed: 0)
     var incarnation = UInt64(0)
-    /// The slots: what is accepted and for decided slots the decision (its log), how far all are decided (its commit index)
-    /// and applied. Its tag is the number of commands applied, since a decree has several.
+    /// The accepted and decided values and the state machine.
+    ///
+    /// Its applied tag counts commands, since a decree contains several.
     var replica: Replica<Machine, AcceptedSlots>
 
     // Acceptor.
-    /// What it has promised for the slots after those that are decided.
+    /// The promised ballots of the undecided slots.
     var promises = Fifo<Ballot>()
     /// The ticket of the last promise.
     var promiseTicket = Ticket.none
-    /// It has lost its disk and with it its promises, so that it promises and accepts nothing.
+    /// Whether the node lost its disk and its promises, and therefore no longer acts as an acceptor.
     var isLearner = false
 
     // Learner.
@@ -68,13 +68,13 @@ public struct Paxos<Machine: StateMachine>: ProtocolNode, Sendable {
     var preemptions = 0
     /// It proposes nothing until then.
     var pausedUntil: UInt64?
-    /// When it last promised or accepted for another proposer, and whether it has made room for it.
+    /// When it last promised or accepted for another proposer, and whether it has already yielded.
     var foreignAt: UInt64?
     var hasDeferred = false
     /// The other proposers seen since the last decision, by their places among the peers.
     var contenders = NodeSet()
 
-    /// A node as it is before its start.
+    /// Creates a node that hasn't started yet.
     ///
     /// - Parameter members: all nodes, this one included.
     init(id: NodeID, members: [NodeID], options: PaxosOptions = PaxosOptions()) {
@@ -146,7 +146,7 @@ public struct Paxos<Machine: StateMachine>: ProtocolNode, Sendable {
         install(snapshot, effects: &effects)
     }
 
-    /// How far the node is.
+    /// The role, log indices and number of applied commands.
     public var status: NodeStatus {
         NodeStatus(
             role: isLearner ? "learner" : "proposer", isLeader: !isLearner,
@@ -154,9 +154,9 @@ public struct Paxos<Machine: StateMachine>: ProtocolNode, Sendable {
     }
 }
 
-/// The timers of a node, beside its replica's.
+/// The node's timers, in addition to its replica's.
 enum PaxosTimer {
-    /// Something may have to be sent again, and decisions be made known.
+    /// Triggers retransmissions and announces decisions.
     static let tick = TimerID(1)
     /// A pause after a preemption is over.
     static let pause = TimerID(2)

@@ -2,8 +2,8 @@ import KeyValue
 import ProtocolKit
 import Replication
 
-/// What acceptors have promised, over restarts: a promise that was kept on disk, and so may have been given, is never
-/// taken back, and nothing is accepted below it (P1a, Lamport 2001, section 2.2).
+/// Checks that durable promises survive restarts and that nothing is accepted below them (P1a, Lamport 2001, section
+/// 2.2).
 struct PromiseLedger {
     /// The highest promise of each acceptor.
     private var kept = GrowingArray(of: Ballot.zero)
@@ -39,7 +39,6 @@ struct MultiPaxosPromises: Invariant {
 
     var name: String { "promises" }
 
-    /// Looks at the acceptor that took a step.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         // A learner has lost its promises with its disk and acts on none of them.
         guard !nodes[changed].isLearner else { return nil }
@@ -71,7 +70,7 @@ struct PaxosPromises: Invariant {
 
     var name: String { "promises" }
 
-    /// Looks at the acceptor that took a step: at the few slots after those that it knows to be decided.
+    /// Checks the changed acceptor's undecided slots.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         guard !nodes[changed].isLearner else { return nil }
         let first = Int(nodes[changed].replica.commitIndex.rawValue) + 1
@@ -124,21 +123,21 @@ struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
     /// For each slot, from 1.
     private var slots = GrowingArray(of: History())
     private var watches = GrowingArray(of: AcceptanceWatch())
-    /// What each node has accepted and not yet durably, in the order of the tickets.
+    /// Each node's acceptances that aren't durable yet, in ticket order.
     private var pending = GrowingArray(of: Fifo<Pending>())
     private var learned = GrowingArray(of: LogIndex.zero)
 
-    /// Before the first step of nodes whose replica is here.
+    /// Creates the invariant from the key path to a node's replica.
     init(_ replica: KeyPath<Node, Replica<Machine, AcceptedSlots>>) {
         self.replica = StoredField(replica)
     }
 
     var name: String { "chosen-stability" }
 
-    /// Looks at what the node that took a step has newly accepted, made durable and learned.
+    /// Checks the values that the changed node has newly accepted, persisted or learned.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         if watches[changed].isRestart(nodes, changed) {
-            // What wasn't durable is gone; what is recovered is.
+            // Unsynced acceptances are lost, and recovered ones are durable.
             pending[changed].removeAll()
             learned[changed] = .zero
         }
@@ -179,7 +178,7 @@ struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
         return contradiction(at: place, slots[place].proposals.count - 1)
     }
 
-    /// Which of a slot's proposals is of a ballot. Through a closure each would be copied.
+    /// Finds a slot's proposal for a ballot, using a loop because a closure would copy each proposal.
     private func position(of ballot: Ballot, at place: Int) -> Int? {
         for position in slots[place].proposals.indices where slots[place].proposals[position].ballot == ballot {
             return position
@@ -208,7 +207,7 @@ struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
         learned[node] = decided
         while slot <= min(decided, nodes[node, replica].log.lastIndex) {
             let (place, ballot) = (Int(slot.rawValue), nodes[node, replica].log.ballot(at: slot))
-            // A node learns from what it holds, so that the proposal was seen.
+            // A node only learns a value that it holds, so the proposal is already recorded.
             if let position = position(of: ballot, at: place), let wrong = choose(position, at: place) { return wrong }
             slot = slot.next
         }
@@ -241,22 +240,23 @@ struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
     }
 }
 
-/// Only a value that has been proposed may be chosen (Lamport 2001, section 2.1): every value that an acceptor holds came
-/// from a node that a client had asked for it and that owed the client the answer, or is that node's own no-op or tick.
+/// Only a value that has been proposed may be chosen (Lamport 2001, section 2.1).
+///
+/// Every accepted value must be a pending client command of its proposer, or the proposer's own no-op or tick.
 struct PaxosValidity<Node: PaxosNode, Machine: StateMachine>: Invariant {
     private let replica: AcceptorField<Node, Machine>
-    /// The first appearance of each value in a slot, from 1; mostly one.
+    /// The names of the values seen in each slot, starting at 1; usually one per slot.
     private var seen = GrowingArray(of: [UInt64]())
     private var watches = GrowingArray(of: AcceptanceWatch())
 
-    /// Before the first step of nodes whose replica is here.
+    /// Creates the invariant from the key path to a node's replica.
     init(_ replica: KeyPath<Node, Replica<Machine, AcceptedSlots>>) {
         self.replica = StoredField(replica)
     }
 
     var name: String { "validity" }
 
-    /// Looks at what the node that took a step has newly accepted.
+    /// Checks the values that the changed node has newly accepted.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         guard let range = watches[changed].changed(nodes, changed, replica) else { return nil }
         var slot = range.lowerBound
@@ -284,34 +284,37 @@ struct PaxosValidity<Node: PaxosNode, Machine: StateMachine>: Invariant {
     }
 }
 
-/// A node as the invariants of Paxos look at it, beside its replica.
+/// The node state that the Paxos invariants need, apart from the replica.
 protocol PaxosNode: ProtocolNode {
-    /// Acceptances by which a value is chosen, by the protocol's rules.
+    /// The true phase-2 quorum size, unaffected by planted faults.
     var choosingQuorum: Int { get }
     /// It has lost its disk and only learns: its acceptances don't count.
     var isLearner: Bool { get }
-    /// Whether it has proposed a value that is seen for the first time: a client has asked for it, or it is the node's own.
-    /// Nil where it was another start of the node that did, if any.
+    /// Whether this node proposed a newly seen value, for a client or for itself.
+    ///
+    /// Returns nil if the value names another incarnation.
     func hasProposed(_ record: LogRecord) -> Bool?
 }
 
-/// Where a node has the replica that says what it has accepted.
+/// The location of an acceptor's replica within its node.
 typealias AcceptorField<Node: ProtocolNode, Machine: StateMachine> = StoredField<Node, Replica<Machine, AcceptedSlots>>
 
-/// Which slots of a node may hold an acceptance that wasn't there at the last look.
+/// Tracks which of a node's slots may have changed since the last check.
 struct AcceptanceWatch {
     private var incarnation = UInt64(0)
     private var last = LogIndex.zero
     private var decided = LogIndex.zero
     private var rewrites = UInt64(0)
 
-    /// Whether a node was started since the last look.
+    /// Whether the node has restarted since the last check.
     func isRestart<Node: ProtocolNode>(_ nodes: NodeStates<Node>, _ node: Int) -> Bool {
         nodes.incarnation(node) != incarnation
     }
 
-    /// The slots to look at, or nil: mostly those that are new at the end; after a slot was written again all that weren't
-    /// known to be decided, and after a restart all that there are.
+    /// Returns the slots to check, if any.
+    ///
+    /// These are normally the appended slots, all previously undecided slots after a rewrite, and all slots after a
+    /// restart.
     mutating func changed<Node: ProtocolNode, Machine: StateMachine>(
         _ nodes: NodeStates<Node>, _ node: Int, _ replica: AcceptorField<Node, Machine>
     ) -> ClosedRange<LogIndex>? {
@@ -330,7 +333,7 @@ struct AcceptanceWatch {
 }
 
 extension Paxos: PaxosNode {
-    /// Whether it has named such a decree, which it does for commands that clients wait for.
+    /// Whether this node issued the decree's name, which it does only for client commands.
     func hasProposed(_ record: LogRecord) -> Bool? {
         let name = Ballot(record.tag)
         return name.incarnation == incarnation ? name.round <= decreesNamed : nil

@@ -2,23 +2,21 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What the nodes of Paxos say to each other: the messages of both phases for one slot (Lamport 2001, section 2.2), and
-/// what nodes that lag are brought up to date with.
+/// The Paxos messages: both phases for one slot (Lamport 2001, section 2.2), plus catch-up for lagging nodes.
 public enum PaxosMessage: Hashable, Sendable {
     /// 1a: a proposer asks for promises.
     case prepare(LogIndex, Ballot, Notice)
-    /// 1b: an acceptor promises to accept nothing for the slot in a lower ballot any more, and tells what it has accepted in
-    /// the highest ballot, if anything.
+    /// 1b: an acceptor promises to reject lower ballots for the slot, and reports its highest-ballot value, if any.
     case promise(LogIndex, Ballot, accepted: PValue?)
     /// 2a: a proposer asks for acceptance. The record's index is the slot, its tag the decree's name.
     case accept(PValue, Notice)
     /// 2b: an acceptor has accepted.
     case accepted(LogIndex, Ballot)
-    /// An acceptor has promised itself to a higher ballot.
+    /// An acceptor has promised a higher ballot.
     case preempted(LogIndex, promised: Ballot)
-    /// How far the sender knows slots to be decided.
+    /// The last slot that the sender knows to be decided.
     case notice(Notice)
-    /// A learner asks for the decisions from the first slot on whose decision it lacks.
+    /// A learner requests the decisions starting at its first undecided slot.
     case learn(first: LogIndex)
     /// The values of consecutive decided slots, each with a ballot as in ``Notice/ballot``. Slots through the given one are
     /// compacted away: a node that lacks them has to fetch a snapshot.
@@ -28,7 +26,9 @@ public enum PaxosMessage: Hashable, Sendable {
     /// A part of a snapshot.
     case snapshotPart(SnapshotFetchPart)
 
-    /// How far a node knows slots to be decided. It rides on what a proposer sends anyway, so that learning costs nothing.
+    /// The last slot that a node knows to be decided.
+    ///
+    /// It is piggybacked on a proposer's messages, so learning needs no extra messages.
     public struct Notice: Hashable, Sendable {
         /// Every slot through this one is decided.
         public var decided: LogIndex
@@ -111,7 +111,7 @@ extension PValue {
     }
 }
 
-/// What one slot decides: commands of one node's clients, and replicated time, by which sessions expire.
+/// The value of one slot: a batch of one node's client commands, and the replicated time that expires sessions.
 struct Decree {
     /// Replicated time in milliseconds.
     let milliseconds: UInt64
@@ -128,7 +128,7 @@ struct Decree {
 
     /// Reads a decree's binary form.
     ///
-    /// - Throws: `WireError` where it isn't one.
+    /// - Throws: `WireError` if the payload is malformed.
     init(decoding payload: Bytes) throws(WireError) {
         var commands: [Bytes] = []
         milliseconds = try Self.read(payload) { commands.append(payload[$0]) }

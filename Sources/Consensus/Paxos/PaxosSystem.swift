@@ -4,19 +4,17 @@ import Replication
 import Verification
 import Workload
 
-/// What a Paxos node is set to.
 struct PaxosOptions: SystemOptions {
     var batchCommands: Int
-    /// About the most payload bytes in one decree; a larger command goes alone.
+    /// The approximate payload limit of a decree; a larger command is proposed alone.
     var batchBytes = 1 << 20
     /// The mean of the first pause after a preemption, in nanoseconds.
     var backOff: UInt64
-    /// After how many nanoseconds without an answer a message is sent again, and how often a node says what is decided.
+    /// The interval for retransmissions and for announcing decisions, in nanoseconds.
     var resendInterval = UInt64.milliseconds(50)
     var quorums: QuorumOptions
-    /// What it has in common with other replicas.
     var replica: ReplicaOptions
-    /// The most requests that wait to be proposed.
+    /// The maximum number of requests waiting to be proposed.
     var maximumWaiting = 1 << 16
     var hasSessions: Bool
     var fault: PaxosFault?
@@ -35,7 +33,7 @@ struct PaxosOptions: SystemOptions {
     }
 }
 
-/// Rules that can be left out, for tests of the checkers.
+/// Planted faults that each disable one rule, to test the checkers.
 enum PaxosFault: String, PlantedFault {
     case acceptBelowPromise =
         "accept-below-promise: an acceptor accepts only in the highest ballot it has promised (P1a, section 2.2)"
@@ -55,14 +53,14 @@ enum PaxosFault: String, PlantedFault {
         "learn-lower-ballot: what was accepted in a lower ballot than the choosing one may not be what was chosen"
 }
 
-// The rules that planted faults leave out.
+// The rules that planted faults disable.
 extension Paxos {
     /// Whether the acceptor has promised no higher ballot (P1a).
     func mayAccept(_ ballot: Ballot, for slot: LogIndex) -> Bool {
         ballot >= promise(for: slot) || options.fault == .acceptBelowPromise
     }
     var writesPromises: Bool { options.fault != .forgetPromise }
-    /// What has to be durable before an acceptance is told.
+    /// The ticket that must be durable before an acceptance is sent.
     var toldAfter: Ticket { options.fault == .skipSync ? .none : replica.log.journal.ticket }
     /// Whether phase 1 has found no value (P2c).
     func mayProposeOwn(_ current: Proposal) -> Bool { current.value == nil || options.fault == .proposeOwnValue }
@@ -70,7 +68,7 @@ extension Paxos {
     /// Whether an acceptance is of the ballot under way.
     func counts(_ ballot: Ballot) -> Bool { ballot == proposal?.ballot || options.fault == .countOtherBallot }
     var keepsNames: Bool { options.fault != .renameDecree }
-    /// Whether what was accepted for the slot must be what was chosen (P2b).
+    /// Whether the locally accepted value must be the chosen one (P2b).
     func isChosen(_ notice: Message.Notice) -> Bool {
         let held = replica.log.ballot(at: notice.decided)
         return held > .zero && (held >= notice.ballot || options.fault == .learnLowerBallot)
@@ -88,13 +86,13 @@ extension PaxosOptions {
     }
 }
 
-/// Paxos with a decree per slot under a replicated key-value store: the catalogue's entry.
+/// The catalogue entry for a key-value store replicated by single-decree Paxos, one instance per slot.
 public struct PaxosSystem: ClusterSystem {
     /// A node of the key-value store.
     public typealias Node = Paxos<KeyValueStore>
     /// A client that asks the node it prefers.
     public typealias Client = KeyValueClient<Node>
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = KeyValueService
 
     let options: PaxosOptions
@@ -111,22 +109,23 @@ public struct PaxosSystem: ClusterSystem {
         self.options = try PaxosOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// Checks that the quorums can be had among so many nodes and meet.
+    /// Checks that the quorums fit the number of nodes and intersect.
     public func check(nodes: Int) throws(OptionError) { _ = try options.quorums.sizes(nodes: nodes) }
 
-    /// A node before its start.
+    /// Creates a node that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         Paxos(id: id, members: members, options: options)
     }
 
-    /// As the option `sessions` says.
+    /// Whether the `sessions` option is on.
     public var hasSessions: Bool { options.hasSessions }
 
-    /// Every operation, reads too: request, 1a, 1b, 2a, 2b, reply (Lamport 2001, section 2.2), each of the four to or from
-    /// the N−1 other acceptors; an acceptor syncs its promise and then its acceptance, the proposer's own at the same time
-    /// as the others'. The other nodes learn the decision from the proposer's next 1a. A phase whose quorum is one needs no
-    /// answer but the own acceptor's: it is not waited for, though the messages are sent all the same. Nothing is
-    /// stated for a number of nodes that ``check(nodes:)`` refuses.
+    /// The theoretical costs, or none if ``check(nodes:)`` rejects the number of nodes.
+    ///
+    /// Every operation, including reads, takes request, 1a, 1b, 2a, 2b and reply (Lamport 2001, section 2.2). Each of
+    /// the four protocol steps is N−1 messages. All acceptors sync their promises in parallel, then their acceptances.
+    /// The other nodes learn the decision from the proposer's next 1a. A phase with a quorum of one still sends its
+    /// messages but doesn't wait for replies.
     public func costs(nodes: Int) -> [OperationCost] {
         guard let sizes = try? options.quorums.sizes(nodes: nodes) else { return [] }
         let rounds = [sizes.phase1, sizes.phase2].count { $0 > 1 }
@@ -137,8 +136,10 @@ public struct PaxosSystem: ClusterSystem {
         }
     }
 
-    /// So many may fail that a quorum is left for each phase. A node that has lost its disk comes back as a learner and
-    /// counts as failed for good: it may have promised and accepted anything.
+    /// Tolerates failures as long as both phases keep a quorum.
+    ///
+    /// A node that lost its disk returns as a learner and counts as permanently failed, because its earlier promises
+    /// and acceptances are unknown.
     public func faultModel(nodes: Int) -> FaultModel {
         FaultModel(tolerated: options.quorums.tolerated(nodes: nodes), replacesNodes: true)
     }
@@ -153,10 +154,10 @@ public struct PaxosSystem: ClusterSystem {
         return VariantOptions(options)
     }
 
-    /// How far a node has applied, and its state.
+    /// A node's applied index and state digest.
     public static func replicaState(of node: Node) -> ReplicaState? { node.replica.state }
 
-    /// Lamport's properties, and that replicas agree.
+    /// Lamport's safety properties and replica agreement.
     public static var invariants: [InvariantCheck<Node>] {
         [
             InvariantCheck(PaxosPromises()), InvariantCheck(PaxosValidity(\Node.replica)),

@@ -1,8 +1,9 @@
 import ProtocolKit
 
-/// How many acceptors make a quorum in each phase. Agreement needs only that every phase-1 quorum meets every phase-2
-/// quorum (Howard, Malkhi & Spiegelman, "Flexible Paxos", 2016, section 3): with quorums by number, that the two numbers
-/// together exceed the number of acceptors.
+/// The quorum size of each phase.
+///
+/// Agreement only requires every phase-1 quorum to intersect every phase-2 quorum (Howard, Malkhi & Spiegelman,
+/// "Flexible Paxos", 2016, section 3), so the sum of the sizes must exceed the number of acceptors.
 @usableFromInline
 struct QuorumSizes: Hashable, Sendable {
     /// Promises that a proposer needs.
@@ -10,15 +11,15 @@ struct QuorumSizes: Hashable, Sendable {
     /// Acceptances that a value needs.
     @usableFromInline let phase2: Int
 
-    /// Sizes that may not meet, for planted faults.
+    /// Creates quorums that needn't intersect, for planted faults.
     init(unchecked phase1: Int, _ phase2: Int) {
         self.phase1 = phase1
         self.phase2 = phase2
     }
 
-    /// The sizes for so many acceptors; zero stands for what follows from the other, and both for majorities.
+    /// Validates the sizes; a zero size is derived from the other, and two zeros mean majorities.
     ///
-    /// - Throws: ``OptionError/invalidValue(option:value:valid:)`` where the quorums wouldn't meet or can't be had.
+    /// - Throws: ``OptionError/invalidValue(option:value:valid:)`` if the quorums are out of range or don't intersect.
     init(phase1: Int, phase2: Int, acceptors: Int) throws(OptionError) {
         let majority = acceptors / 2 + 1
         switch (phase1, phase2) {
@@ -42,7 +43,7 @@ struct QuorumSizes: Hashable, Sendable {
         }
     }
 
-    /// How many acceptors may be gone while there are quorums for both phases among the others.
+    /// The number of acceptors that may fail while both phases keep a quorum.
     func tolerated(of acceptors: Int) -> Int { acceptors - max(phase1, phase2) }
 }
 
@@ -64,6 +65,6 @@ struct QuorumOptions: SystemOptions {
         try QuorumSizes(phase1: phase1, phase2: phase2, acceptors: nodes)
     }
 
-    /// How many nodes may be gone; none where ``sizes(nodes:)`` refuses their number.
+    /// The number of failures tolerated, or 0 if ``sizes(nodes:)`` throws.
     func tolerated(nodes: Int) -> Int { (try? sizes(nodes: nodes))?.tolerated(of: nodes) ?? 0 }
 }

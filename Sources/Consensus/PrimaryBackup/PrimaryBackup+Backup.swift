@@ -38,7 +38,7 @@ extension PrimaryBackup {
         if epoch > promised {
             follow(epoch, at: now, effects: &effects)
         } else {
-            // There is one primary an epoch: a second one isn't listened to.
+            // An epoch has only one primary, so ignore a second one.
             guard role != .primary else { return false }
             role = .backup
         }
@@ -47,10 +47,10 @@ extension PrimaryBackup {
         return true
     }
 
-    /// Answers the turn's updates with one message, which leaves when everything it vouches for is durable.
+    /// Acknowledges all updates of this pass in one message, sent once the entries are durable.
     ///
-    /// A new round is answered at once where that would have to wait for a sync: that this node still follows needs no
-    /// disk, and reads wait for it.
+    /// If that needs a sync, a new round is also answered immediately. Reads are waiting for it, and confirming the
+    /// primary needs no disk write.
     @inlinable
     mutating func acknowledge(effects: inout Effects<Self>) {
         acknowledgement.isOwed = false
@@ -77,7 +77,7 @@ extension PrimaryBackup {
         effects.send(.updateAnswer(answer), to: primary, after: ticket)
     }
 
-    /// The primary's log doesn't hold any more what this node lacks: it fetches the primary's snapshot.
+    /// Fetches the primary's snapshot because the entries that this node needs have been compacted.
     mutating func offered(
         _ mark: SnapshotMark, _ epoch: ViewEpoch, from: NodeID, at now: Now, effects: inout Effects<Self>
     ) {
@@ -85,12 +85,12 @@ extension PrimaryBackup {
         if mark.index > replica.commitIndex {
             replica.snapshots.beginFetch(from: from, at: now, effects: &effects)
         } else {
-            // What it contains was committed, and so was everything through the own commit index.
+            // The snapshot covers only entries that this node has already committed.
             acknowledgement.owe(mark.index)
         }
     }
 
-    /// Puts the primary's snapshot in the place of the state once it is durable.
+    /// Installs the primary's snapshot once it is durable.
     @usableFromInline
     mutating func snapshotPersisted(through ticket: Ticket, effects: inout Effects<Self>) {
         if let snapshot = replica.snapshotPersisted(through: ticket, effects: &effects) {
@@ -103,7 +103,7 @@ extension PrimaryBackup {
         }
     }
 
-    /// Takes over what was found on disk.
+    /// Restores the state from disk.
     mutating func start(_ recovery: Recovery, at now: Now, effects: inout Effects<Self>) {
         election.random = SeededGenerator(seed: recovery.seed)
         do {

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-// How a silent primary is replaced: first a question that disturbs no other node, then the promises of a majority.
+// Failover: a candidate first probes without disrupting other nodes, then collects promises from a majority.
 extension PrimaryBackup {
     mutating func failoverTimerFired(at now: Now, effects: inout Effects<Self>) {
         guard role != .primary, election.isOver(at: now, effects: &effects) else { return }
@@ -18,7 +18,7 @@ extension PrimaryBackup {
         ask(at: now, effects: &effects)
     }
 
-    /// Asks which nodes would follow, and with what log: a node that was cut off can't disturb the others that way.
+    /// Probes which nodes would follow and how long their logs are, so that a partitioned node can't disrupt others.
     private mutating func ask(at now: Now, effects: inout Effects<Self>) {
         role = .asking
         requestPromises(at: now, effects: &effects)
@@ -26,7 +26,7 @@ extension PrimaryBackup {
         evaluate(at: now, effects: &effects)
     }
 
-    /// Begins an epoch with the promise to itself, and asks for the others'; the own one counts once it is durable.
+    /// Starts an epoch and requests promises; the candidate's own promise counts once it is durable.
     private mutating func campaign(at now: Now, effects: inout Effects<Self>) {
         role = .candidate
         promised = nextEpoch
@@ -53,15 +53,16 @@ extension PrimaryBackup {
         return ViewEpoch(lowest + (UInt64(place) + count - lowest % count) % count)
     }
 
-    /// What this node has promised and holds.
+    /// Reports this node's promised epoch, accepted view and log end.
     private func promise(for epoch: ViewEpoch, isProbe: Bool) -> ViewPromise {
         ViewPromise(
             epoch: epoch, isProbe: isProbe, promised: promised, view: accepted,
             end: LogEnd(epoch: replica.log.lastTerm, index: replica.log.lastIndex))
     }
 
-    /// Whether this node is the primary, or has heard from a current one within the shortest timeout. One that restarted
-    /// counts as having heard at its start, since it may have promised a lease before.
+    /// Whether this node is the primary or has heard from it within the shortest timeout.
+    ///
+    /// A restart counts as contact, because the node may have granted a lease before it crashed.
     private func isLoyal(at now: Now) -> Bool { role == .primary || election.hasHeardLately(at: now) }
 
     /// A candidate's request.
@@ -95,7 +96,7 @@ extension PrimaryBackup {
         evaluate(at: now, effects: &effects)
     }
 
-    /// Once a majority has answered: goes on if no better candidate is among them, or else tells the better one.
+    /// Once a majority has replied, proceeds if this node is the best candidate, or nominates the best one.
     private mutating func evaluate(at now: Now, effects: inout Effects<Self>) {
         guard promises[place] != nil, promises.count(where: { $0 != nil }) >= majority else { return }
         guard let best = bestCandidate() else { return }
@@ -107,8 +108,9 @@ extension PrimaryBackup {
         effects.send(.nomination, to: nodes[best])
     }
 
-    /// Of the members of the newest view that any node has accepted, the one whose log is ahead; this node if none is
-    /// ahead of it; nil when no member has answered.
+    /// The member of the newest accepted view with the most up-to-date log, or nil if no member has replied.
+    ///
+    /// This node wins ties.
     private func bestCandidate() -> Int? {
         let view = newestView
         var best: (place: Int, end: LogEnd)?
@@ -125,7 +127,7 @@ extension PrimaryBackup {
         }
     }
 
-    /// Becomes the primary of the promised epoch. An entry without content brings the others' logs into line.
+    /// Becomes the primary of the promised epoch and appends a no-op to reconcile the other logs.
     private mutating func takeOffice(at now: Now, effects: inout Effects<Self>) {
         let (former, last) = (newestView, replica.log.lastIndex)
         predecessor = former.number.epoch == .zero ? nil : owner(of: former.number.epoch)
@@ -147,8 +149,9 @@ extension PrimaryBackup {
         heartbeat(at: now, effects: &effects)
     }
 
-    /// A promise that came after office was taken: the node is complete all the same if it was in the last view. Which
-    /// view that was is known from the majority's answers.
+    /// Handles a promise that arrives after this node became primary.
+    ///
+    /// The sender still counts as complete if it was in the last view, which is known from the majority's replies.
     private mutating func welcome(_ message: ViewPromise, from position: Int) {
         guard !message.isProbe, message.epoch == promised, message.promised == promised, view == nil, proposed == nil,
             newestView.members.contains(peers[position].place)
@@ -157,7 +160,7 @@ extension PrimaryBackup {
         peers[position].isEligible = true
     }
 
-    /// Follows an epoch that is later than the promised one; whether its primary holds office isn't known yet.
+    /// Promises a later epoch, whose primary may not be elected yet.
     mutating func follow(_ epoch: ViewEpoch, at now: Now, effects: inout Effects<Self>) {
         promised = epoch
         highestEpoch = max(highestEpoch, epoch)
@@ -169,7 +172,7 @@ extension PrimaryBackup {
         replica.leader = nil
     }
 
-    /// Another epoch is promised somewhere: this primary's is over there. It stands again at once, in a later epoch.
+    /// Handles a report of a later epoch; a primary steps down and immediately runs for election again.
     mutating func outbid(by epoch: ViewEpoch, at now: Now, effects: inout Effects<Self>) {
         guard epoch > promised else { return }
         highestEpoch = max(highestEpoch, epoch)
@@ -179,7 +182,6 @@ extension PrimaryBackup {
         ask(at: now, effects: &effects)
     }
 
-    /// Ceases to be primary.
     mutating func stepDown(at now: Now, effects: inout Effects<Self>) {
         role = .backup
         (view, proposed) = (nil, nil)
@@ -189,7 +191,7 @@ extension PrimaryBackup {
         election.restart(at: now, effects: &effects)
     }
 
-    /// Promise and view, before anything is said that depends on them.
+    /// Persists the promise and the view; dependent messages wait for the write.
     mutating func writeHardState(effects: inout Effects<Self>) {
         hardStateTicket = effects.writeHardState(hardState.encoded())
         awaitsHardState = true
@@ -209,13 +211,13 @@ extension PrimaryBackup {
     }
 }
 
-/// What a node must not forget beside its log.
+/// A node's durable state, apart from its log.
 struct PrimaryBackupHardState: Hashable, Sendable {
     /// The latest epoch that it promised.
     var promised: ViewEpoch
     /// The latest view that it accepted.
     var view: View
-    /// Whether it has lost an earlier state.
+    /// Whether it has lost its disk.
     var isReplacement: Bool
 }
 

@@ -2,29 +2,28 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// Another node as the primary knows it: a backup, or one that is to become a backup.
+/// The primary's state for a current or prospective backup.
 @usableFromInline
 struct Backup: Sendable {
     @usableFromInline let id: NodeID
     /// Its place in the order of all nodes.
     @usableFromInline let place: Int
-    /// How far its log is, and how entries are sent to it.
     @usableFromInline var progress: Progress
-    /// When it last held all that was there, or more than before.
+    /// When it last made progress or was fully caught up.
     @usableFromInline var progressAt = UInt64(0)
-    /// Whether its word counts; not known before it has answered.
+    /// Whether it may count towards quorums and views; false until it has replied.
     @usableFromInline var isEligible = false
     /// Whether it has lost its disk since the epoch began, or before.
     @usableFromInline var isReplacement = false
     /// The latest view of the epoch that it is known to have accepted.
     var acceptedChange = UInt64(0)
-    /// Whether the primary waits for it no more, against the rules.
+    /// Whether the primary has stopped waiting for it, which only a planted fault causes.
     @usableFromInline var isGivenUp = false
 }
 
-// The primary: requests, updates for the other nodes, and what may be acknowledged.
+// The primary: serving requests, replicating and committing.
 extension PrimaryBackup {
-    /// A client's request: a command goes into the log, a read is answered from memory once that is right.
+    /// Appends a command to the log, or answers a read from memory once that is safe.
     @inlinable
     mutating func accept(_ request: Request, _ token: RequestToken, at now: Now, effects: inout Effects<Self>) {
         guard role == .primary else { return replica.redirect(token, effects: &effects) }
@@ -33,13 +32,13 @@ extension PrimaryBackup {
         if options.batchEntries == 1 { ship(at: now, effects: &effects) }
     }
 
-    /// Sends every node what it lacks and may be sent now, and the current round to each that hasn't got it.
+    /// Sends each node as many missing entries as its window allows, and the current round if it is new.
     @inlinable
     mutating func ship(at now: Now, effects: inout Effects<Self>) {
         if replica.reads.isRoundDue, mayServeReads { beginRound(at: now) }
-        // An asynchronous primary ships what it has answered; a synchronous one writes in parallel with its backups.
+        // An asynchronous primary ships entries after replying; a synchronous one writes in parallel with its backups.
         let last = options.isSynchronous ? replica.log.lastIndex : replica.durable.index
-        // Nodes that are equally far share one array of entries.
+        // Nodes at the same position share one array of entries.
         var first = LogIndex.zero
         var entries = ContiguousArray<LogRecord>()
         for position in peers.indices {
@@ -63,8 +62,7 @@ extension PrimaryBackup {
         if peers.isEmpty { confirmRounds(at: now, effects: &effects) }
     }
 
-    /// Whether the number of entries under way to a node is bounded, not that of messages: backups of an asynchronous
-    /// primary answer heartbeats only.
+    /// Whether flow control counts entries instead of messages, because asynchronous backups answer only heartbeats.
     @inlinable
     func isStreaming(to position: Int) -> Bool {
         !options.isSynchronous && peers[position].progress.mode == .replicate
@@ -77,7 +75,7 @@ extension PrimaryBackup {
             ? shippedEntries(position) < options.maximumShippedEntries : peers[position].progress.isReady
     }
 
-    /// Entries that have left for a node and aren't known to be there.
+    /// The number of entries sent to a node but not acknowledged.
     @inlinable
     func shippedEntries(_ position: Int) -> UInt64 {
         peers[position].progress.next.rawValue &- peers[position].progress.match.rawValue &- 1
@@ -120,7 +118,7 @@ extension PrimaryBackup {
     mutating func handle(_ message: UpdateAnswer, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard role == .primary, message.epoch == promised, let position = position(of: from) else { return }
         if message.isEligible {
-            // From before it lost its disk: it doesn't hold that any more.
+            // Ignore a stale reply from before the node lost its disk.
             guard !peers[position].isReplacement else { return }
             peers[position].progress.contact = now.monotonic
             peers[position].isEligible = true
@@ -131,7 +129,7 @@ extension PrimaryBackup {
         case .matched(let match): matched(position, match, at: now, effects: &effects)
         case .conflict(let previous, let epoch, let index):
             peers[position].progressAt = now.monotonic
-            // It has lost its disk once more, while it was being put together.
+            // The node lost its disk again while catching up.
             if !message.isEligible, index <= peers[position].progress.match { return replaced(position) }
             peers[position].progress.backtrack(previous, epoch, index, in: replica.log)
         }
@@ -141,7 +139,7 @@ extension PrimaryBackup {
         }
     }
 
-    /// A node has lost its disk: what it was known to hold it holds no longer, and its word doesn't count.
+    /// Resets the progress of a node that lost its disk and excludes it from quorums.
     @usableFromInline
     mutating func replaced(_ position: Int) {
         peers[position].isReplacement = true
@@ -153,7 +151,7 @@ extension PrimaryBackup {
     /// A node's log agrees through an index, durably.
     @inlinable
     mutating func matched(_ position: Int, _ match: LogIndex, at now: Now, effects: inout Effects<Self>) {
-        // No node can hold more than was sent: such an answer is another cluster's.
+        // A reply for entries that were never sent must come from another cluster.
         guard match <= replica.log.lastIndex else { return }
         let isMore = peers[position].progress.matched(match, base: replica.log.baseIndex)
         if isMore || match == replica.log.lastIndex { peers[position].progressAt = now.monotonic }
@@ -162,7 +160,7 @@ extension PrimaryBackup {
         if view == nil, proposed == nil { reviewMembership(at: now, effects: &effects) }
     }
 
-    /// Commits what all members hold durably, and answers for what may be acknowledged.
+    /// Commits the entries that are durable on all members and replies to clients.
     @inlinable
     mutating func advance(effects: inout Effects<Self>) {
         guard let view else { return }
@@ -171,8 +169,9 @@ extension PrimaryBackup {
         apply(effects: &effects)
     }
 
-    /// The last index that all members of the view in force, and of the one that is proposed, hold durably: while a view
-    /// is being agreed, each of the two may turn out to be the one that a later primary comes from.
+    /// The last index that is durable on all members of both the current and the proposed view.
+    ///
+    /// During a view change, the next primary could come from either.
     @inlinable
     func heldByAll(_ view: View) -> LogIndex {
         var held = replica.durable.index
@@ -186,8 +185,7 @@ extension PrimaryBackup {
         return held
     }
 
-    /// Applies everything that may be acknowledged: what is committed, and at an asynchronous primary what only its own disk
-    /// has.
+    /// Applies the committed entries and, on an asynchronous primary, all locally durable ones.
     @inlinable
     mutating func apply(effects: inout Effects<Self>) {
         guard rebuilding == nil else { return }
@@ -196,7 +194,7 @@ extension PrimaryBackup {
         replica.apply(through: last, effects: &effects)
     }
 
-    /// Shows every node that the primary lives; the round that this begins renews the lease.
+    /// Sends a heartbeat round, which also renews the lease.
     mutating func heartbeat(at now: Now, effects: inout Effects<Self>) {
         guard role == .primary else { return }
         guard hasMajorityContact(at: now) else { return stepDown(at: now, effects: &effects) }
@@ -205,7 +203,7 @@ extension PrimaryBackup {
         for position in peers.indices {
             peers[position].progress.isProbing = false
             peers[position].isGivenUp = isGivenUp(peers[position], at: now)
-            // All that is under way to it may be lost, and no answer can say so: what precedes it is compacted away.
+            // Messages in flight may be lost, and no reply can reveal that once the preceding entry is compacted.
             if peers[position].progress.mode != .probe, peers[position].progress.next <= replica.log.baseIndex {
                 offerSnapshot(to: position, effects: &effects)
             }
@@ -232,11 +230,10 @@ extension PrimaryBackup {
         replica.read(request, token, isLeased: options.reads == .lease && holdsLease(at: now), effects: &effects)
     }
 
-    /// Whether a majority has promised to help no other node into office until later than now.
+    /// Whether the primary holds a valid lease from a majority.
     ///
-    /// Every node of that majority refuses its promise for the timeout after it *received* a heartbeat of the round,
-    /// hence for as long after the round was *sent*; the lease ends a tenth earlier, for clocks that run at different
-    /// rates.
+    /// Each node refuses promises for the timeout after *receiving* the round, hence at least that long after it was
+    /// *sent*. The lease is 10% shorter to allow for clock drift.
     @inlinable
     func holdsLease(at now: Now) -> Bool {
         mayServeReads && replica.reads.isLeased(for: options.leaseDuration, at: now)
@@ -244,8 +241,7 @@ extension PrimaryBackup {
 
     /// Begins a round of heartbeats: it confirms the reads that wait.
     ///
-    /// What is acknowledged by now is applied by now, so that the state at the time of the confirmation is as new as the
-    /// reads demand.
+    /// All acknowledged writes are already applied, so the state is recent enough when the round is confirmed.
     @inlinable
     mutating func beginRound(at now: Now) {
         replica.reads.beginRound(at: now.monotonic, mayServe: mayServeReads)

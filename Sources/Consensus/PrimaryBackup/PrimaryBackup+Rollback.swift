@@ -9,10 +9,10 @@ struct Rebuilding<Machine: StateMachine>: Sendable {
     var assembler = SnapshotAssembler<Machine>()
 }
 
-// An asynchronous primary applies what may still be lost. That is in no snapshot, and the node takes it back when another
-// primary's entries have its place.
+// An asynchronous primary applies entries that may still be lost. They are kept out of snapshots, and rolled back if
+// another primary overwrites them.
 extension PrimaryBackup {
-    /// Begins a snapshot of what is applied, as soon as that is committed.
+    /// Starts a snapshot of the applied state as soon as all of it is committed.
     @usableFromInline
     mutating func beginSnapshot(at now: Now, effects: inout Effects<Self>) {
         guard replica.snapshots.writer.isIdle, rebuilding == nil else { return }
@@ -22,12 +22,11 @@ extension PrimaryBackup {
         if isCommitted { replica.snapshots.begin(state.machine, at: state.mark, now: now, effects: &effects) }
     }
 
-    /// Whether entries that this node had applied have given way to others.
+    /// Whether applied entries have been overwritten.
     @inlinable
     var hasLostApplied: Bool { rebuilding == nil && replica.log.tag(at: replica.lastApplied) != replica.appliedTag }
 
-    /// Goes back to a state that contains committed entries only: the stored snapshot's, or the empty one, with what
-    /// the log holds beyond.
+    /// Rebuilds the state from the stored snapshot, if any, and the committed entries after it.
     @usableFromInline
     mutating func rollBack(effects: inout Effects<Self>) {
         replica.machine = Machine()
@@ -38,7 +37,7 @@ extension PrimaryBackup {
         if rebuilding == nil { apply(effects: &effects) } else { readBack(effects: &effects) }
     }
 
-    /// Names the reading to the disk, which reads for peers by their numbers.
+    /// The transfer ID for local snapshot reads; reads for a peer use that peer's ID.
     var ownTransfer: UInt64 { UInt64(replica.id.rawValue) }
 
     private func readBack(effects: inout Effects<Self>) {

@@ -3,7 +3,7 @@ import Replication
 
 // How a view is agreed: the primary proposes it, and a majority of all nodes accepts it durably (Paxos's phase 2).
 extension PrimaryBackup {
-    /// Proposes the next view where the membership should change, and sends the latest one to each node that hasn't got it.
+    /// Proposes a view if the membership should change, or resends the latest view to nodes that lack it.
     @usableFromInline
     mutating func reviewMembership(at now: Now, effects: inout Effects<Self>) {
         if proposed == nil, let members = desiredMembers(at: now), members != view?.members {
@@ -24,8 +24,7 @@ extension PrimaryBackup {
         for peer in peers { effects.send(.viewProposal(accepted), to: peer.id) }
     }
 
-    /// The nodes that should be in the view: its members but for silent ones, and those that have caught up with them; nil
-    /// when that would be too few.
+    /// The current members, minus unresponsive ones, plus nodes that have caught up; nil if there are too few.
     private func desiredMembers(at now: Now) -> NodeSet? {
         let least = options.copies == .majority ? majority : 1
         var members = view?.members ?? complete
@@ -36,7 +35,7 @@ extension PrimaryBackup {
         return rest.count >= least ? rest : members
     }
 
-    /// Whether a node has neither held all there was nor gained anything for the length of a timeout.
+    /// Whether a node has been neither caught up nor making progress for a whole timeout.
     private func isSilent(_ peer: Backup, at now: Now) -> Bool { peer.progressAt + options.timeout <= now.monotonic }
 
     private func hasCaughtUp(_ peer: Backup, at now: Now) -> Bool {

@@ -2,15 +2,15 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What a node is at the moment.
+/// A node's current role.
 public enum PrimaryBackupRole: UInt8, Sendable {
-    /// Takes updates from a primary, or waits for one; members of the view and others alike.
+    /// Receives updates from a primary or waits for one, whether or not it is in the view.
     case backup
     /// Asks whether it could become primary.
     case asking
     /// Asks for promises.
     case candidate
-    /// The primary of its epoch, in office once its first view is agreed.
+    /// The primary of its epoch, active once its first view is agreed.
     case primary
 }
 
@@ -34,12 +34,12 @@ public enum PrimaryBackupRole: UInt8, Sendable {
 /// asynchronous write costs 2 delays, N−1 messages and 1 sync: the primary answers and then ships, and backups answer the
 /// heartbeats only.
 ///
-/// Which node may be primary is agreed, because silence can't be told from a partition: with such failures a primary-backup
-/// service needs more than 2f nodes for f faults (Budhiraja, Marzullo, Schneider & Toueg, "The primary-backup approach",
-/// 1993). A *view* is a number, a primary and members; it is proposed by the primary of an *epoch* and in force once a
-/// majority of *all* nodes has accepted it durably. A primary has the promises of a majority to follow no earlier epoch.
-/// Views are PacificA's configurations (Lin et al. 2008) and Kafka's in-sync replica sets, with the configuration manager
-/// spread over the nodes themselves, as in Viewstamped Replication (Oki & Liskov 1988):
+/// Choosing the primary needs agreement, because a crash can't be distinguished from a partition. Tolerating f such
+/// faults takes more than 2f nodes (Budhiraja, Marzullo, Schneider & Toueg, "The primary-backup approach", 1993). A
+/// *view* consists of a number, a primary and members. The primary of an *epoch* proposes it, and it is in force once a
+/// majority of *all* nodes has durably accepted it. A majority has promised the primary to follow no earlier epoch.
+/// Views correspond to PacificA's configurations (Lin et al. 2008) and Kafka's in-sync replica sets, but the nodes
+/// themselves act as the configuration manager, as in Viewstamped Replication (Oki & Liskov 1988):
 ///
 ///     silence ─▶ ask ── PromiseRequest, ViewPromise ─▶ campaign ── PromiseRequest, ViewPromise ─▶ takeOffice
 ///             ─▶ propose ── View, ViewNumber ─▶ installView        (PrimaryBackup+Failover, PrimaryBackup+Views)
@@ -51,38 +51,37 @@ public enum PrimaryBackupRole: UInt8, Sendable {
 /// 2. Within an epoch a view follows another one only when that one is in force. A smaller view loses members: the rest
 ///    are complete. A larger one gains nodes that hold everything through the commit index and the start of the epoch,
 ///    and by (1) everything acknowledged from the proposal on.
-/// 3. A candidate of a later epoch E takes the newest view W among those that a majority has accepted. A view in force
-///    was accepted by a majority, so W isn't older than any that was in force before these promises; and a node that
-///    promised E answers no earlier epoch any more. The candidate must be in W: it held, when it promised E itself, all
-///    that was or will be acknowledged in earlier epochs, because no such write is acknowledged without its word. So do
-///    the other members of W that promised E. They are the first members of its view; others join by (2).
+/// 3. A candidate for a later epoch E takes the newest view W reported by a majority. Every view in force was accepted
+///    by a majority, so W is at least as new as any that was in force before these promises, and a node that promised E
+///    rejects earlier epochs. The candidate must be in W. No write of an earlier epoch is acknowledged without its
+///    reply, so it held all such writes, past or future, when it promised E. So did the other members of W that
+///    promised E. They form its first view; others join by (2).
 /// 4. A log loses entries only to the log of a later epoch's primary, which is complete by (3).
 ///
-/// A view smaller than the last needs agreement *before* a write is acknowledged without the silent member: otherwise
-/// that member could be elected by a majority that knows of no smaller view. With `copies=majority` a view is never
-/// smaller than a majority, so that every majority has a node in it; with `copies=one` it may shrink to the primary, which
-/// then no node can replace. With two nodes a majority is both: there is no failover.
+/// A smaller view must be agreed *before* a write is acknowledged without the silent member. Otherwise a majority that
+/// doesn't know the smaller view could elect that member. With `copies=majority`, a view is at least a majority and so
+/// intersects every majority. With `copies=one`, it may shrink to the primary, which then can't be replaced. Two nodes
+/// can't fail over, since a majority needs both.
 ///
-/// **Reads** are answered by the primary from memory, once it knows that no node has replaced it since: a later epoch
-/// needs the promises of a majority, so the word of a majority that it still follows is enough. That word is asked for
-/// by a round of heartbeats, or was given ahead for the time of a lease.
+/// **Reads** are served from the primary's memory once it knows that it hasn't been replaced. A later epoch needs
+/// promises from a majority, so confirmation by a majority is enough. The primary gets it from a heartbeat round, or in
+/// advance as a lease.
 ///
-/// In the asynchronous form (1) holds for what is *committed* (held by all members), not for what is acknowledged: a
-/// failover loses what only the old primary had, though the candidate with the longest log among a majority takes over.
-/// The old primary finds its entries in conflict when it returns, takes them back, and rebuilds its state
-/// (PrimaryBackup+Rollback).
+/// In asynchronous mode, (1) holds only for *committed* writes (held by all members), not for all acknowledged ones.
+/// The candidate with the longest log in a majority takes over, but writes that only the old primary had are lost. When
+/// the old primary returns, it removes its conflicting entries and rebuilds its state (PrimaryBackup+Rollback).
 public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
-    /// Between nodes.
+    /// The messages between nodes.
     public typealias Message = PrimaryBackupMessage
-    /// From clients.
+    /// The requests from clients.
     public typealias Request = Machine.Request
-    /// To clients.
+    /// The replies to clients.
     public typealias Response = Machine.Response
 
     @usableFromInline let options: PrimaryBackupOptions
     /// All nodes in the order of their numbers.
     @usableFromInline let nodes: ContiguousArray<NodeID>
-    /// The own place among them.
+    /// This node's position in `nodes`.
     let place: Int
 
     // What must not be forgotten, beside the log.
@@ -90,25 +89,25 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
     @usableFromInline var promised = ViewEpoch.zero
     /// The latest view that it accepted.
     var accepted: View
-    /// Whether it has lost its disk once, and with it what it promised: its word doesn't count any more.
+    /// Whether the node ever lost its disk and its promises, which excludes it from quorums.
     @usableFromInline var isReplacement = false
-    /// The ticket of the last hard state written: what is said in an epoch waits until the promise is durable.
+    /// The ticket of the last hard state write; an epoch's messages wait until its promise is durable.
     @usableFromInline var hardStateTicket = Ticket.none
     @usableFromInline var awaitsHardState = false
 
-    /// What it is at the moment.
     @usableFromInline var role = PrimaryBackupRole.backup
-    /// The log, whose entries are tagged with their epochs, and the state machine; the primary, once known; clients and
-    /// snapshots. What all members of a view hold durably is committed.
+    /// The log (tagged with epochs), state machine, current primary, clients and snapshots.
+    ///
+    /// An entry is committed once it is durable on all members of a view.
     @usableFromInline var replica: Replica<Machine, EntryLog>
 
     // Failover.
     @usableFromInline var election: ElectionTimer
     /// The highest epoch seen anywhere.
     var highestEpoch = ViewEpoch.zero
-    /// What the nodes answered to the question or request under way, by place.
+    /// The replies to the current probe or promise request, by node position.
     var promises: ContiguousArray<ViewPromise?>
-    /// Whether a better candidate was told to stand.
+    /// Whether a better candidate was nominated.
     var hasNominated = false
 
     // As a backup.
@@ -119,13 +118,13 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
     @usableFromInline var peers: ContiguousArray<Backup>
     /// The primary before this one, if there was one.
     var predecessor: NodeID?
-    /// The view in force, of the own epoch.
+    /// The view in force in this primary's epoch.
     @usableFromInline var view: View?
     /// The view that is proposed and not in force yet.
     @usableFromInline var proposed: View?
     /// The nodes that have accepted the proposed view, by place.
     var acceptedBy = NodeSet()
-    /// The nodes that are known to hold all that was ever acknowledged, until the epoch's first view is in force.
+    /// The nodes known to hold every acknowledged write; used until the epoch's first view is in force.
     var complete = NodeSet()
 
     // What an asynchronous primary applies before it is committed.
@@ -134,7 +133,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
     /// The state is being rebuilt, because entries that it contained are lost.
     @usableFromInline var rebuilding: Rebuilding<Machine>?
 
-    /// A node as it is before its start.
+    /// Creates a node that hasn't started yet.
     ///
     /// - Parameter members: all nodes, this one included.
     public init(id: NodeID, members: [NodeID], options: PrimaryBackupOptions = PrimaryBackupOptions()) {
@@ -156,7 +155,9 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
             })
     }
 
-    /// Handles one input. Inlined, so that the caller's input needn't be put together and taken apart.
+    /// Handles one input.
+    ///
+    /// Inlining avoids constructing and destructuring the `Input` value.
     @inlinable
     @inline(__always)
     public mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
@@ -209,7 +210,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
         }
     }
 
-    /// Sends what the turn has collected.
+    /// Sends the messages batched during this pass.
     @inlinable
     mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         let isMoreDurable = replica.noteWritten(through: effects.lastTicket)
@@ -230,14 +231,13 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
         if replica.snapshots.isPending { snapshotPersisted(through: ticket, effects: &effects) }
     }
 
-    /// The position of another node in `peers`; nil for a stranger.
+    /// The position of a node in `peers`, or nil if it is unknown.
     @inlinable
     func position(of peer: NodeID) -> Int? {
         for position in peers.indices where peers[position].id == peer { return position }
         return nil
     }
 
-    /// How many nodes are a majority of all.
     @inlinable
     var majority: Int { nodes.count / 2 + 1 }
 
@@ -247,7 +247,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
         nodes[Int(truncatingIfNeeded: epoch.rawValue % UInt64(nodes.count))]
     }
 
-    /// Role, epoch, view and how far the log is.
+    /// The role, epoch, view and log indices.
     public var status: NodeStatus {
         let name =
             switch role {
@@ -264,10 +264,10 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
     }
 }
 
-/// The timers of a node, beside its replica's.
+/// The node's timers, in addition to its replica's.
 enum PrimaryBackupTimer {
-    /// No word from a primary for too long.
+    /// Fires when the primary has been silent for too long.
     static let failover = ElectionTimer.name
-    /// The primary shows that it lives.
+    /// Triggers the primary's next heartbeat.
     static let heartbeat = TimerID(2)
 }

@@ -6,7 +6,7 @@ import Replication
 struct OnePrimaryPerView: Invariant {
     typealias Node = PrimaryBackup<KeyValueStore>
 
-    /// The primary of each epoch, over the whole run: one that has crashed since counts too.
+    /// The primary of each epoch in the run, including nodes that have since crashed.
     private var primaries: [ViewEpoch: NodeID] = [:]
     /// The epoch in which each node was last primary.
     private var lastServed = GrowingArray(of: ViewEpoch.zero)
@@ -16,7 +16,6 @@ struct OnePrimaryPerView: Invariant {
 
     var name: String { "one-primary-per-view" }
 
-    /// Looks at the node that took a step.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         let number = nodes[changed].accepted.number
         if number != lastAccepted[changed] {
@@ -37,24 +36,24 @@ struct OnePrimaryPerView: Invariant {
     }
 }
 
-/// What a primary commits, every member of its view holds; and it keeps it, over crashes too.
+/// Every member of a view holds all entries committed in that view, even after a crash.
 struct CommittedIsHeldByMembers: Invariant {
     typealias Node = PrimaryBackup<KeyValueStore>
 
     /// The epoch of each committed entry, from index 1.
     private var committed: [ViewEpoch] = []
-    /// How far each node's commit index was looked at.
+    /// The last commit index checked for each node.
     private var looked = GrowingArray(of: LogIndex.zero)
-    /// Through where each node must hold the committed entries.
+    /// The last committed index that each node must hold.
     private var required = GrowingArray(of: LogIndex.zero)
     private var truncations = GrowingArray(of: UInt64(0))
     private var incarnations = GrowingArray(of: UInt64(0))
 
     var name: String { "committed-is-held-by-members" }
 
-    /// Looks at what the node that took a step has newly committed, and at what it should hold.
+    /// Checks the changed node's log and its newly committed entries.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
-        // One that has lost its disk holds nothing any more, and isn't relied on.
+        // A node that lost its disk is exempt, since the protocol no longer relies on it.
         if nodes[changed].isReplacement { return nil }
         if nodes.incarnation(changed) != incarnations[changed]
             || nodes[changed].replica.log.truncations != truncations[changed]
@@ -89,7 +88,7 @@ struct CommittedIsHeldByMembers: Invariant {
         return nil
     }
 
-    /// A committed entry that a node should hold and doesn't; nothing can be said of one that is down.
+    /// Reports a committed entry that is missing from a running node.
     private func lacking(_ nodes: NodeStates<Node>, _ node: Int, from: LogIndex, through last: LogIndex) -> String? {
         guard nodes.isUp(node) else { return nil }
         var index = max(from, nodes[node].replica.log.baseIndex).next
@@ -104,7 +103,7 @@ struct CommittedIsHeldByMembers: Invariant {
     }
 }
 
-/// A node never forgets a durable promise or view: neither goes back, not even over a crash.
+/// A node's durable promise and view never regress, even across a crash.
 struct PromisesAreKept: Invariant {
     typealias Node = PrimaryBackup<KeyValueStore>
 
@@ -113,10 +112,9 @@ struct PromisesAreKept: Invariant {
 
     var name: String { "promises-are-kept" }
 
-    /// Looks at the node that took a step.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         let (promised, accepted) = (nodes[changed].promised, nodes[changed].accepted.number)
-        // One that has lost its disk has lost its promises, and knows it.
+        // A node that lost its disk knows that its promises are gone.
         if nodes[changed].isReplacement { return nil }
         if promised < promises[changed] {
             return "node \(changed) promised epoch \(promises[changed]) and now knows of \(promised)"

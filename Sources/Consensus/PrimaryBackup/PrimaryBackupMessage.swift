@@ -2,21 +2,21 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What the nodes of a primary-backup cluster say to each other.
+/// The messages between the nodes of a primary-backup cluster.
 public enum PrimaryBackupMessage: Hashable, Sendable {
     /// A node asks for the promise to follow its epoch, or whether it would get it.
     case promiseRequest(PromiseRequest)
     /// The answer to it.
     case promise(ViewPromise)
-    /// The receiver has the better log: it should stand itself.
+    /// Asks the receiver to run for primary because it has the better log.
     case nomination
-    /// A primary asks to agree to a view.
+    /// A primary proposes a view.
     case viewProposal(View)
     /// The view of this number is accepted.
     case viewAcceptance(ViewNumber)
     /// A primary's epoch is over: a later one is promised.
     case outbid(ViewEpoch)
-    /// A primary sends entries, or shows that it lives.
+    /// A primary sends entries or a heartbeat.
     case update(Update)
     /// The answer to it.
     case updateAnswer(UpdateAnswer)
@@ -66,12 +66,13 @@ extension PrimaryBackupMessage: SnapshotMessages {
     }
 }
 
-/// A node asks for the promise to follow its epoch (Paxos's phase 1, Viewstamped Replication's StartViewChange), or,
-/// before it disturbs the others, whether it would get it.
+/// Requests a promise to follow an epoch (Paxos's phase 1, Viewstamped Replication's StartViewChange).
+///
+/// A probe only asks whether the promise would be given.
 public struct PromiseRequest: Hashable, Sendable {
     /// The epoch that it would begin.
     public var epoch: ViewEpoch
-    /// Whether it is only asking.
+    /// Whether this is only a probe.
     public var isProbe: Bool
 }
 
@@ -86,13 +87,13 @@ extension PromiseRequest: WireCodable {
     }
 }
 
-/// A node's promise to refuse everything of epochs before the asked one, with what it holds (DoViewChange).
+/// A node's promise to reject earlier epochs, with its view and log end (DoViewChange).
 public struct ViewPromise: Hashable, Sendable {
     /// The epoch that was asked for.
     public var epoch: ViewEpoch
     /// Whether it answers a probe: nothing is promised.
     public var isProbe: Bool
-    /// The epoch that is promised; higher than the asked one, it is a refusal.
+    /// The node's promised epoch; the request was refused if this is higher than `epoch`.
     public var promised: ViewEpoch
     /// The latest view that the node has accepted.
     public var view: View
@@ -116,7 +117,7 @@ extension ViewPromise: WireCodable {
     }
 }
 
-/// Where a log ends. Of two logs the one whose last entry is of the later epoch is ahead; of one epoch, the longer.
+/// The position of a log's last entry, ordered by epoch and then by index.
 public struct LogEnd: Hashable, Comparable, Sendable {
     /// The last entry's epoch.
     public var epoch: ViewEpoch
@@ -129,7 +130,7 @@ public struct LogEnd: Hashable, Comparable, Sendable {
     }
 }
 
-/// A primary's entries for another node, or none: a heartbeat.
+/// A primary's entries for another node, or a heartbeat if there are none.
 public struct Update: Hashable, Sendable {
     /// The primary's epoch.
     public var epoch: ViewEpoch
@@ -139,14 +140,14 @@ public struct Update: Hashable, Sendable {
     public var previousEpoch: ViewEpoch
     /// Everything through here is held by all members of the view.
     public var commitIndex: LogIndex
-    /// The primary's latest round of heartbeats, by which it knows that it still is the primary.
+    /// The primary's latest heartbeat round, used to confirm that it is still primary.
     public var round: UInt64
-    /// Whether it is to be answered; an asynchronous primary's entries mostly aren't.
+    /// Whether the receiver must reply; usually false for an asynchronous primary's entries.
     public var wantsAnswer: Bool
     /// The entries, without gaps from `previousIndex` + 1 on.
     public var entries: ContiguousArray<LogRecord>
 
-    /// A message of its parts.
+    /// Creates a message.
     @inlinable
     public init(
         epoch: ViewEpoch, previousIndex: LogIndex, previousEpoch: ViewEpoch, commitIndex: LogIndex, round: UInt64,
@@ -191,14 +192,14 @@ extension Update: WireCodable {
 public struct UpdateAnswer: Hashable, Sendable {
     /// The epoch that was answered.
     public var epoch: ViewEpoch
-    /// The latest round that the node heard of; 0 from one whose word doesn't count.
+    /// The latest round that the node received, or 0 if it is ineligible.
     public var round: UInt64
     /// Whether the node may be a member: it remembers all that it promised.
     public var isEligible: Bool
-    /// What became of the entries. Where the logs agree, that much is durable.
+    /// The result of merging the entries; a matched prefix is durable.
     public var outcome: LogAgreement
 
-    /// A message of its parts.
+    /// Creates a message.
     @inlinable
     public init(epoch: ViewEpoch, round: UInt64, isEligible: Bool, outcome: LogAgreement) {
         self.epoch = epoch

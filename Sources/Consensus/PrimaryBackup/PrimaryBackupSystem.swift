@@ -3,16 +3,15 @@ import ProtocolKit
 import Replication
 import Verification
 
-/// Primary-backup replication under a key-value store: the catalogue's entry.
+/// The catalogue entry for a key-value store with primary-backup replication.
 public struct PrimaryBackupSystem: ClusterSystem {
     /// A node of the key-value store.
     public typealias Node = PrimaryBackup<KeyValueStore>
     /// A client that follows redirects.
     public typealias Client = KeyValueClient<Node>
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = KeyValueService
 
-    /// What every node is set to.
     let options: PrimaryBackupOptions
 
     /// Name, source and options.
@@ -28,23 +27,25 @@ public struct PrimaryBackupSystem: ClusterSystem {
         self.options = try PrimaryBackupOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// A node before its start.
+    /// Creates a node that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         PrimaryBackup(id: id, members: members, options: options)
     }
 
-    /// As the option `sessions` says.
+    /// Whether the `sessions` option is on.
     public var hasSessions: Bool { options.hasSessions }
 
-    /// How far a node has applied, unless it is putting its state together.
+    /// A node's applied index and state digest, or nil while it rebuilds its state.
     public static func replicaState(of node: Node) -> ReplicaState? {
         node.rebuilding == nil ? node.replica.state : nil
     }
 
-    /// A synchronous write (Alsberg & Day 1976, n-host resiliency): request, update, answer, reply; N−1 messages each
-    /// way; all disks sync at once. An asynchronous one: request and reply around the primary's sync; then N−1 updates,
-    /// which no node answers. A read asks all nodes in a round and needs a majority's answers, or, under a lease, costs
-    /// the client's two messages only. A single node has no one to ask.
+    /// The theoretical costs.
+    ///
+    /// A synchronous write (Alsberg & Day 1976, n-host resiliency) takes request, update, answer and reply, with N−1
+    /// messages each way and all disks syncing in parallel. An asynchronous write takes the request, the primary's sync
+    /// and the reply, followed by N−1 unacknowledged updates. A read sends a round to all nodes and waits for a
+    /// majority. Under a lease or on a single node, it costs only the client's two messages.
     public func costs(nodes: Int) -> [OperationCost] {
         let others = nodes - 1
         return KeyValueService.kinds.map { kind in
@@ -61,10 +62,10 @@ public struct PrimaryBackupSystem: ClusterSystem {
         }
     }
 
-    /// A minority may fail: the others make the next view. None where a view may be one node.
+    /// Tolerates the failure of a minority, or no failures if a view may shrink to one node.
     ///
-    /// A node that has lost its disk is given everything again by the primary. It is a copy then and no more: it is in no
-    /// view and isn't asked for promises, for it can't know what it had promised.
+    /// The primary restores a node that lost its disk, but only as a passive copy. The node joins no view and gives no
+    /// promises, because it has forgotten its earlier ones.
     public func faultModel(nodes: Int) -> FaultModel {
         FaultModel(
             tolerated: options.copies == .majority ? (nodes - 1) / 2 : 0,
@@ -76,7 +77,7 @@ public struct PrimaryBackupSystem: ClusterSystem {
         .rareForReplicatedLogs(seed: seed)
     }
 
-    /// What views promise, and what a log promises within them.
+    /// The safety properties of views and logs.
     public static var invariants: [InvariantCheck<Node>] {
         [
             InvariantCheck(OnePrimaryPerView()), InvariantCheck(PromisesAreKept()),
@@ -99,7 +100,7 @@ public enum PrimaryBackupMode: String, Sendable, CaseIterable {
 public enum PrimaryBackupReads: String, Sendable, CaseIterable {
     /// One round of heartbeats, answered by a majority of all nodes, confirms it for all reads that wait.
     case round
-    /// A majority has promised to help no other node into office for a while.
+    /// A majority has promised not to elect another primary for a limited time.
     case lease
 }
 
@@ -111,26 +112,24 @@ public enum PrimaryBackupCopies: String, Sendable, CaseIterable {
     case one
 }
 
-/// What a node of a primary-backup cluster is set to.
+/// The options of a primary-backup node.
 public struct PrimaryBackupOptions: SystemOptions {
-    /// What it has in common with other replicas.
     @usableFromInline var replica: ReplicaOptions
     @usableFromInline var mode: PrimaryBackupMode
     @usableFromInline var reads: PrimaryBackupReads
     var copies: PrimaryBackupCopies
     @usableFromInline var batchEntries: Int
-    /// About the most payload bytes in one update; a larger entry goes alone.
+    /// The approximate payload limit of an update; a larger entry is sent alone.
     @usableFromInline var batchBytes = 1 << 20
     @usableFromInline var window: Int
-    /// The most entries under way to a backup of an asynchronous primary, whose backups answer heartbeats only.
+    /// The maximum number of entries in flight to an asynchronous backup, which answers only heartbeats.
     @usableFromInline var maximumShippedEntries = UInt64(1 << 16)
-    /// How long a primary is silent before a backup wants to replace it, at least, in nanoseconds; and how long a
-    /// backup is silent before its primary goes on without it.
+    /// The minimum silence before a primary is replaced or a backup is dropped, in nanoseconds.
     @usableFromInline var timeout: UInt64
     var hasSessions: Bool
     @usableFromInline var mutation: PrimaryBackupMutation?
 
-    /// Declares the options and takes the user's choice of them.
+    /// Declares the options and reads their values.
     public init(_ options: inout OptionReader) {
         mode = options.choice(
             "mode", default: .synchronous,
@@ -161,12 +160,12 @@ public struct PrimaryBackupOptions: SystemOptions {
     /// Nanoseconds between heartbeats.
     var heartbeatInterval: UInt64 { timeout / 6 }
 
-    /// How long a lease lasts: what the timeout leaves after clocks that differ by a tenth.
+    /// The lease duration: the timeout minus 10% for clock drift.
     @inlinable
     var leaseDuration: UInt64 { timeout - timeout / 10 }
 }
 
-/// Rules that can be left out, for tests of the checkers.
+/// Planted faults that each disable one rule, to test the checkers.
 public enum PrimaryBackupMutation: String, PlantedFault {
     /// A synchronous primary answers once its own disk has the entry.
     case acknowledgeBeforeBackups =
@@ -179,14 +178,14 @@ public enum PrimaryBackupMutation: String, PlantedFault {
     case viewNotPersisted = "view-not-persisted: a view is durable before it is accepted"
     /// A backup takes updates of epochs before the one that it promised.
     case noViewCheck = "no-view-check: a backup refuses updates of epochs before the one that it promised"
-    /// Of the candidates the one with the shortest log wins.
+    /// The candidate with the shortest log wins.
     case shortestLogWins = "shortest-log-wins: of the candidates the one with the longest log becomes primary"
     /// A node outside the newest view may become primary.
     case staleCandidate = "stale-candidate: only a member of the newest view becomes primary"
     /// A node becomes a member before it holds what was acknowledged.
     case admitUnsynchronised =
         "admit-unsynchronised: a node holds all that was acknowledged before it becomes a member"
-    /// A node that takes itself for the primary answers reads at once.
+    /// A node that believes it is the primary answers reads immediately.
     case readWithoutCheck =
         "read-without-check: a primary knows that it still is the primary before it answers a read"
     /// A lease runs from the receipt of the answers.
@@ -200,7 +199,7 @@ public enum PrimaryBackupMutation: String, PlantedFault {
     case readOvertakesWrite = "read-overtakes-write: a read sees the writes that its connection sent before it"
 }
 
-// The rules as the protocol asks for them, each unless it is left out.
+// The rules that planted faults disable.
 extension PrimaryBackup {
     @inlinable
     func leavesOut(_ rule: PrimaryBackupMutation) -> Bool { options.mutation == rule }
@@ -214,7 +213,7 @@ extension PrimaryBackup {
         leavesOut(.dropWithoutViewChange) && peer.progressAt + options.timeout / 2 <= now.monotonic
     }
 
-    /// What is written before a promise is given or a view accepted.
+    /// The state to persist before giving a promise or accepting a view.
     var hardState: PrimaryBackupHardState {
         PrimaryBackupHardState(
             promised: leavesOut(.promiseNotPersisted) ? .zero : promised,
@@ -234,8 +233,10 @@ extension PrimaryBackup {
         view.members.contains(candidate) || leavesOut(.staleCandidate)
     }
 
-    /// Whether a node holds everything that was acknowledged: through the commit index, and, because what former
-    /// primaries acknowledged may lie beyond, through the start of the epoch.
+    /// Whether a node holds every acknowledged write.
+    ///
+    /// It must match through both the commit index and the start of the epoch, since earlier primaries may have
+    /// acknowledged entries beyond the commit index.
     func isComplete(_ peer: Backup) -> Bool {
         peer.progress.match >= max(replica.commitIndex, replica.leadershipStart) || leavesOut(.admitUnsynchronised)
     }
@@ -245,11 +246,11 @@ extension PrimaryBackup {
     @inlinable
     var mayServeReads: Bool { view != nil && (replica.mayServeReads || leavesOut(.readBeforeCaughtUp)) }
 
-    /// When a lease begins instead of the sending of its heartbeats.
+    /// Overrides the start of the lease, for a planted fault.
     @inlinable
     func leaseStart(at now: Now) -> UInt64? { leavesOut(.leaseFromReply) ? now.monotonic : nil }
 
-    /// Whether what a backup holds through an index is durable.
+    /// Whether the backup's log is durable through an index.
     @inlinable
     func mayAcknowledge(_ match: LogIndex) -> Bool { match <= replica.durable.index || leavesOut(.skipSync) }
 }

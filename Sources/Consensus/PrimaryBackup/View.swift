@@ -2,11 +2,12 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// A primary's time in office: entries are tagged with it. Which node may begin an epoch follows from its number.
+/// A primary's term, which tags its entries.
+///
+/// The number determines which node may start the epoch.
 public typealias ViewEpoch = Term
 
-/// A view's number: the primary's epoch, and within it which change of the membership (Kafka's leader epoch and
-/// partition epoch).
+/// Identifies a view by epoch and membership change, like Kafka's leader epoch and partition epoch.
 public struct ViewNumber: Hashable, Comparable, Sendable {
     /// The epoch, in which there is one primary at most.
     public var epoch: ViewEpoch
@@ -31,15 +32,15 @@ public struct View: Hashable, Sendable {
     /// The primary and its backups, by their places in the order of all nodes.
     public var members: NodeSet
 
-    /// What a cluster of so many nodes begins with: all are members, and none is primary.
+    /// The initial view of `count` nodes, in which all are members and none is primary.
     static func first(of count: Int) -> View {
         View(number: ViewNumber(epoch: .zero, change: 0), members: NodeSet(rawValue: .max >> UInt64(64 - count)))
     }
 
-    /// Whether it has members only that a cluster of so many nodes has.
+    /// Whether all members exist in a cluster of `count` nodes.
     func isAmong(_ count: Int) -> Bool { members.isSubset(of: Self.first(of: count).members) }
 
-    /// The members as people read them: `0,2`.
+    /// The members formatted for display, such as `0,2`.
     var memberList: String { (0..<64).filter(members.contains).map(String.init).joined(separator: ",") }
 }
 

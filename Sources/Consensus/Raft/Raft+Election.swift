@@ -6,12 +6,12 @@ import Replication
 extension Raft {
     mutating func electionTimerFired(at now: Now, effects: inout Effects<Self>) {
         guard role != .leader, election.isOver(at: now, effects: &effects) else { return }
-        // A voter that isn't in the latest configuration campaigns, too, until it knows that to be committed: perhaps no other
-        // server has it in the log, and then no other can win (thesis, section 4.2.2).
+        // A removed voter keeps campaigning until it knows that its removal is committed. It may be the only server
+        // with that entry, in which case no other can win (thesis, section 4.2.2).
         guard configurations.hasVoter(replica.id, disk: disk) else {
-            // A non-voter never campaigns. It forgets its leader, because the leader may have been removed too. And a learner
-            // may have been removed by a leader that fell before it said so: it asks, and the answer is what it lacks of the
-            // log.
+            // A non-voter never campaigns. It forgets its leader, because the leader may have been removed too. A
+            // learner may have missed its own removal if the leader failed, so it sends a pre-vote to make the new
+            // leader send the missing entries.
             replica.leader = nil
             election.restart(at: now, effects: &effects)
             guard configurations.latest.contains(replica.id) else { return }
@@ -51,8 +51,9 @@ extension Raft {
             term: currentTerm, isPreVote: false, isTakingOver: isTakingOver, toAll: isAgain, effects: &effects)
     }
 
-    /// Asks the voters; all servers if those didn't answer, for the configuration known here may be one that no server is in
-    /// any more, and then the leader must hear of it.
+    /// Sends vote requests to the voters, or to all servers on a retry.
+    ///
+    /// The local configuration may be completely outdated, and the request must still reach the leader.
     private func sendVoteRequests(
         term: Term, isPreVote: Bool, isTakingOver: Bool = false, toAll: Bool, effects: inout Effects<Self>
     ) {
@@ -67,10 +68,11 @@ extension Raft {
     /// A candidate's request.
     mutating func handle(_ message: RequestVote, from position: Int, at now: Now, effects: inout Effects<Self>) {
         let candidate = peers[position].id
-        // One that has left the cluster and wasn't told: the log says so.
+        // The candidate doesn't know that it was removed. Replicating the log to it tells it so.
         if role == .leader, !peers[position].isMember { peers[position].isDeparting = true }
-        // Within the shortest election timeout of hearing from a leader neither term nor vote moves: a lease relies on
-        // it, and a server that was cut off can't disturb the others. A leader that hands over gives its lease up.
+        // Ignore candidates for the shortest election timeout after hearing from a leader. Leases depend on this, and
+        // it keeps a partitioned server from disrupting the others. A leader gives up its lease when it transfers
+        // leadership.
         guard message.isTakingOver || !isLoyal(at: now) else { return }
         let isUpToDate =
             (message.lastLogTerm, message.lastLogIndex) >= (replica.log.lastTerm, replica.log.lastIndex)
@@ -96,11 +98,12 @@ extension Raft {
         effects.send(.voteResponse(response), to: candidate, after: hardStateTicket)
     }
 
-    /// Whether this server leads, or has heard from a current leader within the shortest election timeout. One that
-    /// restarted counts as having heard at its start, since it may have promised a lease before.
+    /// Whether this server is the leader or has heard from it within the shortest election timeout.
     ///
-    /// Without check-quorum no server is loyal, as in the paper, unless leases need it: a leader that is heard and can't hear
-    /// would never step down, and the others would be loyal to it for ever.
+    /// A restart counts as contact, because the server may have granted a lease before it crashed.
+    ///
+    /// Without check-quorum, stickiness is off, as in the paper, unless leases need it. Otherwise a leader that can
+    /// send but not receive would never step down or be replaced.
     private func isLoyal(at now: Now) -> Bool {
         guard options.checksQuorum || options.reads == .lease else { return false }
         return role == .leader || election.hasHeardLately(at: now) && !leavesOut(.voteWithoutStickiness)
@@ -132,7 +135,7 @@ extension Raft {
         if hasVotes { lead(at: now, effects: &effects) }
     }
 
-    /// Becomes the leader of the current term; an entry without content commits what came before (thesis, 6.4).
+    /// Becomes leader and appends a no-op to commit earlier entries (thesis, 6.4).
     private mutating func lead(at now: Now, effects: inout Effects<Self>) {
         let last = replica.log.lastIndex
         role = .leader
@@ -168,7 +171,6 @@ extension Raft {
         replica.leader = nil
     }
 
-    /// Ceases to lead.
     mutating func stepDown(at now: Now, effects: inout Effects<Self>) {
         role = .follower
         effects.count(.leaderSteppedDown)
@@ -178,14 +180,14 @@ extension Raft {
         election.restart(at: now, effects: &effects)
     }
 
-    /// Term and vote, before anything is said that depends on them.
+    /// Persists the term and vote; dependent messages wait for the write.
     mutating func writeHardState(effects: inout Effects<Self>) {
         let vote = leavesOut(.voteTwice) ? nil : votedFor
         hardStateTicket = effects.writeHardState(RaftHardState(term: currentTerm, vote: vote, disk: disk).encoded())
     }
 }
 
-/// What a server must not forget beside its log: term and vote (figure 2), and which disk it has.
+/// A server's durable state apart from its log: term and vote (figure 2), and its disk number.
 struct RaftHardState: Hashable, Sendable {
     var term: Term
     var vote: NodeID?

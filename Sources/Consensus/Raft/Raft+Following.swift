@@ -33,7 +33,7 @@ extension Raft {
             return false
         }
         if term > currentTerm || role != .follower {
-            // There is one leader a term (section 5.2): a second one isn't listened to.
+            // A term has only one leader (section 5.2), so ignore a second one.
             guard role != .leader || term > currentTerm else { return false }
             follow(term, at: now, effects: &effects)
         }
@@ -53,10 +53,10 @@ extension Raft {
         effects.send(.appendResponse(response), to: leader, after: ticket)
     }
 
-    /// Answers the turn's AppendEntries with one message, which leaves when everything it vouches for is durable.
+    /// Acknowledges all AppendEntries of this pass in one message, sent once the entries are durable.
     ///
-    /// A new round is answered at once where that would have to wait for a sync: that this server still follows needs
-    /// no disk, and reads wait for it.
+    /// If that needs a sync, a new round is also answered immediately. Reads are waiting for it, and confirming the
+    /// leader needs no disk write.
     @inlinable
     mutating func acknowledge(effects: inout Effects<Self>) {
         acknowledgement.isOwed = false
@@ -73,19 +73,20 @@ extension Raft {
         acknowledgement.answeredRound = round
     }
 
-    /// The leader's log doesn't hold any more what this server lacks. Unlike in figure 13 the server fetches the snapshot's
-    /// parts itself, so that the leader keeps no state of it.
+    /// Fetches the leader's snapshot because the entries that this server needs have been compacted.
+    ///
+    /// Unlike in figure 13, the follower pulls the parts, so the leader keeps no transfer state.
     mutating func handle(_ message: InstallSnapshot, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard heeds(message.term, of: from, at: now, effects: &effects) else { return }
         if message.mark.index > replica.commitIndex {
             replica.snapshots.beginFetch(from: from, at: now, effects: &effects)
         } else {
-            // What it contains was committed, and so was everything through the own commit index.
+            // The snapshot covers only entries that this server has already committed.
             acknowledgement.owe(message.mark.index)
         }
     }
 
-    /// Puts the leader's snapshot in the place of the state once it is durable.
+    /// Installs the leader's snapshot once it is durable.
     @usableFromInline
     mutating func snapshotPersisted(through ticket: Ticket, effects: inout Effects<Self>) {
         guard let snapshot = replica.snapshotPersisted(through: ticket, effects: &effects) else { return }
@@ -103,7 +104,7 @@ extension Raft {
         if role == .follower { acknowledgement.owe(snapshot.mark.index) }
     }
 
-    /// Takes over what was found on disk.
+    /// Restores the state from disk.
     mutating func start(_ recovery: Recovery, at now: Now, effects: inout Effects<Self>) {
         election.random = SeededGenerator(seed: recovery.seed)
         if isNewServer(recovery) {

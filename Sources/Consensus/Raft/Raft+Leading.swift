@@ -4,25 +4,25 @@ import Replication
 
 // The leader: requests, AppendEntries and the commit rule (sections 5.3 and 5.4.2; thesis, section 10.2).
 extension Raft {
-    /// A client's request: a command goes into the log, a read where the option says.
+    /// Appends a command to the log, or serves a read according to the `reads` option.
     @inlinable
     mutating func accept(
         _ request: Machine.Request, _ token: RequestToken, at now: Now, effects: inout Effects<Self>
     ) {
         guard role == .leader else { return replica.redirect(token, effects: &effects) }
         if options.reads != .log, request.isRead { return read(request, token, at: now, effects: &effects) }
-        // The server that takes over must have the whole log, which would have no end (thesis, section 3.10).
+        // Stop appending so that the transfer target can catch up (thesis, section 3.10).
         guard handover == nil else { return effects.reply(.refusal(.noLeader), to: token) }
         replica.append(command: request, of: token, tag: currentTerm.rawValue, at: now, effects: &effects)
         if options.batchEntries == 1 { replicate(at: now, effects: &effects) }
     }
 
-    /// Sends every follower what it lacks and may be sent now, and the current round to each that hasn't got it.
+    /// Sends each follower as many missing entries as its window allows, and the current round if it is new.
     @inlinable
     mutating func replicate(at now: Now, effects: inout Effects<Self>) {
         if replica.reads.isRoundDue, replica.mayServeReads { beginRound(at: now) }
         let last = options.isParallel ? replica.log.lastIndex : replica.durable.index
-        // Followers that are equally far share one array of entries.
+        // Followers at the same position share one array of entries.
         var first = LogIndex.zero
         var entries = ContiguousArray<LogRecord>()
         for position in peers.indices where peers[position].isFollowing {
@@ -63,7 +63,7 @@ extension Raft {
         }
     }
 
-    /// Tells a follower whose next entry is compacted away to take over the leader's snapshot (section 7).
+    /// Offers the leader's snapshot to a follower whose next entry has been compacted (section 7).
     @usableFromInline
     mutating func installSnapshot(at position: Int, effects: inout Effects<Self>) {
         guard let mark = replica.snapshots.stored else { return }
@@ -84,7 +84,7 @@ extension Raft {
         peers[position].progress.contact = now.monotonic
         switch message.outcome {
         case .matched(let match):
-            // No follower can hold more than was sent: such an answer is another cluster's.
+            // A reply for entries that were never sent must come from another cluster.
             guard match <= replica.log.lastIndex else { return }
             if peers[position].progress.matched(match, base: replica.log.baseIndex) {
                 advanceCommitIndex(effects: &effects)
@@ -99,7 +99,7 @@ extension Raft {
         }
     }
 
-    /// Commits what a quorum holds durably, if it ends with an entry of the own term.
+    /// Commits through the highest index that is durable on a quorum, if that entry is from the current term.
     @inlinable
     mutating func advanceCommitIndex(effects: inout Effects<Self>) {
         let match = committableMatch
@@ -132,7 +132,7 @@ extension Raft {
         if configurations.hasUncommitted { configurations.commit(through: index) }
     }
 
-    /// Shows every follower that the leader lives; the round that this begins renews the lease.
+    /// Sends a heartbeat round, which also renews the lease.
     mutating func heartbeat(at now: Now, effects: inout Effects<Self>) {
         guard role == .leader else { return }
         if options.checksQuorum, !hasQuorumContact(at: now) { return stepDown(at: now, effects: &effects) }
@@ -140,7 +140,7 @@ extension Raft {
         beginRound(at: now)
         for position in peers.indices {
             peers[position].progress.isProbing = false
-            // All that is under way to it may be lost, and no answer can say so: what precedes it is compacted away.
+            // Messages in flight may be lost, and no reply can reveal that once the preceding entry is compacted.
             if peers[position].isFollowing, peers[position].progress.mode != .probe,
                 peers[position].progress.next <= replica.log.baseIndex
             {
@@ -159,7 +159,7 @@ extension Raft {
     }
 }
 
-// Reads that a quorum confirms, or a lease (thesis, section 6.4).
+// Read-index and lease reads (thesis, section 6.4).
 extension Raft {
     @inlinable
     mutating func read(
@@ -171,18 +171,18 @@ extension Raft {
         replica.read(request, token, isLeased: options.reads == .lease && holdsLease(at: now), effects: &effects)
     }
 
-    /// Whether a quorum has promised to elect no other server until later than now.
+    /// Whether the leader holds a valid lease from a quorum.
     ///
-    /// Every follower in that quorum refuses its vote for the shortest election timeout after it *received* a heartbeat
-    /// of the round, hence for as long after the round was *sent*; the lease ends a tenth earlier, for clocks that run
-    /// at different rates.
+    /// Each follower refuses votes for the shortest election timeout after *receiving* the round, hence at least that
+    /// long after it was *sent*. The lease is 10% shorter to allow for clock drift.
     @inlinable
     func holdsLease(at now: Now) -> Bool {
         replica.mayServeReads && !isLeaseForbidden && replica.reads.isLeased(for: options.leaseDuration, at: now)
     }
 
-    /// Begins a round of heartbeats: it confirms the reads that wait, at the index that is committed now. The index need not
-    /// be noted, because the leader applies at once what it commits.
+    /// Starts a heartbeat round to confirm the waiting reads.
+    ///
+    /// No read index is stored, because the leader applies entries as it commits them.
     @inlinable
     mutating func beginRound(at now: Now) {
         replica.reads.beginRound(at: now.monotonic, mayServe: replica.mayServeReads)

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What a server knows of another one.
+/// The state that a server keeps for another server.
 @usableFromInline
 struct Peer: Sendable {
     @usableFromInline let id: NodeID
@@ -10,11 +10,11 @@ struct Peer: Sendable {
     @usableFromInline var progress: Progress
     /// The peer's latest known disk. All other properties are about that disk.
     @usableFromInline private(set) var disk = DiskNumber.first
-    /// Where it counts in the configuration in force.
+    /// The majorities of the current configuration that it counts towards.
     @usableFromInline var voice: Voice = []
     /// Whether it is in the configuration in force.
     @usableFromInline var isMember = false
-    /// Whether it was, and may not know yet that it isn't any more.
+    /// Whether it was removed and may not know that yet.
     @usableFromInline var isDeparting = false
     var catchUp = CatchUp()
 
@@ -23,11 +23,11 @@ struct Peer: Sendable {
         self.progress = progress
     }
 
-    /// Whether it is to be sent anything.
+    /// Whether the leader replicates to it.
     @inlinable
     var isFollowing: Bool { isMember || isDeparting }
 
-    /// Takes note of a disk; one that is newer than the known one holds nothing.
+    /// Resets the peer's progress if `disk` is newer than the known disk.
     mutating func meet(_ disk: DiskNumber) {
         guard disk > self.disk else { return }
         self.disk = disk
@@ -38,8 +38,10 @@ struct Peer: Sendable {
     }
 }
 
-/// How quickly a server without a vote is catching up (thesis, section 4.2.1): in each round it is sent what the leader
-/// had at the round's start, and it has caught up once a round takes less than an election timeout.
+/// Tracks a non-voter's catch-up rounds (thesis, section 4.2.1).
+///
+/// Each round replicates the leader's log as of the round's start. The server has caught up once a round takes less
+/// than an election timeout.
 struct CatchUp: Sendable {
     private var target = LogIndex.zero
     private var since: UInt64?
@@ -59,9 +61,9 @@ struct CatchUp: Sendable {
     }
 }
 
-// Majorities, two of them while configurations overlap (section 6).
+// Quorums, which need two majorities in a joint configuration (section 6).
 extension Raft {
-    /// Whether the servers that pass a test, given by their positions in `peers`, and perhaps this one make a quorum.
+    /// Whether the peers selected by position, optionally with this server, form a quorum.
     @inlinable
     @inline(__always)
     func isQuorum(withSelf: Bool, _ isCounted: (Int) -> Bool) -> Bool {
@@ -75,7 +77,7 @@ extension Raft {
         return incoming >= incomingQuorum && outgoing >= outgoingQuorum
     }
 
-    /// Takes the configuration in force over into what is looked at in every turn.
+    /// Updates the cached quorum sizes and voting rights from the latest configuration.
     @usableFromInline
     mutating func configurationChanged() {
         let configuration = configurations.latest
@@ -94,7 +96,7 @@ extension Raft {
         isOwnQuorum = isQuorum(withSelf: true) { _ in false }
     }
 
-    /// What a peer counts for, with the disk that it is known to have.
+    /// Updates a peer's voting rights, given its latest known disk.
     private mutating func refreshVoice(of position: Int) {
         let (configuration, peer) = (configurations.latest, peers[position].id)
         let isCounted = countsLearners && configuration.learners.contains(peer)
@@ -120,10 +122,11 @@ extension Raft {
     }
 }
 
-// Membership change by joint consensus (section 6): the log's configurations and the leader's way from one to the next.
+// Membership changes by joint consensus (section 6).
 extension Raft {
-    /// Entries have come into the log. A configuration among them is in force from now on, committed or not; and one that is
-    /// no longer in the log gives way to the one before it.
+    /// Updates the configuration after merging entries.
+    ///
+    /// A new configuration takes effect immediately, committed or not. A truncated one reverts to its predecessor.
     @inlinable
     mutating func adoptConfigurations(_ entries: ContiguousArray<LogRecord>) {
         var isConcerned = configurations.hasUncommitted
@@ -138,7 +141,7 @@ extension Raft {
         var isChanged = configurations.truncate(to: replica.log)
         for record in entries
         where record.kind == EntryKind.configuration.rawValue && record.index > configurations.latestIndex {
-            // The wire lets only readable ones through.
+            // Configurations were validated when the message was decoded.
             guard let configuration = try? RaftConfiguration(decoding: record.payload) else { continue }
             configurations.append(configuration, at: record.index, of: record.tag)
             isChanged = true
@@ -153,8 +156,7 @@ extension Raft {
         configurationChanged()
     }
 
-    /// The leader has committed something in its term: the overlap ends once it is committed, and with C_new committed
-    /// the change is done.
+    /// Advances a membership change: appends C_new once C_old,new is committed, and finishes once C_new is.
     @usableFromInline
     mutating func settleMembership(effects: inout Effects<Self>) {
         guard replica.commitIndex >= configurations.latestIndex else { return }
@@ -170,8 +172,9 @@ extension Raft {
         mustLeave = ownVoice.isEmpty
     }
 
-    /// A leader that is not in C_new has led until C_new was committed, and then steps down (section 6). The voter
-    /// that has most of the log takes over at once instead of waiting for an election timeout.
+    /// Steps down after committing a C_new that excludes this leader (section 6).
+    ///
+    /// The most up-to-date voter takes over without waiting for an election timeout.
     @usableFromInline
     mutating func leave(at now: Now, effects: inout Effects<Self>) {
         mustLeave = false
@@ -180,12 +183,11 @@ extension Raft {
             effects.send(.timeoutNow(TimeoutNow(term: currentTerm)), to: peers[heir].id, after: hardStateTicket)
         }
         stepDown(at: now, effects: &effects)
-        // It isn't sent the log any more and won't learn what becomes of the entries after C_new.
+        // This server no longer receives the log, so it won't learn the outcome of the entries after C_new.
         for connection in replica.pending.removeAll() { effects.disconnect(connection) }
     }
 
-    /// A server that has left is told once more, when it has the configuration without it and that is committed: from then on
-    /// it knows that it isn't needed.
+    /// Sends a removed server a final heartbeat, so that it learns that its removal is committed.
     @usableFromInline
     mutating func bidFarewell(to position: Int, effects: inout Effects<Self>) {
         let last = configurations.latestIndex
@@ -194,8 +196,7 @@ extension Raft {
         peers[position].isDeparting = false
     }
 
-    /// Runs with every heartbeat: notes how far the non-voters have caught up, and readmits a voter that has lost its
-    /// disk once it has.
+    /// Tracks the non-voters' progress on every heartbeat, and readmits a wiped voter once it has caught up.
     mutating func tendMembership(at now: Now, effects: inout Effects<Self>) {
         for position in peers.indices where peers[position].isMember && peers[position].voice.isEmpty {
             peers[position].catchUp.note(
@@ -237,7 +238,7 @@ struct AdministrationError: Error {
     let reason: String
 }
 
-// What operators ask for.
+// Administrative requests.
 extension Raft {
     /// An administrative request.
     @usableFromInline
@@ -263,7 +264,7 @@ extension Raft {
     ) throws(AdministrationError) {
         let target = try self.target(of: request, at: now)
         guard handover == nil else { throw AdministrationError(reason: "the leadership is being handed over") }
-        // A leader doesn't know whether what it found in its log is committed until an entry of its own term is.
+        // A leader doesn't know which inherited entries are committed until it commits one of its own term.
         guard replica.mayServeReads && isSettled || leavesOut(.changeBeforeCommit) else {
             throw AdministrationError(reason: "another change of the membership is under way, try again")
         }

@@ -2,9 +2,9 @@ import ProtocolKit
 import Replication
 import Verification
 
-// What services need that stand on Raft and have options of their own.
+// Support for services that are built on Raft and have their own options.
 extension RaftOptions {
-    /// The usual options but for these.
+    /// Creates the default options with the given overrides.
     package init(replica: ReplicaOptions, electionTimeout: UInt64) {
         self.init()
         self.replica = replica
@@ -13,7 +13,7 @@ extension RaftOptions {
 }
 
 extension Raft {
-    /// How far the server has applied; nil for one that has no part in the cluster, as far as it knows.
+    /// The applied index and state digest, or nil if the server isn't in its latest configuration.
     package var replicaState: ReplicaState? {
         configurations.latest.contains(replica.id) ? replica.state : nil
     }

@@ -1,7 +1,7 @@
 import ProtocolKit
 import Replication
 
-/// A leadership that is being handed over (thesis, section 3.10).
+/// A leadership transfer in progress (thesis, section 3.10).
 @usableFromInline
 struct Handover: Sendable {
     let target: NodeID
@@ -13,8 +13,10 @@ struct Handover: Sendable {
 
 // Leadership transfer (thesis, section 3.10).
 extension Raft {
-    /// Begins to hand the leadership over: commands are refused until the target has the whole log and takes over, or
-    /// has had an election timeout for it. Reads go on, but not by lease.
+    /// Starts a leadership transfer.
+    ///
+    /// Commands are refused until the target catches up and takes over, or an election timeout passes. Reads continue,
+    /// but without leases.
     mutating func handOver(
         to node: NodeID, _ token: RequestToken, at now: Now, effects: inout Effects<Self>
     ) throws(AdministrationError) {
@@ -26,8 +28,8 @@ extension Raft {
             throw AdministrationError(reason: "another change of the cluster is under way, try again")
         }
         handover = Handover(target: node, token: token)
-        // A TimeoutNow may be late, and the server that heeds it overrides the promises that leases rest on. So there are
-        // none for the rest of the term, also if the transfer fails.
+        // A delayed TimeoutNow overrides the vote stickiness that leases depend on. Leases therefore stay disabled for
+        // the rest of the term, even if the transfer fails.
         isLeaseForbidden = !leavesOut(.transferKeepsLease)
         effects.setTimer(RaftTimer.handover, at: now.monotonic + options.electionTimeout)
     }
@@ -42,13 +44,13 @@ extension Raft {
         effects.send(.timeoutNow(TimeoutNow(term: currentTerm)), to: handover.target, after: hardStateTicket)
     }
 
-    /// The leader asks this server to take over: an election without delay, whatever others have promised it.
+    /// Starts an election immediately at the leader's request, overriding vote stickiness.
     mutating func handle(_ message: TimeoutNow, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard message.term == currentTerm, role == .follower, replica.leader == from, !ownVoice.isEmpty else { return }
         campaign(at: now, isTakingOver: true, effects: &effects)
     }
 
-    /// The time for taking over is up.
+    /// Fails a transfer that has timed out.
     mutating func handoverTimerFired(effects: inout Effects<Self>) {
         guard let handover else { return }
         self.handover = nil
@@ -58,7 +60,7 @@ extension Raft {
         effects.reply(.refusal(refusal), to: handover.token)
     }
 
-    /// The leader is known: the leadership went to the right server, or not.
+    /// Reports the outcome of a transfer once the new leader is known.
     @usableFromInline
     mutating func settleHandover(effects: inout Effects<Self>) {
         guard let handover else { return }

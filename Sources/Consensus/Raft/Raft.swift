@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What a server is at the moment (section 5.1 of the paper; pre-candidate: section 9.6 of the thesis).
+/// A server's current role (section 5.1 of the paper; pre-candidate: section 9.6 of the thesis).
 public enum RaftRole: UInt8, Sendable {
     /// Follows a leader, or waits for one.
     case follower
@@ -32,15 +32,15 @@ public enum RaftRole: UInt8, Sendable {
 ///       │◀────────────┤ commit: applies it                             │
 ///       │       reply ├── the next AppendEntries, or a heartbeat ─────▶│ commit: applies it
 ///
-/// It costs 4 message delays, 2(N−1) messages and 1 sync delay: leader and followers sync at the same time. Followers learn
-/// the commit index from the next AppendEntries, so that telling them costs nothing. Elections are in Raft+Election, changes of
-/// the cluster in Raft+Membership and Raft+Transfer. What replicated logs have in common is the ``Replica``'s.
+/// A write costs 4 message delays, 2(N−1) messages and 1 sync delay, since leader and followers sync in parallel. The
+/// commit index is piggybacked on the next AppendEntries. Elections are in Raft+Election, and cluster changes in
+/// Raft+Membership and Raft+Transfer. ``Replica`` provides the common log machinery.
 public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
-    /// Between servers.
+    /// The messages between servers.
     public typealias Message = RaftMessage
-    /// From clients.
+    /// The requests from clients.
     public typealias Request = RaftRequest<Machine.Request>
-    /// To clients.
+    /// The replies to clients.
     public typealias Response = Machine.Response
 
     // Figure 2: persistent state. The log is the replica's.
@@ -50,11 +50,10 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
     @usableFromInline var votedFor: NodeID?
     /// Which disk this server has.
     @usableFromInline var disk = DiskNumber.first
-    /// The ticket of the last hard state written: what is said in a term waits until the term is durable.
+    /// The ticket of the last hard state write; a term's messages wait until the term is durable.
     @usableFromInline var hardStateTicket = Ticket.none
 
     // Figure 2: volatile state.
-    /// What it is at the moment.
     @usableFromInline var role = RaftRole.follower
     /// log[], commitIndex, lastApplied and the state machine; the leader, once known; clients and snapshots.
     @usableFromInline package var replica: Replica<Machine, EntryLog>
@@ -66,7 +65,7 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
     @usableFromInline var election: ElectionTimer
     /// The votes received in this candidacy, a bit for each position in `peers`.
     @usableFromInline var votes = UInt64(0)
-    /// Whether the own vote is durable, before which it doesn't count.
+    /// Whether its vote for itself is durable and therefore counts.
     @usableFromInline var hasDurableVote = false
 
     // Following.
@@ -74,29 +73,29 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
 
     // Membership.
     @usableFromInline var configurations: ConfigurationHistory
-    /// How many make a majority of the configuration in force (of C_new), and of C_old while two overlap, else 0.
+    /// The majority sizes of C_new and C_old; the latter is 0 outside a joint configuration.
     @usableFromInline var incomingQuorum = Int.max
     @usableFromInline var outgoingQuorum = 0
-    /// Where this server counts.
+    /// The majorities that this server counts towards.
     @usableFromInline var ownVoice: Voice = []
     /// Whether this server alone is a quorum.
     @usableFromInline var isOwnQuorum = false
-    /// Whether the configuration in force is known to be committed and doesn't overlap with another.
+    /// Whether the current configuration is known to be committed and isn't joint.
     @usableFromInline var isSettled = true
     /// This server leads a configuration that it is not in, and the configuration is committed.
     @usableFromInline var mustLeave = false
     /// The request for a change of the membership that is under way.
     @usableFromInline var changeToken: RequestToken?
-    /// The leadership that is being handed over.
+    /// The leadership transfer in progress.
     @usableFromInline var handover: Handover?
-    /// No leases in this term: a follower was asked to take over, and may heed that late.
+    /// Whether leases are disabled for this term, because a TimeoutNow may still be in flight.
     @usableFromInline var isLeaseForbidden = false
 
-    /// A server as it is before its start.
+    /// Creates a server that hasn't started yet.
     ///
     /// - Parameters:
-    ///   - members: all nodes that may ever have a part, this one included; the first `options.voters` of them are the voters
-    ///     to begin with.
+    ///   - members: all nodes that may ever join, including this one; the first `options.voters` are the initial
+    ///     voters.
     ///   - machine: the state before the first command.
     public init(
         id: NodeID, members: [NodeID], options: RaftOptions = RaftOptions(), machine: Machine = Machine()
@@ -114,7 +113,9 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
         configurationChanged()
     }
 
-    /// Handles one input. Inlined, so that the caller's input needn't be put together and taken apart.
+    /// Handles one input.
+    ///
+    /// Inlining avoids constructing and destructuring the `Input` value.
     @inlinable
     @inline(__always)
     public mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
@@ -170,7 +171,7 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
         }
     }
 
-    /// Sends what the turn has collected.
+    /// Sends the messages batched during this pass.
     @inlinable
     mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         let isMoreDurable = replica.noteWritten(through: effects.lastTicket)
@@ -182,7 +183,7 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
         } else if acknowledgement.isOwed {
             acknowledge(effects: &effects)
         }
-        // The configuration in force belongs to a snapshot: the entries that made it are given up (thesis, section 4.3).
+        // The snapshot must include the configuration, whose entries will be discarded (thesis, section 4.3).
         if replica.snapshots.isDue {
             replica.beginSnapshot(header: configurations.committed.encoded(), at: now, effects: &effects)
         }
@@ -198,14 +199,14 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
         if replica.snapshots.isPending { snapshotPersisted(through: ticket, effects: &effects) }
     }
 
-    /// The place of a server in `peers`; nil for a stranger.
+    /// The position of a server in `peers`, or nil if it is unknown.
     @inlinable
     func position(of peer: NodeID) -> Int? {
         for position in peers.indices where peers[position].id == peer { return position }
         return nil
     }
 
-    /// Role, term and how far the log is.
+    /// The role, term, log indices and configuration.
     public var status: NodeStatus {
         let name =
             switch role {
@@ -229,10 +230,10 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
 
 /// The timers of a server, beside its replica's.
 enum RaftTimer {
-    /// No word from a leader for too long.
+    /// Fires when the leader has been silent for too long.
     static let election = ElectionTimer.name
-    /// The leader shows that it lives.
+    /// Triggers the leader's next heartbeat.
     static let heartbeat = TimerID(2)
-    /// The follower that was asked to take over has had time enough.
+    /// Aborts a leadership transfer that takes too long.
     static let handover = TimerID(4)
 }

@@ -28,14 +28,14 @@ public struct Voter: Hashable, Sendable, BitwiseCopyable {
     public let node: NodeID
     /// Its disk.
     public let disk: DiskNumber
-    /// A voter of its parts.
+    /// Creates a voter.
     public init(_ node: NodeID, _ disk: DiskNumber = .first) {
         self.node = node
         self.disk = disk
     }
 }
 
-/// In which majorities a server counts.
+/// The majorities that a server counts towards.
 @usableFromInline
 struct Voice: OptionSet, Hashable, Sendable, BitwiseCopyable {
     @usableFromInline let rawValue: UInt8
@@ -43,25 +43,25 @@ struct Voice: OptionSet, Hashable, Sendable, BitwiseCopyable {
     @inlinable
     init(rawValue: UInt8) { self.rawValue = rawValue }
 
-    /// That of the configuration, or of C_new while two overlap.
+    /// The majority of the current voters, or of C_new in a joint configuration.
     @inlinable static var incoming: Voice { Voice(rawValue: 1) }
-    /// That of C_old while two overlap.
+    /// The majority of C_old in a joint configuration.
     @inlinable static var outgoing: Voice { Voice(rawValue: 2) }
 }
 
 /// The voters and the learners of a cluster (section 6 of the paper; thesis, chapter 4).
 ///
-/// Between one set of voters and the next stands the joint configuration C_old,new, in which elections and commitment
-/// need a majority of each.
+/// A change of voters goes through the joint configuration C_old,new, in which elections and commitment need a majority
+/// of each set.
 public struct RaftConfiguration: Hashable, Sendable {
-    /// The voters by number; C_new while two configurations overlap.
+    /// The voters, sorted by node; C_new in a joint configuration.
     public var voters: [Voter]
-    /// C_old while two overlap, else none.
+    /// C_old in a joint configuration, otherwise empty.
     public var outgoing: [Voter] = []
     /// Servers that are sent the log and have no vote, by number.
     public var learners: [NodeID] = []
 
-    /// The first voters of a cluster.
+    /// Creates a configuration.
     public init(voters: [Voter], outgoing: [Voter] = [], learners: [NodeID] = []) {
         self.voters = voters
         self.outgoing = outgoing
@@ -71,10 +71,10 @@ public struct RaftConfiguration: Hashable, Sendable {
     /// No voters: the configuration of a server that has lost its disk.
     static let unknown = RaftConfiguration(voters: [])
 
-    /// Whether two configurations overlap.
+    /// Whether this is a joint configuration.
     public var isJoint: Bool { !outgoing.isEmpty }
 
-    /// Where a server with this disk counts.
+    /// The majorities that a server with this disk counts towards.
     func voice(of node: NodeID, disk: DiskNumber) -> Voice {
         var voice: Voice = []
         if voters.contains(Voter(node, disk)) { voice.insert(.incoming) }
@@ -87,17 +87,18 @@ public struct RaftConfiguration: Hashable, Sendable {
         learners.contains(node) || voter(node) != nil || outgoing.contains { $0.node == node }
     }
 
-    /// The voter of a number, of C_new where there are two.
+    /// The entry for a node in `voters`, ignoring C_old.
     func voter(_ node: NodeID) -> Voter? { voters.first { $0.node == node } }
 
-    /// The configuration that leads from this one to another: directly where the voters stay, else by the overlap.
+    /// The next step towards `target`: the target itself if the voters are unchanged, otherwise the joint
+    /// configuration.
     func leading(to target: RaftConfiguration) -> RaftConfiguration {
         var next = target
         if target.voters != voters { next.outgoing = voters }
         return next
     }
 
-    /// C_new alone, after the overlap.
+    /// C_new without C_old.
     var settled: RaftConfiguration { RaftConfiguration(voters: voters, learners: learners) }
 }
 
@@ -133,7 +134,7 @@ extension RaftConfiguration: WireCodable {
 
 /// The configurations that a server knows: the last that is committed, and those after it in its log.
 ///
-/// A server goes by the latest in its log, committed or not (section 6); truncation brings back the one before.
+/// A server uses the latest one in its log, committed or not (section 6); truncation restores the previous one.
 @usableFromInline
 struct ConfigurationHistory: Sendable {
     @usableFromInline
@@ -144,7 +145,7 @@ struct ConfigurationHistory: Sendable {
         let configuration: RaftConfiguration
     }
 
-    /// In the order of the log; the first is committed, or the one to begin with.
+    /// In log order; the first is the committed or initial configuration.
     @usableFromInline private(set) var entries: ContiguousArray<Entry>
 
     init(_ first: RaftConfiguration, at index: LogIndex = .zero) {
@@ -156,7 +157,7 @@ struct ConfigurationHistory: Sendable {
     var hasUncommitted: Bool { entries.count > 1 }
     /// The configuration in force.
     var latest: RaftConfiguration { entries[entries.count - 1].configuration }
-    /// Where it stands in the log.
+    /// The log index of the latest configuration.
     @usableFromInline
     var latestIndex: LogIndex { entries[entries.count - 1].index }
     /// The last that is known to be committed.
@@ -172,13 +173,13 @@ struct ConfigurationHistory: Sendable {
         entries.contains { !$0.configuration.voice(of: node, disk: disk).isEmpty }
     }
 
-    /// Forgets what came before the last one that is committed.
+    /// Drops the configurations before the last committed one.
     @usableFromInline
     mutating func commit(through index: LogIndex) {
         if let last = entries.lastIndex(where: { $0.index <= index }), last > 0 { entries.removeFirst(last) }
     }
 
-    /// Forgets those that aren't in the log any more. True when that brings another configuration into force.
+    /// Drops the configurations that are no longer in the log, and returns whether there were any.
     mutating func truncate(to log: EntryLog) -> Bool {
         let count = entries.count
         while hasUncommitted, log.tag(at: latestIndex) != entries[entries.count - 1].term { entries.removeLast() }

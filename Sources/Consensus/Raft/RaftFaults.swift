@@ -1,7 +1,7 @@
 import ProtocolKit
 import Replication
 
-/// Rules that can be left out, for tests of the checkers.
+/// Planted faults that each disable one rule, to test the checkers.
 public enum RaftMutation: String, PlantedFault {
     /// The vote isn't written to the hard state.
     case voteTwice = "vote-twice: a vote is durable before it is given (section 5.2)"
@@ -11,7 +11,7 @@ public enum RaftMutation: String, PlantedFault {
     case commitOldTerm = "commit-old-term: only entries of the own term are committed by counting (section 5.4.2)"
     /// The leader counts its own copy as a quorum.
     case acknowledgeBeforeQuorum = "ack-before-quorum: an entry is committed once a majority holds it (section 5.3)"
-    /// A server that takes itself for the leader answers reads at once.
+    /// A server that believes it is the leader answers reads immediately.
     case readWithoutLeaseCheck =
         "read-without-lease-check: leadership is confirmed before a read is answered (section 8)"
     /// A lease runs from the receipt of the acknowledgement.
@@ -31,16 +31,16 @@ public enum RaftMutation: String, PlantedFault {
         "vote-without-stickiness: no vote within an election timeout of a leader's word (thesis, section 6.4.1)"
     /// A leader goes on serving leases after it has asked another to take over.
     case transferKeepsLease = "transfer-keeps-lease: a leadership transfer ends the lease (thesis, section 6.4.1)"
-    /// While configurations overlap, a majority of the new one is enough.
+    /// In a joint configuration, a majority of C_new is enough.
     case jointOneMajority =
         "joint-one-majority: agreement needs a majority of both configurations while they overlap (section 6)"
     /// A learner's acknowledgement counts towards the majority of voters.
     case learnerCountsAsVoter =
         "learner-counts-as-voter: a learner doesn't count towards majorities (thesis, section 4.2.1)"
-    /// A change of the membership begins before the last one is committed, and before an entry of the own term is.
+    /// A membership change starts before the previous change and an entry of the current term are committed.
     case changeBeforeCommit =
         "change-before-commit: a change begins after the last one, and an entry of the own term, is committed"
-    /// A snapshot doesn't bring its configuration along.
+    /// A snapshot's configuration is ignored.
     case forgetConfiguration =
         "config-left-out-of-snapshot: a snapshot includes the latest configuration in it (section 7)"
     /// A voter that has lost its disk goes on as if it hadn't.
@@ -49,37 +49,36 @@ public enum RaftMutation: String, PlantedFault {
     case readOvertakesWrite = "read-overtakes-write: a read sees the writes that its connection sent before it"
 }
 
-// The rules as the protocol asks for them: what each says in the paper, unless it is left out.
+// The rules that planted faults disable.
 extension Raft {
     @inlinable
     func leavesOut(_ rule: RaftMutation) -> Bool { options.mutation == rule }
 
-    /// Whether what a follower holds through an index is durable.
+    /// Whether the follower's log is durable through an index.
     @inlinable
     func mayAcknowledge(_ match: LogIndex) -> Bool { match <= replica.durable.index || leavesOut(.skipSync) }
 
-    /// What may be committed by counting replicas: what a quorum holds ...
+    /// The highest index that is replicated enough to be committed.
     @inlinable
     var committableMatch: LogIndex { leavesOut(.acknowledgeBeforeQuorum) ? replica.durable.index : quorumMatch }
 
-    /// ... and only where it ends with an entry of the own term.
+    /// Whether the entry is from the current term and so may be committed by counting replicas.
     @inlinable
     func isCommittable(_ match: LogIndex) -> Bool {
         replica.log.term(at: match) == currentTerm || leavesOut(.commitOldTerm)
     }
 
-    /// When a lease begins instead of the sending of its heartbeats.
+    /// Overrides the start of the lease, for a planted fault.
     @inlinable
     func leaseStart(at now: Now) -> UInt64? { leavesOut(.leaseFromReply) ? now.monotonic : nil }
 
-    /// Which entries of a follower give way to the leader's.
+    /// Which existing entries a follower overwrites.
     @inlinable
     var replacedEntries: ReplacedEntries {
         if leavesOut(.noTruncate) { return .none }
         return leavesOut(.truncateAlways) ? .all : .conflicting
     }
 
-    /// Whether a leader begins its term with an entry without content.
     var beginsWithNoOperation: Bool { !leavesOut(.forgetNoOperation) }
 
     /// Whether overlapping configurations both have to agree.

@@ -2,7 +2,7 @@ import ProtocolKit
 import Replication
 
 extension Raft {
-    /// The properties of figure 3 of the paper, and that configurations follow each other safely, for any service.
+    /// The safety properties of figure 3 of the paper, plus configuration safety, for any service.
     public static var invariants: [InvariantCheck<Self>] {
         [
             InvariantCheck(ElectionSafety<Machine>()), InvariantCheck(LogMatching(\Raft<Machine>.replica)),
@@ -18,29 +18,30 @@ extension Raft {
 
 /// At most one leader is elected in a term (figure 3 of the Raft paper).
 public struct ElectionSafety<Machine: StateMachine>: Invariant {
-    /// The nodes it looks at.
+    /// The type of node being checked.
     public typealias Node = Raft<Machine>
 
     private struct Leader: Equatable {
         let id: NodeID
-        /// Which of its starts it led on: a server that starts again has forgotten that it led, so it must not lead the
-        /// same term again.
+        /// The incarnation in which it led.
+        ///
+        /// A restarted server has forgotten its leadership and must not lead that term again.
         let incarnation: UInt64
     }
 
-    /// The leader of each term, over the whole run: one that has crashed since counts too.
+    /// The leader of each term in the run, including servers that have since crashed.
     private var leaders: [Term: Leader] = [:]
     /// The term in which each node last led.
     private var lastLed = GrowingArray(of: Term.zero)
     private var incarnations = GrowingArray(of: UInt64(0))
 
-    /// Before the first step.
+    /// Creates the invariant.
     public init() {}
 
     /// The property's name.
     public var name: String { "election-safety" }
 
-    /// Looks at the node that took a step.
+    /// Checks the node that took a step.
     public mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         guard nodes[changed].role == .leader else { return nil }
         let term = nodes[changed].currentTerm
@@ -56,25 +57,24 @@ public struct ElectionSafety<Machine: StateMachine>: Invariant {
     }
 }
 
-/// Configurations follow each other so that two disjoint sets of servers can never decide (section 6 of the Raft paper).
+/// Configuration changes never let two disjoint sets of servers decide (section 6 of the Raft paper).
 ///
-/// A leader appends a configuration only when the one before it in its log is committed, and every majority that
-/// decides under the one meets every majority that decides under the other: they have a set of voters in common, of which
-/// both need a majority.
+/// A leader appends a configuration only after the previous one is committed. The quorums of consecutive configurations
+/// intersect, because both need a majority of one common set of voters.
 public struct ConfigurationSafety<Machine: StateMachine>: Invariant {
-    /// The nodes it looks at.
+    /// The type of node being checked.
     public typealias Node = Raft<Machine>
 
-    /// Where each node's latest configuration was when it was looked at.
+    /// The index of each node's latest configuration at the last check.
     private var looked = GrowingArray(of: LogIndex.zero)
 
-    /// Before the first step.
+    /// Creates the invariant.
     public init() {}
 
     /// The property's name.
     public var name: String { "configuration-safety" }
 
-    /// Looks at a configuration that is new at the node that took a step.
+    /// Checks the changed node's new configuration, if any.
     public mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         let index = nodes[changed].configurations.latestIndex
         guard index != looked[changed] else { return nil }
@@ -99,7 +99,7 @@ public struct ConfigurationSafety<Machine: StateMachine>: Invariant {
         from former: ConfigurationHistory.Entry, to latter: ConfigurationHistory.Entry
     ) -> String? {
         let sets = Set([former.configuration.voters, former.configuration.outgoing].filter { !$0.isEmpty })
-        // A server that has lost its disk knows of none before the first that it is sent.
+        // A server that lost its disk has no previous configuration to compare with.
         guard !sets.isEmpty else { return nil }
         if sets.contains(latter.configuration.voters) || sets.contains(latter.configuration.outgoing) { return nil }
         return "from \(former.configuration) at \(former.index) to \(latter.configuration) at \(latter.index), "

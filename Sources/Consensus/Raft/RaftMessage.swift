@@ -2,17 +2,17 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What Raft's servers say to each other: the RPCs of figures 2 and 13 of the paper, as one-way messages.
+/// The RPCs of figures 2 and 13 of the Raft paper, as one-way messages.
 public enum RaftMessage: Hashable, Sendable {
     /// A candidate asks for a vote, or whether it would get one.
     case requestVote(RequestVote)
     /// The answer to it.
     case voteResponse(VoteResponse)
-    /// A leader replicates entries, or shows that it lives.
+    /// A leader sends entries or a heartbeat.
     case appendEntries(AppendEntries)
     /// The answer to it.
     case appendResponse(AppendResponse)
-    /// A leader tells a follower to take over its snapshot.
+    /// A leader tells a follower to fetch its snapshot.
     case installSnapshot(InstallSnapshot)
     /// The follower asks for parts of it.
     case snapshotRequest(SnapshotFetchRequest)
@@ -54,15 +54,15 @@ extension RaftMessage: SnapshotMessages {
     }
 }
 
-/// A candidate asks for a vote (figure 2), or, before it disturbs anyone, whether it would get one (thesis, 9.6).
+/// A candidate's request for a vote (figure 2) or a pre-vote (thesis, 9.6).
 public struct RequestVote: Hashable, Sendable {
-    /// The candidate's term; of a pre-vote, the term it would begin.
+    /// The candidate's term; for a pre-vote, the term that it would start.
     public var term: Term
     /// Index of the candidate's last entry.
     public var lastLogIndex: LogIndex
     /// Term of that entry.
     public var lastLogTerm: Term
-    /// Whether it is only asking.
+    /// Whether this is a pre-vote.
     public var isPreVote: Bool
     /// Whether the leader has asked the candidate to take over (thesis, section 3.10).
     public var isTakingOver = false
@@ -86,7 +86,7 @@ extension RequestVote: WireCodable {
 
 /// A server's vote.
 public struct VoteResponse: Hashable, Sendable {
-    /// The voter's term; of a granted pre-vote, the term that was asked for.
+    /// The voter's term; for a granted pre-vote, the requested term.
     public var term: Term
     /// Whether the vote was given.
     public var isGranted: Bool
@@ -109,7 +109,7 @@ extension VoteResponse: WireCodable {
     }
 }
 
-/// A leader's entries for a follower, or none: a heartbeat.
+/// A leader's entries for a follower, or a heartbeat if there are none.
 public struct AppendEntries: Hashable, Sendable {
     /// The leader's term.
     public var term: Term
@@ -119,12 +119,12 @@ public struct AppendEntries: Hashable, Sendable {
     public var previousTerm: Term
     /// The leader's commit index.
     public var commitIndex: LogIndex
-    /// The leader's latest round of heartbeats, by which it knows that it still leads (thesis, section 6.4).
+    /// The leader's latest heartbeat round, used to confirm its leadership (thesis, section 6.4).
     public var round: UInt64
     /// The entries, without gaps from `previousIndex` + 1 on.
     public var entries: ContiguousArray<LogRecord>
 
-    /// A message of its parts.
+    /// Creates a message.
     @inlinable
     public init(
         term: Term, previousIndex: LogIndex, previousTerm: Term, commitIndex: LogIndex, round: UInt64,
@@ -172,12 +172,12 @@ public struct AppendResponse: Hashable, Sendable {
     public var term: Term
     /// The latest round that it heard of.
     public var round: UInt64
-    /// What became of the entries. Where the logs agree, that much is durable.
+    /// The result of merging the entries; a matched prefix is durable.
     public var outcome: LogAgreement
     /// The follower's disk.
     public var disk: DiskNumber
 
-    /// A message of its parts.
+    /// Creates a message.
     @inlinable
     public init(term: Term, round: UInt64, outcome: LogAgreement, disk: DiskNumber = .first) {
         self.term = term
@@ -200,7 +200,7 @@ extension AppendResponse: WireCodable {
     }
 }
 
-/// A leader tells a follower whose next entry is compacted away to take over its snapshot (figure 13).
+/// Tells a follower whose next entry has been compacted to fetch the leader's snapshot (figure 13).
 public struct InstallSnapshot: Hashable, Sendable {
     /// The leader's term.
     public var term: Term

@@ -1,12 +1,11 @@
 import ProtocolKit
 import Replication
 
-/// What a Raft node is set to.
+/// The options of a Raft node.
 public struct RaftOptions: SystemOptions {
-    /// What it has in common with other replicas.
     @usableFromInline var replica: ReplicaOptions
     @usableFromInline var batchEntries: Int
-    /// About the most payload bytes in one AppendEntries; a larger entry goes alone.
+    /// The approximate payload limit of an AppendEntries; a larger entry is sent alone.
     @usableFromInline var batchBytes = 1 << 20
     @usableFromInline var window: Int
     /// Whether followers write in parallel with the leader (thesis, section 10.2.1).
@@ -16,14 +15,16 @@ public struct RaftOptions: SystemOptions {
     /// Thesis, sections 6.2 and 4.2.3.
     @usableFromInline var checksQuorum: Bool
     @usableFromInline var reads: LogReads
-    /// The shortest election timeout in nanoseconds; timeouts are drawn from it up to twice as much.
+    /// The shortest election timeout in nanoseconds; actual timeouts are random, up to twice this.
     @usableFromInline var electionTimeout: UInt64
     var hasSessions: Bool
-    /// How many of the nodes are voters to begin with; nil for all. The others have no part until they are added.
+    /// The number of initial voters, or nil for all nodes.
+    ///
+    /// The others stay outside the cluster until they are added.
     var voters: Int?
     @usableFromInline var mutation: RaftMutation?
 
-    /// Declares the options and takes the user's choice of them.
+    /// Declares the options and reads their values.
     public init(_ options: inout OptionReader) {
         batchEntries = options.integer(
             "batch", 1...65_536, default: 1_024, "most entries in an AppendEntries; 1 sends each request at once")
@@ -51,7 +52,7 @@ public struct RaftOptions: SystemOptions {
     /// Nanoseconds between heartbeats.
     var heartbeatInterval: UInt64 { electionTimeout / 6 }
 
-    /// How long a lease lasts: what the shortest election timeout leaves after clocks that differ by a tenth.
+    /// The lease duration: the shortest election timeout minus 10% for clock drift.
     @inlinable
     var leaseDuration: UInt64 { electionTimeout - electionTimeout / 10 }
 }

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import RESP
 
-/// What clients ask of a Raft server: something of the state machine, or a change of the cluster.
+/// A request to a Raft server: a state machine request or a cluster change.
 @frozen
 public enum RaftRequest<Content: ReplicatedRequest>: Sendable {
     /// A command or read of the replicated state machine.
@@ -39,7 +39,7 @@ extension RaftRequest: RequestEnvelope {
 
 /// A change of the cluster that an operator asks the leader for. It is answered once it is done.
 public enum RaftAdministration: Hashable, Sendable {
-    /// Send the log to a node that has no part in the cluster so far (thesis, section 4.2.1).
+    /// Adds a new node as a learner, which receives the log (thesis, section 4.2.1).
     case addLearner(NodeID)
     /// Give a learner that has caught up a vote.
     case promote(NodeID)

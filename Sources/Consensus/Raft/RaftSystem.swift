@@ -3,16 +3,15 @@ import ProtocolKit
 import Replication
 import Verification
 
-/// Raft under a replicated key-value store: the catalogue's entry.
+/// The catalogue entry for a key-value store replicated by Raft.
 public struct RaftSystem: ClusterSystem {
     /// A server of the key-value store.
     public typealias Node = Raft<KeyValueStore>
     /// A client that follows redirects.
     public typealias Client = KeyValueClient<Node>
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = KeyValueService
 
-    /// What every node is set to.
     let options: RaftOptions
 
     /// Name, source and options.
@@ -33,12 +32,12 @@ public struct RaftSystem: ClusterSystem {
         throw .invalidValue(option: "voters", value: "\(voters)", valid: "0...\(nodes), the number of nodes")
     }
 
-    /// A server before its start.
+    /// Creates a server that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         Raft(id: id, members: members, options: options)
     }
 
-    /// As the option `sessions` says.
+    /// Whether the `sessions` option is on.
     public var hasSessions: Bool { options.hasSessions }
 
     /// A write: request, AppendEntries, response, reply; N−1 messages each way, N being the voters. Leader and followers
@@ -59,12 +58,12 @@ public struct RaftSystem: ClusterSystem {
             clocks: options.reads == .lease ? .steady : .any, replacesNodes: true)
     }
 
-    /// How far a server has applied; nil for one that has no part in the cluster, as far as it knows.
+    /// A server's applied index and state digest, or nil if it isn't in its latest configuration.
     public static func replicaState(of node: Node) -> ReplicaState? { node.replicaState }
 
     /// Snapshots after every few entries, messages of single entries, short pipelines.
     public static func rareOptions(seed: UInt64) -> VariantOptions { .rareForReplicatedLogs(seed: seed) }
 
-    /// What must hold at every moment.
+    /// The invariants that are checked after every step.
     public static var invariants: [InvariantCheck<Node>] { Node.invariants }
 }

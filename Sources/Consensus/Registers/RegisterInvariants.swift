@@ -2,16 +2,17 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// Tags order operations as time does: an operation that begins after another has ended has a tag at least as high, a
-/// write a higher one (Lynch, "Distributed Algorithms", 1996, lemma 13.16; Lynch & Shvartsman 1997, theorem 4). With
-/// unique tags that makes the register atomic. Of a register that is only regular it holds with respect to writes that
-/// have ended.
+/// Tag order respects real-time order (Lynch, "Distributed Algorithms", 1996, lemma 13.16; Lynch & Shvartsman 1997,
+/// theorem 4).
+///
+/// An operation that starts after another has ended has at least as high a tag, and a write has a higher one. With
+/// unique tags, this makes the register atomic. For a regular register it holds only relative to completed writes.
 struct RegisterAtomicity: Invariant {
     typealias Node = RegisterReplica
 
     /// The highest tag of an ended operation, by key.
     private var ended: [Bytes: RegisterTag] = [:]
-    /// What had ended before each operation under way began.
+    /// For each pending operation, the highest tag that had completed when it started.
     private var floors: [Begun: RegisterTag] = [:]
 
     private struct Begun: Hashable {
@@ -21,7 +22,7 @@ struct RegisterAtomicity: Invariant {
 
     var name: String { "register-atomicity" }
 
-    /// Looks at the operations that have begun at the node that took a step, and at those that have ended there.
+    /// Checks the operations that started or ended at the changed node.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         for queue in 0..<2 where nodes[changed].observed.begun[queue] > 0 {
             let count = nodes[changed].gathered[queue].count
@@ -53,10 +54,11 @@ struct RegisterAtomicity: Invariant {
     }
 }
 
-/// Once a write is answered, or a read that promises its value to later ones, no quorum of replicas that answer lacks its
-/// tag, or a higher one, whatever crashes take from them. Since tags grow at each replica while it runs it is enough to
-/// look when an operation is answered, when a replica has recovered from its disk (one that is down counts with what it
-/// held: what it lost shows then), and when one that lost its disk begins to answer again.
+/// Once a write or an atomic read completes, every quorum holds its tag or a higher one, despite crashes.
+///
+/// Tags only grow on a running replica, so it is enough to check when an operation completes, when a replica restarts,
+/// and when a wiped replica resumes answering. A replica that is down counts with its last state; any loss shows when
+/// it restarts.
 struct RegisterDurability: Invariant {
     typealias Node = RegisterReplica
 
@@ -66,7 +68,7 @@ struct RegisterDurability: Invariant {
 
     var name: String { "durable-quorum" }
 
-    /// Looks at what the node that took a step has answered.
+    /// Checks the operations that the changed node has completed.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         let incarnation = watch.replicas[changed].incarnation
         let wasRecovering = watch.replicas[changed].isRecovering
@@ -118,7 +120,7 @@ struct RegisterTagUniqueness: Invariant {
 
     var name: String { "tag-uniqueness" }
 
-    /// Looks at what the node that took a step has written.
+    /// Checks the changed node's writes.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         guard !nodes[changed].observed.written.isEmpty else { return nil }
         for position in nodes[changed].observed.written {
@@ -131,8 +133,9 @@ struct RegisterTagUniqueness: Invariant {
     }
 }
 
-/// At each replica a register's tags only grow, over restarts too as far as they were durable: what a replica has said of
-/// itself stays true, but for one that lost its disk, which says so.
+/// A replica's tags never decrease, and durable tags survive restarts.
+///
+/// The exception is a replica that lost its disk and reports that.
 struct RegisterTagsGrow: Invariant {
     typealias Node = RegisterReplica
 
@@ -140,7 +143,7 @@ struct RegisterTagsGrow: Invariant {
 
     var name: String { "tags-grow" }
 
-    /// Looks at what the node that took a step has written, or recovered.
+    /// Checks the registers that the changed node has written or recovered.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         switch watch.look(nodes, changed: changed) {
         case nil: return nil
@@ -152,7 +155,7 @@ struct RegisterTagsGrow: Invariant {
     }
 }
 
-/// Follows what replicas hold in memory and on disk, from what their steps say that they have written.
+/// Tracks each replica's tags in memory and on disk, from the writes that its steps report.
 struct RegisterWatch {
     /// One replica, over all its incarnations.
     struct Replica {
@@ -161,7 +164,7 @@ struct RegisterWatch {
         var isRecovering = false
         /// The tag it holds of each register, by the register's number.
         var held = GrowingArray(of: RegisterTag.zero)
-        /// The highest that is durable and that the replica knows to be.
+        /// The highest tag of each register that the replica knows to be durable.
         var durable = GrowingArray(of: RegisterTag.zero)
         private var waiting = Fifo<Write>()
         private var persistedThrough = Ticket.none
@@ -199,7 +202,7 @@ struct RegisterWatch {
         }
     }
 
-    /// A change of what a replica holds.
+    /// A regression of a replica's tags.
     enum Finding {
         /// A register went back within one incarnation.
         case wentBack(register: Int, from: RegisterTag, to: RegisterTag)
@@ -221,7 +224,7 @@ struct RegisterWatch {
         return keys.count - 1
     }
 
-    /// Looks at the replica that took a step. What it is told first is the first thing wrong, if anything.
+    /// Records the changed replica's state and returns the first regression, if any.
     mutating func look(_ nodes: NodeStates<RegisterReplica>, changed: Int) -> Finding? {
         if nodes[changed].incarnation != replicas[changed].incarnation { return restart(nodes, changed) }
         replicas[changed].persist(through: nodes[changed].disk.persistedThrough)

@@ -3,21 +3,26 @@ import KeyValue
 import ProtocolKit
 import Replication
 
-/// What replicas say to each other. A round is one phase of many operations at once: one message to each replica and one
-/// back. Its number is the coordinator's incarnation and a count, never used twice.
+/// The messages between replicas.
+///
+/// A round runs one phase for a batch of operations, with one message to each replica and one reply. Its unique number
+/// combines the coordinator's incarnation and a counter.
 public enum RegisterMessage: Hashable, Sendable {
-    /// First phase: which tags, and for reads which values, do you hold? Each item is a ``QueryItem``.
+    /// Phase 1: requests tags and, for reads, values.
+    ///
+    /// Each item is a ``QueryItem``.
     case query(round: UInt64, RegisterItems)
-    /// The answer: an ``AnswerItem`` for each key in the query's order, and what the replica knows of lost disks.
+    /// The reply to a query: the replica's crash vector and an ``AnswerItem`` per key, in order.
     case answer(round: UInt64, Replacements, RegisterItems)
-    /// Second phase: hold these ``RegisterEntry`` values, unless you hold newer ones.
+    /// Phase 2: asks a replica to store these ``RegisterEntry`` values unless it has newer ones.
     case store(round: UInt64, RegisterItems)
     /// Some rounds' entries, or newer ones, are durable at the replica.
     case stored(Replacements, rounds: ContiguousArray<UInt64>)
-    /// A replica that came back without its disk in the incarnation `replacedIn`, and runs in `incarnation` now, asks for
-    /// everything from a position on, in the order of the asked replica.
+    /// Requests the receiver's registers from a position in its store onwards.
+    ///
+    /// The sender lost its disk in incarnation `replacedIn` and now runs as `incarnation`.
     case transferRequest(replacedIn: UInt64, incarnation: UInt64, from: RegisterPosition)
-    /// The entries from the position that was asked for on, and where to go on; nil when this is the end.
+    /// A batch of requested entries and the next position, which is nil at the end.
     case transferPart(incarnation: UInt64, from: RegisterPosition, next: RegisterPosition?, RegisterItems)
 }
 
@@ -33,13 +38,14 @@ public struct RegisterItems: Hashable, Sendable {
 struct QueryItem {
     static let headerBytes = 20
 
-    /// The tag whose value the coordinator holds itself. A value comes back only with a higher tag, so that a write, which
-    /// needs none, says that its coordinator holds the highest.
+    /// The coordinator's own tag; the reply includes a value only if its tag is higher.
+    ///
+    /// A write needs no value, so it sends the highest possible tag.
     var known: RegisterTag
     var key: UnsafeRawBufferPointer
 }
 
-/// What a replica holds of a key, in place.
+/// A replica's tag and value for a key, read in place.
 struct AnswerItem {
     /// How a replica holds a key's value.
     struct Holding: OptionSet {
@@ -48,14 +54,14 @@ struct AnswerItem {
         static let durable = Holding(rawValue: 1)
         /// The value follows.
         static let value = Holding(rawValue: 2)
-        /// The value is newer than the coordinator's and finds no room in this message.
+        /// The value is newer than the coordinator's but doesn't fit in this message.
         static let omitted = Holding(rawValue: 4)
         static let all: Holding = [.durable, .value, .omitted]
     }
 
     var holding: Holding
     var tag: RegisterTag
-    /// Empty unless it follows.
+    /// Empty unless `holding` contains `value`.
     var value: UnsafeRawBufferPointer
 }
 
@@ -63,13 +69,12 @@ struct AnswerItem {
 enum RegisterLimits {
     /// Operations in a message, and rounds acknowledged in one.
     static let operations = 1 << 16
-    /// Bytes of a message's items: with the last item they may exceed what it is filled to by one value.
+    /// The hard limit on the bytes of a message's items, which may exceed the target size by one value.
     static let bodyBytes = 32 << 20
-    /// Bytes of values to which an answer to a query is filled: values beyond are asked for again.
+    /// The target size of a query reply; values that don't fit are requested again.
     static let answerBytes = 8 << 20
-    /// Bytes of entries to which a part of a transfer is filled.
+    /// The target size of a part of a transfer.
     static let transferBytes = 64 << 10
-    /// Nodes.
     static let nodes = 63
     /// Bits of a round's number below the incarnation.
     static let roundBits = UInt64(40)
@@ -92,8 +97,7 @@ extension RegisterMessage: WireCodable {
         }
     }
 
-    /// Reads a tag and the fields that belong to it. Every item is looked at, so that the items can be gone through
-    /// afterwards without surprises.
+    /// Reads a tag and its fields, and validates every item so that later iteration can't fail.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 1: self = .query(round: try reader.read(), try reader.readItems(QueryItem.self))
@@ -116,10 +120,10 @@ extension RegisterMessage: WireCodable {
 }
 
 extension RegisterItems: WireCodable {
-    /// Appends the number and the items after their length.
+    /// Appends the count and the length-prefixed items.
     public func encode(into writer: inout ByteWriter) { writer.write(UInt32(count), body) }
 
-    /// Reads items whose kind nothing is known of.
+    /// Reads the items without validating them.
     public init(from reader: inout ByteReader) throws(WireError) {
         count = try reader.readCount(limit: RegisterLimits.operations, of: "number of operations")
         body = try reader.readBytes(limit: RegisterLimits.bodyBytes)
@@ -127,7 +131,7 @@ extension RegisterItems: WireCodable {
 }
 
 extension ByteReader {
-    /// Reads items that must be of a kind.
+    /// Reads the items and validates them as `Item`.
     fileprivate mutating func readItems<Item: WireCodable>(_ kind: Item.Type) throws(WireError) -> RegisterItems {
         let items = try read(RegisterItems.self)
         try items.body.withUnsafeBytes { (region) throws(WireError) in

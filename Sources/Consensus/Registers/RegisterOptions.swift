@@ -1,12 +1,11 @@
 import ProtocolKit
 import Replication
 
-/// What a reader does with what it has read, before it answers.
+/// Whether a read writes its value back before it returns.
 enum RegisterReads: Sendable {
     /// Writes it back to a write quorum, always (Attiya, Bar-Noy & Dolev 1995, section 3).
     case alwaysWriteBack
-    /// Writes it back unless a write quorum holds it already, durably, by the very answers that the reader has: then the
-    /// second phase would change nothing.
+    /// Writes it back unless the query's replies show that it is already durable on a write quorum.
     case writeBackUnlessAgreed
     /// Answers at once: a later read may return an older value than an earlier one while a write is under way.
     case neverWriteBack
@@ -16,16 +15,16 @@ enum RegisterReads: Sendable {
 struct RegisterOptions: SystemOptions {
     var reads = RegisterReads.alwaysWriteBack
     var batchOperations: Int
-    /// About the most payload bytes in a message; a larger operation goes alone.
+    /// The approximate payload limit of a message; a larger operation is sent alone.
     var batchBytes = 1 << 20
-    /// The most rounds of a phase under way; operations that come when there are as many share the next.
+    /// The maximum number of rounds in flight per phase; further operations share the next round.
     var window: Int
     /// Nanoseconds after which an unanswered message is sent again; doubled every time.
     var resendInterval = UInt64.milliseconds(100)
     var snapshotBytes: Int
-    /// Bytes of a piece in which snapshots are written.
+    /// The chunk size for writing snapshots.
     var snapshotChunkBytes = 64 << 10
-    /// The most operations that a node coordinates at once before it refuses requests, and their most payload bytes.
+    /// The limits on pending operations, by count and payload bytes, at which a node refuses requests.
     var maximumOperations = 1 << 16
     var maximumBytes = 64 << 20
     var fault: RegisterFault?
@@ -40,7 +39,7 @@ struct RegisterOptions: SystemOptions {
     }
 }
 
-/// Rules that can be left out, for tests of the checkers.
+/// Planted faults that each disable one rule, to test the checkers.
 enum RegisterFault: String, PlantedFault {
     case skipWriteBack =
         "skip-write-back: a read stores what it returns at a quorum before it returns it (ABD, section 3)"
@@ -67,7 +66,7 @@ enum RegisterFault: String, PlantedFault {
         "read-overtakes-write: a read sees the writes of its register that its connection sent before it"
 }
 
-// The rules that planted faults leave out.
+// The rules that planted faults disable.
 extension RegisterReplica {
     /// The votes that a phase waits for.
     func quorum(ofWrites isWrite: Bool) -> Int {
@@ -107,17 +106,17 @@ extension RegisterReplica {
             incarnation: options.fault == .forgetIncarnation || options.fault == .forgetWriter ? 0 : incarnation,
             counter: options.fault == .forgetCounter || options.fault == .forgetWriter ? 0 : tagCounter)
     }
-    /// Whether what a register holds since then can be relied on to survive.
+    /// Whether the write with this ticket is durable.
     func isDurable(_ ticket: Ticket) -> Bool {
         ticket <= disk.persistedThrough || options.fault == .assumeDurable
     }
     /// Whether the replica's own copy can be counted at once.
     func isStored(_ ticket: Ticket) -> Bool { ticket <= disk.persistedThrough || options.fault == .skipSync }
-    /// What has to be durable before an acknowledgement leaves.
+    /// The ticket that must be durable before an acknowledgement is sent.
     func acknowledgedAfter(_ ticket: Ticket) -> Ticket {
         options.fault == .skipSync ? .none : max(ticket, hardStateTicket)
     }
-    /// Whether an entry takes the place of a tag that is held.
+    /// Whether an entry replaces the stored one.
     func supersedes(_ entry: RegisterTag, _ held: RegisterTag) -> Bool {
         held < entry || options.fault == .overwriteNewer && held > entry
     }
@@ -132,7 +131,7 @@ extension RegisterReplica {
         case .neverWriteBack: return false
         }
     }
-    /// What a read writes back: what it found, or by the planted fault what its coordinator holds.
+    /// Whether a read writes back its coordinator's value instead of the newest, for a planted fault.
     func writesOwnBack(_ operation: RegisterOperation) -> Bool {
         options.fault == .staleWriteBack && operation.isRead
     }

@@ -6,7 +6,7 @@ import Replication
 /// A client's operation on its way through the two phases.
 struct RegisterOperation: Sendable {
     let token: RequestToken
-    /// The request as it came: key and value lie in it.
+    /// The raw request, which contains the key and value.
     let request: Bytes
     let isRead: Bool
     private let keyEnd: UInt32
@@ -15,9 +15,9 @@ struct RegisterOperation: Sendable {
     var tag = RegisterTag.zero
     /// The value found with ``tag``.
     var value = Bytes()
-    /// Whether ``value`` is that of ``tag``: an answer may have had no room for it.
+    /// Whether ``value`` belongs to ``tag``; false if a reply omitted the value.
     var hasValue = true
-    /// Votes of those that hold ``tag`` durably.
+    /// The votes of the replicas that hold ``tag`` durably.
     var agreeingVotes = 0
 
     init(token: RequestToken, request: Bytes, access: RegisterAccess) {
@@ -28,8 +28,9 @@ struct RegisterOperation: Sendable {
         keyHash = request.withUnsafeBytes { stableHash(UnsafeRawBufferPointer(rebasing: $0[access.key])) }
     }
 
-    /// The connection and register: operations that have both in common begin one after the other. Computed, not stored,
-    /// because lists of operations are allocated often and should stay small.
+    /// The connection and register, within which operations run in order.
+    ///
+    /// It is computed rather than stored, to keep the frequently allocated operation arrays small.
     var lane: KeyLane { KeyLane(connection: token.connection, keyHash: keyHash) }
 
     private static let keyStart = 5
@@ -51,7 +52,7 @@ struct RegisterOperation: Sendable {
         return request.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[Int(keyEnd)...])) }
     }
 
-    /// Forgets what the first phase has found.
+    /// Discards the results of the first phase.
     mutating func restart() {
         tag = .zero
         value = Bytes()
@@ -60,7 +61,7 @@ struct RegisterOperation: Sendable {
     }
 }
 
-/// One phase of some operations: sent, and waiting for a quorum.
+/// One phase of a batch of operations, waiting for a quorum.
 struct RegisterRound: Sendable {
     enum Phase: Sendable {
         case query, store, done
@@ -69,18 +70,20 @@ struct RegisterRound: Sendable {
     var phase: Phase
     /// Votes that it waits for.
     let quorum: Int
-    /// Votes of those that have answered.
+    /// The votes collected so far.
     var votes = 0
-    /// The places of those that have answered.
+    /// The positions of the replicas that have replied.
     var answered = NodeSet()
     var operations: ContiguousArray<RegisterOperation>
-    /// What was sent, to be sent again.
+    /// The message body, kept for retransmission.
     var body: Bytes
     var resendAt: UInt64
     var resendInterval: UInt64
 }
 
-/// The rounds under way, by number. They end in any order; the room of those that have ended is given back from the front.
+/// The active rounds, by number.
+///
+/// They may end in any order, but storage is reclaimed from the front.
 struct RegisterRounds: Sendable {
     private var list = Fifo<RegisterRound>()
     /// The number of the first in the list.
@@ -112,7 +115,7 @@ struct RegisterRounds: Sendable {
         numbers.contains(number) ? list[Int(number &- firstNumber)].phase : .done
     }
 
-    /// Ends a round and gives out its operations.
+    /// Ends a round and returns its operations.
     mutating func end(_ number: UInt64) -> ContiguousArray<RegisterOperation> {
         var operations: ContiguousArray<RegisterOperation> = []
         swap(&operations, &self[number].operations)
@@ -127,9 +130,9 @@ struct RegisterRounds: Sendable {
     }
 }
 
-// What coordinators do with operations in both phases.
+// Coordinator logic that is common to both phases.
 extension RegisterReplica {
-    /// A client's request: it waits for the end of the turn.
+    /// Queues a client's request until the end of the pass.
     mutating func accept(_ request: Request, _ token: RequestToken, effects: inout Effects<Self>) {
         guard let access = request.registerAccess else {
             return effects.reply(.refusal(.rejected("registers serve GET and SET, without sessions")), to: token)
@@ -183,7 +186,7 @@ extension RegisterReplica {
         return (operations, bytes)
     }
 
-    /// Begins a round of which the own replica's part is done, or will be once it is durable, and sends it to the others.
+    /// Starts a round and sends it to the other replicas; the caller handles the local one.
     ///
     /// - Returns: the round's number.
     mutating func begin(
@@ -213,7 +216,7 @@ extension RegisterReplica {
         }
     }
 
-    /// Sends again what wasn't answered for too long.
+    /// Resends the rounds whose replies are overdue.
     mutating func resendDue(at now: Now, effects: inout Effects<Self>) {
         isResendSet = false
         var next = UInt64.max
@@ -230,12 +233,12 @@ extension RegisterReplica {
         effects.setTimer(RegisterTimer.resend, at: next)
     }
 
-    /// Sends a round again to those replicas of some that haven't answered.
+    /// Resends a round to each of the given replicas that hasn't replied.
     func resend(_ number: UInt64, to some: ContiguousArray<Int>, effects: inout Effects<Self>) {
         for other in some where !rounds[number].answered.contains(other) { send(number, to: other, effects: &effects) }
     }
 
-    /// A peer can be reached again: what it missed is sent at once.
+    /// Resends the unanswered messages to a peer that has reconnected.
     mutating func linkUp(_ peer: NodeID, effects: inout Effects<Self>) {
         guard let place = place(of: peer) else { return }
         linked.insert(place)

@@ -2,14 +2,14 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-// The first phase, as the coordinator goes through it.
+// The first phase at the coordinator.
 extension RegisterReplica {
     /// Whether operations wait for a first phase that may begin.
     var canBeginQuery: Bool {
         rounds.queries < options.window && !(gathered[0].isEmpty && gathered[1].isEmpty)
     }
 
-    /// Begins the first phase of what has been gathered.
+    /// Starts the first phase of the queued operations.
     mutating func beginQueries(at now: Now, effects: inout Effects<Self>) {
         for queue in 0..<2 {
             while !gathered[queue].isEmpty, rounds.queries < options.window {
@@ -20,7 +20,7 @@ extension RegisterReplica {
         }
     }
 
-    /// The own replica answers at once; where that isn't a quorum the others are asked.
+    /// Queries the local replica, and the others unless it is a quorum by itself.
     private mutating func beginQuery(
         _ gathered: ContiguousArray<RegisterOperation>, _ bytes: Int, quorum: Int, at now: Now,
         effects: inout Effects<Self>
@@ -45,7 +45,7 @@ extension RegisterReplica {
         return writer.bytes()
     }
 
-    /// What the own replica holds, for an operation.
+    /// Initialises an operation from the local replica's register.
     private func look(_ operation: inout RegisterOperation, votes: Int) {
         operation.restart()
         let position = operation.withKey { store.find($0) }
@@ -58,7 +58,7 @@ extension RegisterReplica {
         if operation.isRead { operation.value = Bytes(store[position].value) }
     }
 
-    /// Forgets all answers to a round but the own replica's.
+    /// Discards all replies to a round except the local one.
     mutating func restart(_ number: UInt64) {
         let own = rounds[number].answered.intersection(NodeSet(place))
         let isQuery = rounds[number].phase == .query
@@ -86,7 +86,7 @@ extension RegisterReplica {
         finishQuery(rounds.end(number), effects: &effects)
     }
 
-    /// Takes what a replica holds into account; the body was checked when it was decoded.
+    /// Merges a replica's reply, which was validated when it was decoded.
     private static func merge(
         _ body: Bytes, into operations: inout ContiguousArray<RegisterOperation>, votes: Int
     ) {
@@ -119,7 +119,7 @@ extension RegisterReplica {
                 operation.tag = nextTag(after: operation.tag, effects: &effects)
                 storing.append(operation)
             } else if operation.tag == .zero {
-                // Nothing was found and there is nothing to write back: every replica holds as much.
+                // The key is absent, so there is nothing to write back.
                 finish(operation, .absent, effects: &effects)
             } else if !operation.hasValue {
                 gathered[0].insert(operation, at: 0)
@@ -133,7 +133,7 @@ extension RegisterReplica {
         }
     }
 
-    /// A tag that is higher than what a write has found and that was never given out before.
+    /// Returns a unique tag that is higher than `found`.
     private mutating func nextTag(after found: RegisterTag, effects: inout Effects<Self>) -> RegisterTag {
         tagCounter &+= 1
         if tagCounter > RegisterTag.counterLimit || found.sequence >= RegisterTag.sequenceLimit {
@@ -143,10 +143,11 @@ extension RegisterReplica {
     }
 }
 
-// What a replica does for coordinators.
+// Handling queries from coordinators.
 extension RegisterReplica {
-    /// Answers a query. What is held and not yet durable is told as such: a read may return it, since it will write it back,
-    /// but must not take it for agreed.
+    /// Answers a query and marks which values are durable.
+    ///
+    /// A read may return a non-durable value after writing it back, but must not count it as agreed.
     mutating func answer(
         _ query: RegisterItems, of round: UInt64, to coordinator: NodeID, effects: inout Effects<Self>
     ) {

@@ -5,9 +5,9 @@ import Replication
 /// Which replicas have come back without their disks, and in which of their incarnations: a crash vector (Michael, Ports,
 /// Sharma & Szekeres, "Recovering Shared Objects Without Stable Storage", 2017, section 4). Mostly empty.
 ///
-/// What such a replica acknowledged before is void. Whoever helped it to recover says so with everything that it
-/// acknowledges from then on: so a quorum that an old acknowledgement belongs to either held its value before the help,
-/// and then the replica has it again, or the coordinator hears in time that the acknowledgement is void.
+/// A wiped replica's earlier acknowledgements are void. Each replica that helps it recover reports this in all its
+/// later acknowledgements. So for any quorum with a void acknowledgement, either the recovery copied the value, or the
+/// coordinator learns in time that the acknowledgement is void.
 public struct Replacements: Hashable, Sendable {
     struct Replacement: Hashable, Sendable {
         let place: UInt8
@@ -17,7 +17,7 @@ public struct Replacements: Hashable, Sendable {
     /// In the order of places.
     private(set) var list: ContiguousArray<Replacement> = []
 
-    /// No replica.
+    /// Creates an empty crash vector.
     public init() {}
 
     /// Whether no replica has been replaced.
@@ -62,7 +62,7 @@ extension Replacements: WireCodable {
     }
 }
 
-/// What a replica must not forget beside its registers.
+/// A replica's durable state, apart from its registers.
 struct RegisterHardState: Hashable, Sendable {
     /// The replica lost its disk and hasn't recovered everything from the others.
     var isRecovering = false
@@ -78,15 +78,15 @@ extension RegisterHardState: WireCodable {
     }
 }
 
-// The side of the replica that lost its disk (Michael et al. 2017, for a register that several may write to). It keeps and
-// acknowledges what it is told to store, but answers no query until it has seen everything that enough others hold: so
-// many that they have a replica in common with every write quorum without counting this one.
+// Recovery of a replica that lost its disk (Michael et al. 2017, for multi-writer registers). It stores and
+// acknowledges writes, but answers no queries until it has copied the state of enough other replicas to intersect every
+// write quorum.
 extension RegisterReplica {
-    /// How far it has got with each of the others.
+    /// The progress of the state transfer from each peer.
     struct RecoveryProgress: Sendable {
-        /// Where each of them is to go on, in its own order.
+        /// The next position to request in each peer's store.
         var positions: ContiguousArray<RegisterPosition>
-        /// The places of those that have sent everything.
+        /// The peers whose transfer is complete.
         var complete = NodeSet()
         /// The ticket after which the end of the recovery is durable.
         var end: Ticket?
@@ -103,7 +103,7 @@ extension RegisterReplica {
         askForTransfers(at: now, effects: &effects)
     }
 
-    /// Asks the replicas that haven't sent everything yet, again and again.
+    /// Periodically requests the next part from each peer whose transfer is incomplete.
     mutating func askForTransfers(at now: Now, effects: inout Effects<Self>) {
         guard let recovery, recovery.end == nil else { return }
         for other in others { askForTransfer(other, effects: &effects) }
@@ -118,7 +118,7 @@ extension RegisterReplica {
         effects.send(request, to: members[other], after: hardStateTicket)
     }
 
-    /// A part of what another replica holds.
+    /// Stores a part of a peer's state.
     mutating func take(
         _ part: RegisterItems, from sender: Int, _ position: RegisterPosition, next: RegisterPosition?,
         effects: inout Effects<Self>
@@ -133,7 +133,7 @@ extension RegisterReplica {
         }
         recovery!.complete.insert(sender)
         guard votes(of: recovery!.complete) > assignment.total - assignment.write else { return }
-        // On disk the end follows everything that was taken over, since writes become durable in order.
+        // Writes become durable in order, so this one implies that all copied entries are durable.
         var ended = hardState
         ended.isRecovering = false
         writtenReplacements = ended.replacements
@@ -150,9 +150,9 @@ extension RegisterReplica {
     }
 }
 
-// The others' side.
+// Helping another replica recover.
 extension RegisterReplica {
-    /// Sends a part of what is held to a replica that lost its disk. That it did is durable here before it gets anything.
+    /// Sends a part of the store to a wiped replica, after durably recording that it lost its disk.
     mutating func help(
         _ sender: Int, _ replacedIn: UInt64, _ incarnation: UInt64, from position: RegisterPosition,
         effects: inout Effects<Self>
@@ -167,8 +167,7 @@ extension RegisterReplica {
         effects.send(part, to: members[sender], after: hardStateTicket)
     }
 
-    /// Whether a message comes from a replica as it is now, not from before it lost its disk. What it knows of lost disks
-    /// is learnt first.
+    /// Merges a message's crash vector, and returns false if the sender has lost its disk since sending it.
     mutating func isCurrent(
         _ replacements: Replacements, from sender: Int, effects: inout Effects<Self>
     ) -> Bool {
@@ -180,8 +179,9 @@ extension RegisterReplica {
         return replacements.incarnation(at: sender) >= hardState.replacements.incarnation(at: sender)
     }
 
-    /// Notes that a replica lost its disk. What it has answered no longer counts, so all rounds begin again, which is
-    /// simpler than to know whose answers each of them has, and seldom.
+    /// Records that a replica lost its disk, which voids its replies.
+    ///
+    /// This is rare, so all rounds simply restart instead of tracking each replica's contribution.
     private mutating func learn(_ replacedIn: UInt64, at other: Int, effects: inout Effects<Self>) {
         guard other < members.count, other != place, hardState.replacements.note(replacedIn, at: other) else { return }
         guard heedsReplacements else { return }

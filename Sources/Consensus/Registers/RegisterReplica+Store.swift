@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-// The second phase, as the coordinator goes through it.
+// The second phase at the coordinator.
 extension RegisterReplica {
     /// Begins the second phase of the operations that wait for it: all replicas write at the same time.
     mutating func beginStores(at now: Now, effects: inout Effects<Self>) {
@@ -34,8 +34,8 @@ extension RegisterReplica {
         return writer.bytes()
     }
 
-    /// A weak representative keeps what a client has read through it, so that the next read of the same version needs no
-    /// value from the others (Gifford 1979, section 2.5).
+    /// Caches a read value at a weak representative, so that rereading that version transfers no value (Gifford 1979,
+    /// section 2.5).
     mutating func cache(_ operation: RegisterOperation, effects: inout Effects<Self>) {
         if let position = operation.withKey({ store.find($0) }), store[position].tag >= operation.tag { return }
         _ = keep(storeBody(of: [operation], operation.keyCount + operation.storedCount), effects: &effects)
@@ -53,11 +53,11 @@ extension RegisterReplica {
     }
 }
 
-// What a replica does for coordinators, itself included.
+// Storing entries for local and remote coordinators.
 extension RegisterReplica {
-    /// Keeps entries that are newer than what is held.
+    /// Stores the entries that are newer than the local ones.
     ///
-    /// - Returns: the ticket after which all of it, or what is newer, is durable.
+    /// - Returns: the ticket after which every entry, or a newer one, is durable.
     mutating func keep(_ body: Bytes, effects: inout Effects<Self>) -> Ticket {
         var last = Ticket.none
         body.withUnsafeBytes { region in
@@ -80,7 +80,7 @@ extension RegisterReplica {
         return ticket
     }
 
-    /// One acknowledgement for each coordinator, for all that the turn has stored for it.
+    /// Sends each coordinator one acknowledgement for all its rounds in this pass.
     mutating func acknowledge(effects: inout Effects<Self>) {
         for place in owed.indices where !owed[place].rounds.isEmpty {
             effects.send(

@@ -23,45 +23,44 @@ import Replication
 ///       │             │◀── stored ───────────────────────┤ a quorum
 ///       │◀─ reply ────┤                                  │
 ///
-/// An operation begins when the one before it of the same connection on the same register has ended: so a pipelined read
-/// returns what was written before it.
+/// A connection's operations on the same register run in order, so a pipelined read sees the preceding write.
 ///
-/// What has come since the last turn goes through a phase together: one message to each replica, one back. Messages that
-/// aren't answered are sent again by a timer; a phase's effect is the same however often it is done. A replica that
-/// restarts needs nothing from the others: what it acknowledged is on its disk, and quorums know the rest. One whose disk
-/// is lost must recover from a quorum before it answers queries (Michael et al. 2017).
+/// Operations from one event loop pass go through a phase as a batch, with one message to each replica and one reply.
+/// Phases are idempotent, and a timer resends unanswered messages. A restarted replica needs no catch-up, because its
+/// disk has everything it acknowledged and quorums have the rest. A replica that lost its disk must recover from a
+/// quorum before it answers queries (Michael et al. 2017).
 public struct RegisterReplica: ProtocolNode, Sendable {
-    /// Between replicas.
+    /// The messages between replicas.
     public typealias Message = RegisterMessage
-    /// From clients.
+    /// The requests from clients.
     public typealias Request = KeyValueRequest
-    /// To clients.
+    /// The replies to clients.
     public typealias Response = KeyValueResponse
 
-    /// The node's own name.
+    /// This node's identifier.
     public let id: NodeID
     let members: ContiguousArray<NodeID>
-    /// The own place among the members.
+    /// This node's position in `members`.
     let place: Int
     let assignment: VoteAssignment
     /// The places of the other replicas that have votes.
     let others: ContiguousArray<Int>
     let options: RegisterOptions
-    /// Why it can't work as it is set, if so.
+    /// The configuration error, if any.
     private let misfit: String?
     var isHalted = false
     var incarnation = UInt64(0)
 
-    // What it holds.
+    // Storage.
     var store = RegisterStore()
     var disk: WriteLog<RegisterStore>
-    /// What the turn has stored for each replica: acknowledged together.
+    /// The acknowledgements owed to each coordinator at the end of the pass.
     var owed: ContiguousArray<OwedAcknowledgement>
 
     // What it coordinates.
     /// Operations that wait for an earlier one of their connection on the same register.
     var order = KeyOrder<RegisterOperation>()
-    /// Operations that wait for their first phase; writes are in the second where their quorum is another than reads'.
+    /// Operations waiting for their first phase; writes use the second list if their quorum differs from that of reads.
     var gathered: ContiguousArray<ContiguousArray<RegisterOperation>> = [[], []]
     /// Operations that wait for their second phase.
     var storing: ContiguousArray<RegisterOperation> = []
@@ -77,13 +76,13 @@ public struct RegisterReplica: ProtocolNode, Sendable {
 
     // Lost disks.
     var hardState = RegisterHardState()
-    /// What the hard state says is durable once this ticket is.
+    /// The ticket of the last hard state write.
     var hardStateTicket = Ticket.none
-    /// What was last written of it; what is heard from others is written only where somebody must rely on it.
+    /// The crash vector as last persisted; changes learned from peers are persisted only when a recovery depends on
+    /// them.
     var writtenReplacements = Replacements()
     var recovery: RecoveryProgress?
 
-    /// What the last step did, for invariants.
     var observed = Observations()
 
     struct OwedAcknowledgement: Sendable {
@@ -96,7 +95,7 @@ public struct RegisterReplica: ProtocolNode, Sendable {
         let round: UInt64
     }
 
-    /// What a step did, so that invariants needn't look at everything after every step.
+    /// The changes made by the last step, so that invariants can be checked incrementally.
     struct Observations: Sendable {
         /// The registers that the replica has written.
         var written: ContiguousArray<RegisterPosition> = []
@@ -114,12 +113,12 @@ public struct RegisterReplica: ProtocolNode, Sendable {
         }
     }
 
-    /// A replica as it is before its start.
+    /// Creates a replica that hasn't started yet.
     ///
     /// - Parameters:
     ///   - members: all replicas, this one included.
     ///   - assignment: votes by place in the order of the members' numbers.
-    ///   - misfit: why it can't work like this; then it halts at its start.
+    ///   - misfit: a configuration error, which halts the replica when it starts.
     init(
         id: NodeID, members: [NodeID], assignment: VoteAssignment, options: RegisterOptions = RegisterOptions(),
         misfit: String? = nil
@@ -170,7 +169,7 @@ public struct RegisterReplica: ProtocolNode, Sendable {
             guard isCurrent(replacements, from: sender, effects: &effects) else { return }
             if let number = roundNumber(round) { count(items, of: number, from: sender, effects: &effects) }
         case .store(let round, let items):
-            // It is acknowledged at the end of the turn, once everything is durable.
+            // The acknowledgement is queued at the end of the pass and sent once the entries are durable.
             let ticket = keep(items.body, effects: &effects)
             owed[sender].rounds.append(round)
             owed[sender].ticket = max(owed[sender].ticket, ticket)
@@ -187,12 +186,12 @@ public struct RegisterReplica: ProtocolNode, Sendable {
         }
     }
 
-    /// Sends what the turn has collected.
+    /// Sends the messages batched during this pass.
     private mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         repeat {
             beginQueries(at: now, effects: &effects)
             beginStores(at: now, effects: &effects)
-            // What ends at once lets others begin.
+            // Operations that complete immediately may unblock others.
         } while canBeginQuery
         acknowledge(effects: &effects)
         if !isResendSet, !rounds.isEmpty {
@@ -213,13 +212,13 @@ public struct RegisterReplica: ProtocolNode, Sendable {
         disk.endSnapshot(effects: &effects)
     }
 
-    /// The place of a replica; nil for a stranger.
+    /// The position of a replica, or nil if it isn't a member.
     func place(of member: NodeID) -> Int? {
         for place in members.indices where members[place] == member { return place }
         return nil
     }
 
-    /// Takes over what was found on disk.
+    /// Restores the state from disk.
     private mutating func start(_ found: Recovery, at now: Now, effects: inout Effects<Self>) {
         incarnation = found.incarnation
         if let misfit { return halt(misfit, effects: &effects) }
@@ -239,7 +238,7 @@ public struct RegisterReplica: ProtocolNode, Sendable {
         if hardState.isRecovering { beginRecovery(at: now, effects: &effects) }
     }
 
-    /// Stops for a reason that people read.
+    /// Halts the node with a human-readable reason.
     mutating func halt(_ reason: String, effects: inout Effects<Self>) {
         isHalted = true
         effects.halt(reason)
@@ -255,7 +254,7 @@ public struct RegisterReplica: ProtocolNode, Sendable {
         assignment.votes[place] + votes(of: linked) >= max(assignment.read, assignment.write)
     }
 
-    /// What the replica is, for people. Every replica that reaches a quorum serves its clients best.
+    /// The status for display; any replica that can reach a quorum reports itself as a leader.
     public var status: NodeStatus {
         NodeStatus(
             role: hardState.isRecovering ? "recovering" : "replica", isLeader: canServe,
@@ -271,8 +270,8 @@ public struct RegisterReplica: ProtocolNode, Sendable {
 enum RegisterTimer {
     /// Messages that weren't answered are sent again.
     static let resend = TimerID(1)
-    /// The next chunk of a snapshot is due though nothing else happens.
+    /// Writes the next snapshot chunk on an idle node.
     static let snapshot = TimerID(2)
-    /// A replica without its disk asks again.
+    /// Retries the state transfer after a disk loss.
     static let transfer = TimerID(3)
 }

@@ -4,10 +4,10 @@ import ProtocolKit
 
 /// The version of a register's value: sequence number first, then the writer (Lynch & Shvartsman 1997, section 3).
 ///
-/// The writer is a node, its incarnation and a counter, because a node coordinates many clients' writes at once and its
-/// memory ends with its process: two writes of one node may find the same highest sequence, and one that was cut short by
-/// a crash may have left its tag at a minority. So no tag is given out twice, without a sync of its own. Gifford's version
-/// number (1979, section 3) is the sequence; the writer breaks the ties that his locks prevent.
+/// The writer consists of a node, its incarnation and a counter. The counter separates concurrent writes on one node
+/// that find the same sequence. The incarnation separates new writes from those that a crash left on a minority. Tags
+/// are therefore unique without an extra sync. The sequence is Gifford's version number (1979, section 3); the writer
+/// breaks the ties that his locks prevent.
 struct RegisterTag: Hashable, Sendable, BitwiseCopyable {
     private static let counterBits = UInt64(41)
     private static let nodeBits = UInt64(8)
@@ -24,21 +24,21 @@ struct RegisterTag: Hashable, Sendable, BitwiseCopyable {
 
     /// Most writes that a node coordinates in one incarnation.
     static let counterLimit = UInt64(1) << counterBits - 1
-    /// Sequences stay so far below the end of their type that no arithmetic on them overflows.
+    /// The bound on sequences, low enough that arithmetic on them cannot overflow.
     static let sequenceLimit = UInt64(1) << 55
 
-    /// How many writes preceded it, one after the other.
+    /// The version number, one above the highest that the write found.
     var sequence: UInt64 { upper >> Self.nodeBits }
     /// The node that coordinated the write.
     var node: NodeID { NodeID(UInt32(truncatingIfNeeded: upper & 0xFF)) }
-    /// In which of its incarnations.
+    /// The coordinator's incarnation.
     var incarnation: UInt64 { lower >> Self.counterBits }
-    /// As which of its writes.
+    /// The write's number within that incarnation.
     var counter: UInt64 { lower & Self.counterLimit }
 }
 
 extension RegisterTag {
-    /// A tag of its parts; incarnations are below 2²³.
+    /// Creates a tag; incarnations must be below 2²³.
     init(sequence: UInt64, node: NodeID, incarnation: UInt64, counter: UInt64) {
         upper = sequence << Self.nodeBits | UInt64(node.rawValue & 0xFF)
         lower = incarnation << Self.counterBits | counter
@@ -97,7 +97,7 @@ extension RegisterEntry: WireCodable {
     }
 }
 
-/// Where a register lies in a store, for as long as the store lives.
+/// A register's position in a store, stable for the store's lifetime.
 public struct RegisterPosition: Hashable, Sendable, BitwiseCopyable {
     let shard: Int32
     let item: Int32
@@ -120,12 +120,12 @@ extension RegisterPosition: WireCodable {
     }
 }
 
-/// What a replica holds: for each key the highest tag that it was told and that tag's value. A register is never removed,
-/// so positions last.
+/// A replica's highest tag and its value for each key.
 ///
-/// It isn't the state of a replicated log: replicas hold different things at all times, and only quorums of them mean
-/// something. It is cut into shards so that a frozen copy for a snapshot costs little: writing to a shard afterwards
-/// copies that shard's table once.
+/// Registers are never removed, so positions are stable.
+///
+/// Unlike a replicated state machine, the store differs between replicas, and only quorums are meaningful. Sharding
+/// makes snapshots cheap: the first write to a shard afterwards copies only that shard's table.
 struct RegisterStore: Sendable {
     struct Register: Sendable {
         var tag: RegisterTag
@@ -136,12 +136,10 @@ struct RegisterStore: Sendable {
 
     static let shardCount = 256
     private(set) var shards = ContiguousArray(repeating: KeyTable<Register>(), count: Self.shardCount)
-    /// Number of registers.
     private(set) var count = 0
 
     private static func shard(_ hash: UInt64) -> Int { Int(truncatingIfNeeded: hash >> 56) }
 
-    /// Where a key lies, or nil.
     func find(_ key: UnsafeRawBufferPointer) -> RegisterPosition? { find(key, hash: stableHash(key)) }
 
     private func find(_ key: UnsafeRawBufferPointer, hash: UInt64) -> RegisterPosition? {
@@ -155,13 +153,13 @@ struct RegisterStore: Sendable {
 
     func key(at position: RegisterPosition) -> Bytes { shards[Int(position.shard)].items[Int(position.item)].key }
 
-    /// Where an entry's register lies, and what its hash is.
+    /// The position of an entry's register, if it exists, and the key's hash.
     func place(of entry: RegisterEntry) -> (found: RegisterPosition?, hash: UInt64) {
         let hash = stableHash(entry.key)
         return (find(entry.key, hash: hash), hash)
     }
 
-    /// Has a register hold an entry, in place where the length is the same and the old value has no other reference.
+    /// Stores an entry, in place if the old value has the same length and is uniquely referenced.
     mutating func put(
         _ entry: RegisterEntry, at place: (found: RegisterPosition?, hash: UInt64), ticket: Ticket
     ) -> RegisterPosition {
@@ -184,7 +182,7 @@ struct RegisterStore: Sendable {
 
     /// Writes entries from a position on until the writer holds `bytes` or the store ends.
     ///
-    /// - Returns: how many were written, and where to go on; nil after the last.
+    /// - Returns: the number written and the next position, which is nil at the end.
     func write(
         from start: RegisterPosition, upTo bytes: Int, into writer: inout ByteWriter
     ) -> (count: Int, next: RegisterPosition?) {
@@ -216,7 +214,7 @@ extension RegisterStore: WrittenState {
         try restore(chunk: payload)
     }
 
-    /// Takes over what is on disk already, unless something newer is there.
+    /// Restores entries from disk, skipping those that are superseded.
     mutating func restore(chunk: Bytes) throws(WireError) {
         try chunk.withUnsafeBytes { (region) throws(WireError) in
             var reader = ByteReader(region)
@@ -229,7 +227,7 @@ extension RegisterStore: WrittenState {
         }
     }
 
-    /// A frozen copy; costs the table of shards, not their contents.
+    /// A frozen copy, which shares the shards' contents.
     func snapshot() -> Frozen { Frozen(store: self) }
 
     /// A frozen store on its way to disk: a sequence of entries.

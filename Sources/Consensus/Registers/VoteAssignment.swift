@@ -13,9 +13,9 @@ struct VoteAssignment: Hashable, Sendable {
     /// The places that have votes.
     var voters: [Int] { votes.indices.filter { votes[$0] > 0 } }
 
-    /// Why votes don't make quorums.
+    /// An invalid assignment of votes.
     enum Misfit: Error, Hashable, Sendable, CustomStringConvertible {
-        /// Another number of weights than of nodes.
+        /// The number of weights differs from the number of nodes.
         case count(weights: Int, nodes: Int)
         /// No node has a vote.
         case noVotes
@@ -26,7 +26,6 @@ struct VoteAssignment: Hashable, Sendable {
         /// Two write quorums need not have a replica in common, so that a version may be given out twice.
         case writesMiss(write: Int, total: Int)
 
-        /// What is wrong and what would be right.
         var description: String {
             switch self {
             case .count(let weights, let nodes): "\(weights) weights for \(nodes) nodes"
@@ -48,11 +47,11 @@ struct VoteAssignment: Hashable, Sendable {
         write = nodes / 2 + 1
     }
 
-    /// Votes as Gifford's rules have them.
+    /// Creates an assignment and checks Gifford's rules.
     ///
     /// - Parameters:
-    ///   - read: nil for as few as meet every write quorum, or a majority where `write` is nil too.
-    ///   - write: nil for as few as meet every read quorum and each other.
+    ///   - read: nil for the smallest quorum that intersects all write quorums, or a majority if `write` is also nil.
+    ///   - write: nil for the smallest quorum that intersects all read and write quorums.
     /// - Throws: ``Misfit`` naming the rule that is broken.
     init(votes: [Int], read: Int?, write: Int?) throws(Misfit) {
         let total = votes.reduce(0, +)

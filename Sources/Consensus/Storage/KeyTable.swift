@@ -1,7 +1,8 @@
 import ByteCoding
 
-/// A hash table by key whose order depends on its history alone, never on a process: items lie densely in the order in
-/// which they came, and an open-addressed index of their positions finds them.
+/// A hash table with deterministic iteration order.
+///
+/// Items are stored densely in insertion order and found through an open-addressed index.
 ///
 /// - Complexity: look-up, insertion and removal O(1) on average. A removed item's place is taken by the last.
 struct KeyTable<Content: Sendable>: Sendable {
@@ -42,7 +43,7 @@ struct KeyTable<Content: Sendable>: Sendable {
         return found
     }
 
-    /// The first position with a hash at which the search may end.
+    /// The first position with this hash that satisfies `isWanted`.
     @inline(__always)
     private func find(_ hash: UInt64, _ isWanted: (_ position: Int) -> Bool) -> Int? {
         guard !index.isEmpty else { return nil }
@@ -91,7 +92,7 @@ struct KeyTable<Content: Sendable>: Sendable {
         index[slot] = UInt32(position + 1)
     }
 
-    /// Frees a position's slot and moves up what had to pass it (Knuth, volume 3, algorithm 6.4R).
+    /// Frees a position's slot by backward-shift deletion (Knuth, volume 3, algorithm 6.4R).
     private mutating func unplace(_ position: Int) {
         let mask = index.count &- 1
         var free = Int(truncatingIfNeeded: items[position].hash) & mask
@@ -102,7 +103,7 @@ struct KeyTable<Content: Sendable>: Sendable {
             slot = (slot &+ 1) & mask
             guard index[slot] != 0 else { return }
             let home = Int(truncatingIfNeeded: items[Int(index[slot]) - 1].hash) & mask
-            // Distance from the item's home to its slot against that to the free one: it may move if that is on its way.
+            // The item may move only if the free slot lies on its probe path.
             guard (slot &- home) & mask >= (slot &- free) & mask else { continue }
             index[free] = index[slot]
             index[slot] = 0

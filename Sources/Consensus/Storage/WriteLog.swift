@@ -2,20 +2,21 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// A state that is made of single writes.
+/// A state that can be rebuilt from individual writes.
 protocol WrittenState: SnapshottableState {
-    /// Does again what a record of the log stands for.
+    /// Reapplies a logged write.
     mutating func replay(_ kind: UInt8, _ payload: Bytes) throws(WireError)
 }
 
-/// The disk of a node that replicates no log: every record is a write of its own, and a snapshot is what all writes so far
-/// come to, durable or not: when the snapshot is durable all of them are.
+/// The write-ahead log of a node without a replicated log.
+///
+/// Each record is an independent write. A snapshot covers all writes so far, so they are all durable once it is.
 struct WriteLog<State: WrittenState>: Sendable {
     /// Bytes of records after which a snapshot is due.
     let dueBytes: Int
-    /// Bytes of a piece in which snapshots are written.
+    /// The chunk size for writing snapshots.
     let chunkBytes: Int
-    /// Comes due for ``continueSnapshot(at:effects:)``.
+    /// The timer that triggers ``continueSnapshot(at:effects:)``.
     let timer: TimerID
     private(set) var lastIndex = LogIndex.zero
     private(set) var persistedThrough = Ticket.none
@@ -28,7 +29,7 @@ struct WriteLog<State: WrittenState>: Sendable {
         self.timer = timer
     }
 
-    /// Reads back what a disk holds.
+    /// Restores the state from disk.
     mutating func recover(_ recovery: Recovery) throws(WireError) -> State {
         var state = State()
         if let (mark, data) = recovery.snapshot {
@@ -60,10 +61,9 @@ struct WriteLog<State: WrittenState>: Sendable {
         return effects.append(record)
     }
 
-    /// A ticket is durable; ``endSnapshot(effects:)`` looks at what that means for a snapshot.
+    /// Records a durable ticket; ``endSnapshot(effects:)`` then checks whether it completes a snapshot.
     mutating func persisted(through ticket: Ticket) { persistedThrough = max(persistedThrough, ticket) }
 
-    /// Whether a snapshot is to be begun.
     var isSnapshotDue: Bool { bytes >= dueBytes && snapshots.isIdle }
 
     /// Begins a snapshot of the state as it is.
@@ -72,14 +72,14 @@ struct WriteLog<State: WrittenState>: Sendable {
         snapshots.begin(state, at: SnapshotMark(index: lastIndex, tag: 0), effects: &effects)
     }
 
-    /// Writes a chunk of the snapshot under way: one a turn, and one a millisecond where no turns come.
+    /// Writes one snapshot chunk per event loop pass, or one per millisecond on an idle node.
     mutating func continueSnapshot<Node: ProtocolNode>(at now: Now, effects: inout Effects<Node>) {
         guard snapshots.isWriting else { return }
         snapshots.writeNext(chunkBytes: chunkBytes, effects: &effects)
         if snapshots.isWriting { effects.setTimer(timer, at: now.monotonic + .milliseconds(1)) }
     }
 
-    /// Gives up the records that a durable snapshot stands for.
+    /// Discards the records covered by a newly durable snapshot.
     mutating func endSnapshot<Node: ProtocolNode>(effects: inout Effects<Node>) {
         guard snapshots.persisted(through: persistedThrough) else { return }
         effects.count(.snapshotTaken)

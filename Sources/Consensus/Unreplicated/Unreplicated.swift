@@ -2,27 +2,29 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// One server with a log and no copies: the ceiling for everything that replicates.
+/// A single server with a log, which gives an upper bound on the performance of replicated systems.
 ///
 /// A command is applied and answered once its entry is durable, so that a read never shows what a crash could take back.
 /// A read is answered at once, unless its own connection has sent a write before it that isn't applied yet: then it is
 /// answered right after that write. A write costs 2 message delays (request, reply) and 1 sync delay; a read 2 and none.
 public struct Unreplicated<Machine: StateMachine>: ProtocolNode, Sendable {
-    /// Between servers: nothing.
+    /// There are no peer messages.
     public typealias Message = NoPeerMessage
-    /// From clients.
+    /// The requests from clients.
     public typealias Request = Machine.Request
-    /// To clients.
+    /// The replies to clients.
     public typealias Response = Machine.Response
 
     @usableFromInline var replica: Replica<Machine, EntryLog>
 
-    /// A server as it is before its start.
+    /// Creates a server that hasn't started yet.
     public init(id: NodeID, options: ReplicaOptions = ReplicaOptions()) {
         replica = Replica(id: id, options: options, patience: 0)
     }
 
-    /// Handles one input. Inlined, so that the caller's input needn't be put together and taken apart.
+    /// Handles one input.
+    ///
+    /// Inlining avoids constructing and destructuring the `Input` value.
     @inlinable
     @inline(__always)
     public mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
@@ -51,7 +53,7 @@ public struct Unreplicated<Machine: StateMachine>: ProtocolNode, Sendable {
         }
     }
 
-    /// Applies what has become durable. No other node will ask for the entries, so memory gives them up at once.
+    /// Applies the durable entries and drops them from memory, since no other node needs them.
     @inlinable
     mutating func applyDurable(effects: inout Effects<Self>) {
         replica.commit(through: replica.durable.index, effects: &effects)
@@ -63,7 +65,7 @@ public struct Unreplicated<Machine: StateMachine>: ProtocolNode, Sendable {
         _ = replica.snapshotPersisted(through: ticket, effects: &effects)
     }
 
-    /// Takes over what was found on disk: everything there was durable, so it is applied at once.
+    /// Restores the state from disk and applies the whole log, which is durable.
     private mutating func start(_ recovery: Recovery, at now: Now, effects: inout Effects<Self>) {
         do {
             try replica.recover(recovery, effects: &effects)
@@ -82,12 +84,12 @@ public struct Unreplicated<Machine: StateMachine>: ProtocolNode, Sendable {
         effects.setTimer(UnreplicatedTimer.tick, at: now.monotonic + interval)
     }
 
-    /// What the server is, for people.
+    /// The server's status for display.
     public var status: NodeStatus { replica.status(role: "single") }
 }
 
 /// The timers of an unreplicated server, beside its replica's.
 enum UnreplicatedTimer {
-    /// Replicated time moves on.
+    /// Advances replicated time.
     static let tick = TimerID(2)
 }

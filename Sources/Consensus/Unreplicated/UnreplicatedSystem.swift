@@ -2,13 +2,13 @@ import KeyValue
 import ProtocolKit
 import Replication
 
-/// One server without copies: what the others are compared with.
+/// A single unreplicated server, the baseline for the other systems.
 public struct UnreplicatedSystem: ClusterSystem {
     /// The server.
     public typealias Node = Unreplicated<KeyValueStore>
     /// A client of it.
     public typealias Client = KeyValueClient<Node>
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = KeyValueService
 
     private let options: ReplicaOptions
@@ -23,7 +23,7 @@ public struct UnreplicatedSystem: ClusterSystem {
         self.options = try ReplicaOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// The server before its start.
+    /// Creates a server that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         Unreplicated(id: id, options: options)
     }
@@ -36,6 +36,6 @@ public struct UnreplicatedSystem: ClusterSystem {
         }
     }
 
-    /// Nothing that one server could disagree on with itself.
+    /// A single server needs no agreement invariants.
     public static var invariants: [InvariantCheck<Node>] { [] }
 }

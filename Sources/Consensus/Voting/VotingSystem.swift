@@ -29,23 +29,22 @@ private struct VotingOptions: SystemOptions {
     }
 }
 
-/// Gifford's weighted voting over registers: the catalogue's entry.
+/// The catalogue entry for Gifford's weighted voting over registers.
 ///
-/// Gifford's representatives live under a transactional file system, whose locks order the writes and make a read and a
-/// later write one action. Here there are no locks: versions of concurrent writes are told apart by their writer
-/// (``RegisterTag``), and the register is regular, not atomic: while a write is under way, one read may return its value
-/// and a later one the value before. With `write-back=on` a read leaves a write quorum with what it returns, as in
-/// Attiya, Bar-Noy & Dolev, and the register is atomic.
+/// Gifford relies on a transactional file system, whose locks order writes and make read-modify-write atomic. This
+/// implementation has no locks and distinguishes concurrent versions by writer
+/// (``RegisterTag``). The register is therefore regular, not atomic: during a write, one read may return the new value and a later read the old one. With `write-back=on`,
+/// a read first stores its value on a write quorum, as in Attiya, Bar-Noy & Dolev, which makes the register atomic.
 ///
-/// A representative with weight 0 is *weak* (section 2.5): it counts for nothing, others don't ask or tell it, but it
-/// coordinates its clients' operations and keeps what they have read, so that a read through it moves no value that it
-/// has already.
+/// A representative with weight 0 is *weak* (section 2.5). It is in no quorum and receives no queries or stores. It
+/// coordinates its own clients' operations and caches the values that they read, so unchanged values aren't transferred
+/// again.
 public struct VotingSystem: ClusterSystem {
     /// A representative that coordinates, too.
     public typealias Node = RegisterReplica
     /// A client of one representative.
     public typealias Client = KeyValueClient<Node>
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = KeyValueService
 
     private let options: VotingOptions
@@ -58,13 +57,13 @@ public struct VotingSystem: ClusterSystem {
 
     /// The system with a user's choice of options.
     ///
-    /// - Throws: ``OptionError`` also where quorums of the given weights don't meet.
+    /// - Throws: ``OptionError`` for invalid options, including quorums that don't intersect.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try VotingOptions(options, mutation: mutation, for: Self.descriptor)
         if let weights = self.options.weights { try check(nodes: weights.count) }
     }
 
-    /// Whether the quorums of so many nodes meet.
+    /// Checks that the quorums intersect for this number of nodes.
     public func check(nodes: Int) throws(OptionError) {
         do throws(VoteAssignment.Misfit) {
             _ = try assignment(nodes: nodes)
@@ -88,9 +87,10 @@ public struct VotingSystem: ClusterSystem {
         }
     }
 
-    /// The others must have the votes to read and to write: so many may fail that those with the most votes may be among
-    /// them, and more of those with few. A representative that has lost its disk answers no query until the others have
-    /// told it what they hold.
+    /// Tolerates failures as long as the remaining votes form a read and a write quorum.
+    ///
+    /// The tolerated count assumes that the heaviest nodes fail; larger sets of lighter nodes may fail too. A
+    /// representative that lost its disk answers no queries until it has copied the others' state.
     public func faultModel(nodes: Int) -> FaultModel {
         guard let assignment = try? assignment(nodes: nodes) else { return FaultModel(tolerated: 0) }
         let spare = assignment.total - max(assignment.read, assignment.write)
@@ -100,7 +100,7 @@ public struct VotingSystem: ClusterSystem {
             lost += votes
             return lost <= spare
         }.count
-        // Of the few nodes that there can be every set is looked at.
+        // There are few enough nodes to enumerate every subset.
         let sets = (0..<1 << nodes).map { set in Set((0..<nodes).filter { set >> $0 & 1 == 1 }) }
         let larger = sets.filter { set in
             set.count > tolerated && set.count < nodes && set.reduce(0) { $0 + votes[$1] } <= spare
@@ -109,7 +109,7 @@ public struct VotingSystem: ClusterSystem {
         return FaultModel(tolerated: min(tolerated, nodes - 1), largerSets: largest, replacesNodes: true)
     }
 
-    /// A representative before its start. Where the quorums of so many nodes don't meet it halts at its start.
+    /// Creates a representative, which halts on start if the quorums don't intersect.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         do throws(VoteAssignment.Misfit) {
             return RegisterReplica(
@@ -122,7 +122,7 @@ public struct VotingSystem: ClusterSystem {
         }
     }
 
-    /// A client before its start. Clients choose their nodes by their numbers.
+    /// Creates a client, which picks its node by its number.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> Client {
@@ -136,17 +136,18 @@ public struct VotingSystem: ClusterSystem {
     /// Reads and writes.
     public static var operationKinds: [String] { ["get", "put"] }
 
-    /// By the paper (section 3), for operations that the first node coordinates, with V other nodes that have votes. A
-    /// phase that must collect q votes asks all V at once and waits for as many as it takes: 2V messages and 2 delays, or
-    /// nothing where the coordinator's own votes are enough.
+    /// The costs according to section 3 of the paper, if the first node coordinates and V other nodes have votes.
     ///
-    /// - A read collects r votes, and that is all. With r no higher than the own weight it costs the client's 2 delays
-    ///   only: what read-one-write-all is for.
-    /// - A write collects the versions of w votes, which has the last version among them since 2w exceeds the number of
-    ///   votes, and stores at w votes. The stores go to all V in any case; the coordinator waits for nothing but its own
-    ///   disk where its weight is enough. All write at the same time: 1 sync delay.
-    /// - A read with write-back stores what it has read unless w of the votes collected hold it durably; when all agree
-    ///   these are all votes collected. What it brings is durable everywhere already: no sync.
+    /// A phase asks all V in parallel and waits for its quorum. That takes 2V messages and 2 delays, or none if the
+    /// coordinator's own votes suffice.
+    ///
+    /// - A read only collects r votes. If the coordinator's weight is at least r, as with read-one-write-all, it costs
+    ///   only the client's 2 delays.
+    /// - A write queries w votes, which include the latest version since 2w exceeds the total, and then stores at w
+    ///   votes. It always sends stores to all V, but waits only for the local disk if the coordinator's weight
+    ///   suffices. All nodes write in parallel: 1 sync delay.
+    /// - A read with write-back stores its value unless w of the collected votes hold it durably. If all replicas
+    ///   agree, every collected vote counts, and the write-back needs no sync.
     public func costs(nodes: Int) -> [OperationCost] {
         guard let assignment = try? assignment(nodes: nodes) else { return [] }
         let others = assignment.voters.filter { $0 != 0 }
@@ -154,7 +155,7 @@ public struct VotingSystem: ClusterSystem {
         func delays(_ quorum: Int) -> Int { own >= quorum ? 0 : 2 }
         func queryMessages(_ quorum: Int) -> Int { own >= quorum ? 0 : 2 * others.count }
 
-        // Answers come in the order of the nodes where all take equally long.
+        // With equal delays, replies arrive in node order.
         var collected = own
         for place in others where collected < assignment.read { collected += assignment.votes[place] }
         let writesBack = options.registers.reads != .neverWriteBack && collected < assignment.write

@@ -2,8 +2,9 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// The writes that this node's own clients wait for, in the order in which they came and will be delivered: numbered
-/// from 1 over the node's life.
+/// The pending writes of this node's clients, in arrival order, which is also delivery order.
+///
+/// They are numbered from 1 over the node's lifetime.
 @usableFromInline
 struct LocalWrites: Sendable {
     @usableFromInline
@@ -13,7 +14,7 @@ struct LocalWrites: Sendable {
         @usableFromInline let isOrdered: Bool
         /// Kept by a follower, until it is proposed.
         @usableFromInline let payload: Bytes
-        /// Its place in the history; zero until it is known.
+        /// Its index in the history, or zero until that is known.
         @usableFromInline var index: LogIndex
 
         @inlinable
@@ -26,9 +27,9 @@ struct LocalWrites: Sendable {
     }
 
     @usableFromInline var waiting = Fifo<Write>()
-    /// Writes up to this number are delivered, or given up.
+    /// Writes up to this number are delivered or abandoned.
     @usableFromInline var done = UInt64(0)
-    /// Writes up to this number have a place.
+    /// Writes up to this number have a log index.
     @usableFromInline var assigned = UInt64(0)
 
     @inlinable
@@ -38,14 +39,16 @@ struct LocalWrites: Sendable {
     @inlinable
     var last: UInt64 { done &+ UInt64(waiting.count) }
 
-    /// A client's write. At a leader it has its place at once; a follower forwards its payload.
+    /// Adds a client's write; a leader passes its index, and a follower the payload to forward.
     @inlinable
     mutating func append(_ token: RequestToken, isOrdered: Bool, payload: Bytes = Bytes(), at index: LogIndex = .zero) {
         waiting.append(Write(token: token, isOrdered: isOrdered, payload: payload, index: index))
         if index != .zero { assigned = last }
     }
 
-    /// A forwarded write was proposed. They are proposed in order; what is known already is passed over.
+    /// Records the index of a forwarded write.
+    ///
+    /// Writes are proposed in order, and duplicates are ignored.
     @usableFromInline
     mutating func assign(_ number: UInt64, to index: LogIndex) {
         guard number == assigned + 1, number > done, number <= last else { return }
@@ -53,7 +56,7 @@ struct LocalWrites: Sendable {
         assigned = number
     }
 
-    /// Whether a place of the history is the first waiting write's; asked in the order of the history.
+    /// Whether an index belongs to the first waiting write; must be called in log order.
     @inlinable
     func isNext(_ index: LogIndex) -> Bool { !waiting.isEmpty && waiting[0].index == index }
 
@@ -78,7 +81,7 @@ struct LocalWrites: Sendable {
         return payloads
     }
 
-    /// Gives up all of them: the connections on which they came.
+    /// Abandons all writes and returns their connections.
     mutating func giveUp() -> [ConnectionID] {
         let connections = (0..<waiting.count).map { waiting[$0].token.connection }
         done = last
@@ -110,8 +113,10 @@ struct WaitingRead: Sendable {
     }
 }
 
-/// Reads with `sync` on their way: at a leader until a quorum has confirmed it in a round of pings, at a follower until
-/// its leader says that this has happened and what was committed.
+/// The pending reads with `sync`.
+///
+/// On the leader they wait for a quorum to answer a ping round. On a follower they wait for the leader's confirmation
+/// and commit index.
 @usableFromInline
 struct SynchronisedReads<Response: Sendable>: Sendable {
     /// A client or follower that waits.
@@ -121,7 +126,7 @@ struct SynchronisedReads<Response: Sendable>: Sendable {
         case client(WaitingRead)
         /// A client of this node whose answer was taken before a later write was applied.
         case answered(Response, RequestToken)
-        /// A follower, with its reads up to a number; its place among the learners and its bond.
+        /// A follower's position in `learners`, its bond, and the number of its sync request.
         case learner(Int, Bond, UInt64)
 
         /// Where the client is answered.
@@ -136,7 +141,7 @@ struct SynchronisedReads<Response: Sendable>: Sendable {
 
     @usableFromInline
     struct Batch: Sendable {
-        /// What has to be confirmed.
+        /// The round or sync request that confirms the batch.
         @usableFromInline let number: UInt64
         @usableFromInline let count: Int
 
@@ -150,23 +155,23 @@ struct SynchronisedReads<Response: Sendable>: Sendable {
     /// All readers that wait. The first ones belong to `batches`, in order.
     @usableFromInline var waiting = Fifo<Reader>()
     @usableFromInline var batches = Fifo<Batch>()
-    /// Among so many of the first readers in `waiting`, no client of this node needs its answer taken any more.
+    /// The number of leading readers in `waiting` that no longer need an answer computed.
     @usableFromInline var taken = 0
-    /// Answers have to be taken before a write beyond this number is applied. The number may be lower than necessary.
+    /// A lower bound on the last write that may be applied before answers must be computed.
     @usableFromInline var horizon = UInt64.max
     /// How many of `waiting` belong to a batch.
     @usableFromInline var batched = 0
-    /// A leader's last round of pings, or a follower's last question.
+    /// A leader's last ping round, or a follower's last sync request.
     @usableFromInline var number = UInt64(0)
     /// The last that was confirmed.
     @usableFromInline var confirmed = UInt64(0)
-    /// What a follower has to have applied before it answers.
+    /// The index that a follower must apply before it answers.
     @usableFromInline var required = LogIndex.zero
 
     @inlinable
     init() {}
 
-    /// Rounds under way at once; reads that come when there are as many share the next.
+    /// The maximum number of rounds in flight; further reads share the next round.
     @inlinable
     static var maximumBatches: Int { 64 }
 
@@ -181,7 +186,7 @@ struct SynchronisedReads<Response: Sendable>: Sendable {
         horizon = min(horizon, read.end)
     }
 
-    /// Puts what waits behind the next number.
+    /// Assigns the unbatched readers to the next number.
     @usableFromInline
     mutating func beginBatch() {
         number += 1
@@ -191,7 +196,7 @@ struct SynchronisedReads<Response: Sendable>: Sendable {
         batched += count
     }
 
-    /// Takes those out whose number is confirmed.
+    /// Removes and returns the confirmed readers.
     @usableFromInline
     mutating func takeConfirmed() -> [Reader] {
         var readers: [Reader] = []

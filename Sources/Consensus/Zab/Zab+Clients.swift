@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-// What clients ask of this node.
+// Client requests.
 extension Zab {
     /// A client's request: a leader proposes a write, a follower forwards it, both answer it once they have applied it.
     @inlinable
@@ -34,7 +34,7 @@ extension Zab {
         if options.batchEntries == 1, role == .leading { broadcast(effects: &effects) }
     }
 
-    /// Whether this node serves clients; if not, the client is told which does.
+    /// Returns whether this node serves clients, and redirects the client if it doesn't.
     @usableFromInline
     func isServing(_ token: RequestToken, effects: inout Effects<Self>) -> Bool {
         switch (options.serving, role) {
@@ -53,7 +53,7 @@ extension Zab {
         return false
     }
 
-    /// A read: at once, or behind the connection's own writes, or behind a round of the quorum.
+    /// Serves a read after its connection's earlier writes and, with `sync`, after a quorum round.
     @inlinable
     mutating func read(_ request: Request, _ token: RequestToken, effects: inout Effects<Self>) {
         let read = WaitingRead(
@@ -78,14 +78,16 @@ extension Zab {
         order.wait(read, for: read.after, of: read.token.connection)
     }
 
-    /// What a read is answered in the present state.
+    /// Evaluates a read against the current state.
     @inlinable
     func currentAnswer(to read: WaitingRead) -> Response {
         Response(replica.machine.query(read.payload), at: read.isOrdered ? appliedZxid : nil)
     }
 
-    /// This node can't serve any more. Whether a write that it has taken is committed it can't know: the connection
-    /// ends, and with it everything behind the write. Reads have had no effect.
+    /// Fails all pending requests.
+    ///
+    /// A write's outcome is unknown, so its connection is closed, along with any later requests on it. Other reads are
+    /// refused.
     mutating func stopServing(effects: inout Effects<Self>) {
         for connection in writes.giveUp() where endedConnections.insert(connection).inserted {
             effects.disconnect(connection)
@@ -98,7 +100,7 @@ extension Zab {
     }
 }
 
-// What clients are answered.
+// Replies to clients.
 extension Zab {
     /// The identifier of the last transaction that was delivered to the state machine.
     @inlinable
@@ -128,7 +130,7 @@ extension Zab {
         if !reads.batches.isEmpty { answerConfirmed(effects: &effects) }
     }
 
-    /// Answers the client whose write was just applied, and the reads that it had sent behind it.
+    /// Answers a write that was just applied, and the reads pipelined after it.
     @inlinable
     mutating func answer(_ content: Machine.Response, to write: LocalWrites.Write, effects: inout Effects<Self>) {
         writes.removeFirst()
@@ -156,11 +158,10 @@ extension Zab {
 
 // Reads with `sync`.
 extension Zab {
-    /// A write of this node's clients is about to be applied: takes the answers to the reads that came before it, since
-    /// it may be a later one of their own connection.
+    /// Computes the answers of earlier reads before a local write is applied, since they may share its connection.
     ///
-    /// They are as recent as a read with `sync` has to be: the leader has proposed the write after the reads came, so that
-    /// everything committed by then is before it in the history, and applied.
+    /// These answers are recent enough for `sync`. The leader proposed the write after the reads arrived, so everything
+    /// committed by then precedes it and is already applied.
     @usableFromInline
     mutating func takeAnswers(before write: UInt64) {
         while reads.taken < reads.waiting.count {
@@ -173,7 +174,7 @@ extension Zab {
         reads.horizon = .max
     }
 
-    /// A follower's question waits for the next round as the leader's own reads do.
+    /// Queues a follower's sync request for the next round, like the leader's own reads.
     mutating func sync(
         _ bond: Bond, _ number: UInt64, from: NodeID, at now: Now, effects: inout Effects<Self>
     ) {
@@ -200,7 +201,7 @@ extension Zab {
         answerConfirmed(effects: &effects)
     }
 
-    /// Answers the reads that are confirmed and caught up with.
+    /// Answers the confirmed reads once the required index is applied.
     @usableFromInline
     mutating func answerConfirmed(effects: inout Effects<Self>) {
         guard replica.lastApplied >= reads.required else { return }

@@ -62,13 +62,13 @@ extension Zab {
         learners[position].contact = now.monotonic
         latestHeard = max(latestHeard, accepted)
         guard let epoch = proposedEpoch else { return proposeEpochIfQuorum(effects: &effects) }
-        // A follower can't go back behind what it has promised another: only a later epoch brings it in.
+        // The follower can't retract its promise to another leader, so it can only join a later epoch.
         let isPromisedElsewhere = accepted == epoch && leader != replica.id
         if accepted > epoch || isPromisedElsewhere && phase != .broadcast { return abandon(at: now, effects: &effects) }
         proposeEpoch(to: position, effects: &effects)
     }
 
-    /// Once a quorum has said what it had accepted, proposes an epoch later than all of it.
+    /// Proposes an epoch above all accepted epochs, once a quorum has reported them.
     private mutating func proposeEpochIfQuorum(effects: inout Effects<Self>) {
         guard 1 + learners.count(where: { $0.stage != .absent && $0.isCounted }) >= quorum else { return }
         let latest = max(acceptedEpoch, latestHeard)
@@ -80,13 +80,13 @@ extension Zab {
         for position in learners.indices { proposeEpoch(to: position, effects: &effects) }
     }
 
-    /// NEWEPOCH, once the leader itself can't forget it: no other leadership of this process has the same epoch.
+    /// Sends NEWEPOCH once the epoch is durable, so that this process never reuses it.
     func proposeEpoch(to position: Int, effects: inout Effects<Self>) {
         guard learners[position].stage == .discovering, proposedEpoch != nil else { return }
         effects.send(.newEpoch(bond(position)), to: learners[position].id, after: hardStateTicket)
     }
 
-    /// NEWEPOCH at a follower: it is accepted if it is later than what was, and never after a later one.
+    /// Handles NEWEPOCH, unless the follower has already accepted a later epoch.
     mutating func accept(newEpoch bond: Bond, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard from == replica.leader, bond.session == following.bond.session else { return }
         if phase == .discovery {
@@ -105,7 +105,7 @@ extension Zab {
 
     /// ACK-E.
     ///
-    /// - Parameter end: where the history ends, if not where it does: a planted fault.
+    /// - Parameter end: overrides the reported end of the history, for a planted fault.
     func tellHistory(endingAt end: HistoryPoint? = nil, effects: inout Effects<Self>) {
         guard let leader = replica.leader else { return }
         effects.send(
@@ -129,7 +129,7 @@ extension Zab {
         }
         if learners[position].stage == .discovering { learners[position].stage = .accepted }
         guard isPromise, learners[position].isCounted else { return }
-        // The election should have found the latest history; if it hasn't, its owner must lead.
+        // The election missed a more recent history. Start again so that its owner can lead.
         if isLater(current, last.zxid) { return abandon(at: now, effects: &effects) }
         learners[position].hasPromised = true
         synchroniseIfPromised(effects: &effects)
@@ -143,20 +143,20 @@ extension Zab {
         beginSynchronisation(of: epoch, effects: &effects)
     }
 
-    /// What an epoch is led with is durable.
+    /// Continues phases 1 and 2 once the leader's hard state is durable.
     @usableFromInline
     mutating func leaderPersisted(effects: inout Effects<Self>) {
         synchroniseIfPromised(effects: &effects)
         establishIfAcknowledged(effects: &effects)
     }
 
-    /// The bond with a follower of the epoch that is led.
+    /// The bond with a follower in this leader's epoch.
     @inlinable
     func bond(_ position: Int) -> Bond {
         Bond(session: learners[position].session, epoch: proposedEpoch ?? .zero)
     }
 
-    /// The place of a follower whose bond is this one; notes that it was heard.
+    /// Returns the follower's position if the bond is current, and records the contact.
     @inlinable
     mutating func bound(_ bond: Bond, from: NodeID, at now: Now) -> Int? {
         guard role == .leading, bond.epoch == proposedEpoch, let position = position(of: from),
@@ -177,18 +177,17 @@ extension Zab {
     }
 }
 
-/// How a process whose disk was replaced comes back to be counted.
+/// The state for readmitting a process whose disk was replaced.
 ///
-/// It remembers neither what it had accepted nor what it had promised, so that counting it could let two leaders have a
-/// quorum. First every other process forgets what the old one had told it, and says which epoch it has accepted itself:
-/// an epoch that the old one had helped to establish is among them, and one that it hadn't can't be established with its
-/// help any more. Until then, and until it follows an established leader of an epoch that isn't earlier than any of
-/// those, it gets the history without being counted.
+/// The process has forgotten its acceptances and promises, so counting it could give two leaders a quorum. First, every
+/// other process discards the old incarnation's messages and reports its own accepted epoch. These reports include any
+/// epoch that the old incarnation helped to establish, and it can't help to establish another. The process receives the
+/// history meanwhile, but counts only once it follows an established leader whose epoch is at least every reported one.
 @usableFromInline
 struct Introduction: Sendable {
     /// The epochs that the others had accepted, in the order of their numbers.
     var accepted: ContiguousArray<Epoch?>
-    /// The first attempt of each other process that counts: those of an earlier incarnation are forgotten.
+    /// The first valid session of each peer; sessions of earlier incarnations are ignored.
     var firstSession: ContiguousArray<UInt64>
 
     init(others: Int) {
@@ -198,7 +197,7 @@ struct Introduction: Sendable {
 }
 
 extension Zab {
-    /// The first attempt of this incarnation.
+    /// The first session of this incarnation.
     private var firstSession: UInt64 { (following.bond.session >> 32) << 32 }
 
     /// Tells the processes that haven't answered yet that this one has a new disk.
@@ -209,7 +208,7 @@ extension Zab {
         }
     }
 
-    /// Another process's disk was replaced: what its predecessor said counts no more.
+    /// Discards the state of a peer's old incarnation because its disk was replaced.
     mutating func introduced(_ first: UInt64, from: NodeID, effects: inout Effects<Self>) {
         guard let position = position(of: from) else { return }
         introduction.firstSession[position] = max(introduction.firstSession[position], first)

@@ -5,15 +5,15 @@ import Replication
 /// Fast Leader Election (Medeiros 2012, section 4.1): the votes of one round.
 @usableFromInline
 struct FastElection: Sendable {
-    /// The round of elections; rounds are compared, never counted on.
+    /// The election round, used only for comparison.
     var round = UInt64(0)
-    /// The best vote seen in the round, which is the own one.
+    /// The best vote seen in this round, which this process adopts.
     var vote = Vote(epoch: .zero, zxid: .zero, candidate: NodeID(0))
     /// The others' votes of the round, in the order of their numbers.
     var votes: ContiguousArray<Vote?>
-    /// The leaders that the others have named since this process looks for one.
+    /// The leaders that peers have reported since this process started looking.
     var settled: ContiguousArray<NodeID?>
-    /// How long until the vote is told again.
+    /// The delay before the vote is resent.
     var interval = UInt64(0)
 
     init(others: Int) {
@@ -32,9 +32,9 @@ struct FastElection: Sendable {
     }
 }
 
-// Phase 0: the process with the latest history is looked for.
+// Phase 0: electing the process with the latest history.
 extension Zab {
-    /// Takes over what was found on disk.
+    /// Restores the state from disk.
     mutating func start(_ recovery: Recovery, at now: Now, effects: inout Effects<Self>) {
         following = Following(session: recovery.incarnation << 32)
         do {
@@ -56,8 +56,9 @@ extension Zab {
         look(at: now, effects: &effects)
     }
 
-    /// Whether a leader's snapshot is complete and not yet durable. It is taken over before anything else: a vote is for what
-    /// the disk holds.
+    /// Whether a fetched snapshot is complete but not yet durable.
+    ///
+    /// It must be installed first, because a vote describes the history on disk.
     var isInstalling: Bool { replica.snapshots.fetch?.complete != nil }
 
     /// Begins to look for a leader.
@@ -86,7 +87,7 @@ extension Zab {
         for learner in learners { effects.send(notification, to: learner.id) }
     }
 
-    /// Tells the vote again, ever more slowly: notifications can be lost.
+    /// Resends the vote with exponential backoff, since notifications can be lost.
     private mutating func tellVoteAgain(at now: Now, effects: inout Effects<Self>) {
         guard !isInstalling else { return }
         tellVote(effects: &effects)
@@ -122,13 +123,14 @@ extension Zab {
         let isBetter = isBetter(vote, than: election.vote)
         if isBetter { election.vote = vote }
         if isNewRound || isBetter { tellVote(effects: &effects) }
-        // A vote only rises in a round: one that was overtaken on the way says nothing.
+        // Votes only improve within a round, so a worse one is stale.
         if election.votes[position].map({ self.isBetter(vote, than: $0) }) ?? true { election.votes[position] = vote }
         countVotes(at: now, effects: &effects)
     }
 
-    /// A leader that a quorum follows, or would like to, is joined; its own word must be among theirs. In which round
-    /// each of them came to it says nothing: they needn't all have been in the same.
+    /// Joins a leader that a quorum, including the leader itself, has settled on.
+    ///
+    /// They needn't have done so in the same round.
     private mutating func joinIfSettled(_ vote: Vote, round: UInt64, at now: Now, effects: inout Effects<Self>) {
         let leader = vote.candidate
         guard let place = position(of: leader), election.settled[place] == leader,
@@ -139,7 +141,7 @@ extension Zab {
         follow(leader, at: now, effects: &effects)
     }
 
-    /// All agree: that is it. A quorum agrees: a better vote may still be on its way.
+    /// Decides immediately if all agree; with only a quorum, waits briefly for a better vote.
     private mutating func countVotes(at now: Now, effects: inout Effects<Self>) {
         guard role == .looking else { return }
         let supporters = election.supporters
@@ -178,7 +180,7 @@ extension Zab {
         look(at: now, effects: &effects)
     }
 
-    /// The time of a process that doesn't lead is up.
+    /// Handles a non-leader's timeout by retrying or abandoning its attempt.
     mutating func attemptAgain(at now: Now, effects: inout Effects<Self>) {
         guard role == .following else {
             if role.isSearching { tellVoteAgain(at: now, effects: &effects) }
@@ -194,7 +196,7 @@ extension Zab {
         }
     }
 
-    /// The connection to the leader is gone: it gets two heartbeats' time to come back.
+    /// Gives a disconnected leader two heartbeat intervals to reconnect.
     mutating func losePatience(at now: Now, effects: inout Effects<Self>) {
         let due = now.monotonic + 2 * options.heartbeatInterval
         guard due < following.quietSince + options.electionTimeout else { return }
@@ -202,7 +204,7 @@ extension Zab {
         effects.setTimer(ZabTimer.attempt, at: due)
     }
 
-    /// f.p and f.a, before anything is said that depends on them.
+    /// Persists f.p and f.a; dependent messages wait for the write.
     mutating func writeHardState(effects: inout Effects<Self>) {
         let state = ZabHardState(
             acceptedEpoch: promise.epoch, acceptedFrom: promise.leader, currentEpoch: currentEpoch,
@@ -211,7 +213,7 @@ extension Zab {
     }
 }
 
-/// What a process must not forget beside its history: f.p and f.a (section 4 of the paper).
+/// A process's durable state apart from its history: f.p and f.a (section 4 of the paper).
 struct ZabHardState: Hashable, Sendable {
     var acceptedEpoch: Epoch
     var acceptedFrom: NodeID?

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What a follower has to know of its attempt.
+/// The state of one attempt to follow a leader.
 @usableFromInline
 struct Following: Sendable {
     /// The bond; of epoch 0 until NEWEPOCH is accepted. Its session is the incarnation and a count.
@@ -14,9 +14,9 @@ struct Following: Sendable {
     /// Whether the history is known to be a prefix of the leader's, and up to where.
     @usableFromInline var isInLine = false
     @usableFromInline var inLine = LogIndex.zero
-    /// The history is the leader's, durably, once this ticket is; none until NEWLEADER is accepted.
+    /// The ticket that makes the synchronised history durable; none until NEWLEADER is accepted.
     @usableFromInline var newLeaderTicket = Ticket.none
-    /// The last commit that the leader told of; nil before it is established.
+    /// The leader's last reported commit index, or nil until it is established.
     @usableFromInline var committed: LogIndex?
     @usableFromInline var owesAcknowledgement = false
     @usableFromInline var hasGap = false
@@ -24,11 +24,12 @@ struct Following: Sendable {
     @usableFromInline var forwardBase: UInt64
     /// Writes up to this local number are forwarded.
     @usableFromInline var forwarded: UInt64
-    /// What was forwarded, and asked, when the last ping came: if it isn't taken when the next one comes, it is lost.
+    /// The last write forwarded and sync requested at the previous ping; both count as lost if still pending at the
+    /// next.
     @usableFromInline var forwardedAtPing: UInt64
     @usableFromInline var askedAtPing = UInt64(0)
 
-    /// An attempt after a local write.
+    /// Starts an attempt that forwards the writes numbered after `write`.
     init(session: UInt64 = 0, after write: UInt64 = 0, at now: UInt64 = 0) {
         bond = Bond(session: session, epoch: .zero)
         quietSince = now
@@ -58,7 +59,7 @@ extension Zab {
         if let committed = message.committed { learn(committed: committed, effects: &effects) }
     }
 
-    /// Learns which of the proposals are the own clients'.
+    /// Records which proposals came from this node's clients.
     @usableFromInline
     mutating func assign(_ message: Propose) {
         for (offset, place) in message.own.places.enumerated() {
@@ -67,7 +68,9 @@ extension Zab {
         }
     }
 
-    /// COMMIT: delivers what is committed and there. The first after NEWLEADER is UPTODATE.
+    /// Handles COMMIT by delivering the committed transactions in the log.
+    ///
+    /// The first COMMIT after NEWLEADER acts as UPTODATE.
     @inlinable
     mutating func learn(committed: LogIndex, effects: inout Effects<Self>) {
         let latest = max(committed, following.committed ?? .zero)
@@ -80,7 +83,7 @@ extension Zab {
         applyCommitted(effects: &effects)
     }
 
-    /// Sends what the turn has collected: the acknowledgement, requests and the question for a round.
+    /// Sends this pass's acknowledgement, forwarded writes and sync request.
     @inlinable
     mutating func followerPassEnded(effects: inout Effects<Self>) {
         if following.owesAcknowledgement { acknowledge(effects: &effects) }
@@ -92,7 +95,7 @@ extension Zab {
         }
     }
 
-    /// ACK of everything that is there, once it is durable.
+    /// Sends an ACK for all received proposals once they are durable.
     @inlinable
     mutating func acknowledge(effects: inout Effects<Self>) {
         following.owesAcknowledgement = false
@@ -103,11 +106,11 @@ extension Zab {
         following.hasGap = false
     }
 
-    /// Sends on what the own clients ask.
+    /// Forwards the local clients' writes to the leader.
     @inlinable
     mutating func forward(effects: inout Effects<Self>) {
         guard let leader = replica.leader else { return }
-        // What seemed to be lost may have come back as proposals in the same turn.
+        // Writes presumed lost may have arrived as proposals in the same pass.
         following.forwarded = max(following.forwarded, writes.assigned)
         while following.forwarded < writes.last {
             let first = following.forwarded &- following.forwardBase &+ 1
@@ -125,7 +128,7 @@ extension Zab {
         effects.send(.sync(following.bond, reads.number), to: leader)
     }
 
-    /// A heartbeat. What it doesn't know of and was sent before the one before is lost, and sent again.
+    /// Answers a heartbeat, and resends requests that the leader has missed for a whole heartbeat interval.
     mutating func answerPing(
         _ bond: Bond, round: UInt64, committed: LogIndex?, forwarded: UInt64, from: NodeID, at now: Now,
         effects: inout Effects<Self>

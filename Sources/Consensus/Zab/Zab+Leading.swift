@@ -33,7 +33,7 @@ extension Zab {
         else { return }
         var number = first
         for payload in requests {
-            // Those before are proposed already; one that leaves a gap comes again after what is missing.
+            // Skip duplicates, and requests after a gap, which the follower will resend in order.
             if number == learners[position].forwarded &+ 1 {
                 guard hasRoom else { return }
                 propose(payload, at: now, effects: &effects)
@@ -46,13 +46,13 @@ extension Zab {
         }
     }
 
-    /// Sends every follower the proposals that it lacks, and the commits that can't wait for proposals to ride on.
+    /// Sends each follower its missing proposals, and any commit that can't wait to be piggybacked.
     @inlinable
     mutating func broadcast(effects: inout Effects<Self>) {
         guard phase != .discovery else { return }
         if phase == .broadcast, reads.isDue { beginRound(effects: &effects) }
         let last = replica.log.lastIndex
-        // Followers that are equally far share one array of transactions.
+        // Followers at the same position share one array of transactions.
         var first = LogIndex.zero
         var transactions = ContiguousArray<LogRecord>()
         for position in learners.indices where learners[position].stage == .streaming {
@@ -94,7 +94,7 @@ extension Zab {
         learners[position].inFlight.append(last)
     }
 
-    /// A commit goes alone where a client of the follower waits for it, or where nothing follows that it could ride on.
+    /// Whether to send COMMIT separately, because the follower's client is waiting or no proposal will carry it.
     @inlinable
     func isCommitDue(_ position: Int) -> Bool {
         guard phase == .broadcast, learners[position].hasAcknowledgedNewLeader else { return false }
@@ -111,7 +111,7 @@ extension Zab {
         effects.send(.commit(bond(position), replica.commitIndex), to: learners[position].id)
     }
 
-    /// The commit that may ride on a message now.
+    /// The commit index to piggyback, or nil until the leader is established.
     @inlinable
     var commitToTell: LogIndex? { phase == .broadcast ? replica.commitIndex : nil }
 
@@ -122,7 +122,7 @@ extension Zab {
     ) {
         guard let position = bound(bond, from: from, at: now) else { return }
         matched(position, through: index, effects: &effects)
-        // One rewind mends a gap: the messages that were under way find it, too.
+        // Rewind only once per gap, although every message in flight reports it.
         if isGap, learners[position].stage == .streaming, learners[position].mended != index.next {
             learners[position].mended = index.next
             learners[position].rewind()
@@ -176,11 +176,11 @@ extension Zab {
 
 // The leader's heartbeats, which also confirm that it still leads.
 extension Zab {
-    /// Shows every follower that the leader lives, and says again what wasn't answered.
+    /// Pings every follower and resends unanswered messages.
     mutating func heartbeat(at now: Now, effects: inout Effects<Self>) {
         guard role == .leading else { return }
         let followers = learners.count { $0.isCounted && $0.contact + options.electionTimeout > now.monotonic }
-        // A leader that has used up the identifiers of its epoch gives way, too.
+        // A leader also steps down when its epoch runs out of zxids.
         guard 1 + followers >= quorum, phase != .broadcast || nextZxid.epoch == currentEpoch else {
             return abandon(at: now, effects: &effects)
         }
@@ -195,8 +195,10 @@ extension Zab {
         effects.setTimer(ZabTimer.heartbeat, at: now.monotonic + options.heartbeatInterval)
     }
 
-    /// Asks every follower whether it still follows: an answer confirms that no other leader was established before the
-    /// round began, so that everything committed by then is committed here.
+    /// Starts a ping round to confirm the leadership.
+    ///
+    /// A quorum of replies proves that no other leader was established before the round, so everything committed by
+    /// then is committed here.
     @usableFromInline
     mutating func beginRound(effects: inout Effects<Self>) {
         reads.beginBatch()
@@ -231,10 +233,10 @@ extension Zab {
     }
 }
 
-/// What a leader knows of another process: whether it follows, and how its history is being made the leader's.
+/// The leader's synchronisation and replication state for another process.
 @usableFromInline
 struct Learner: Sendable {
-    /// How far the two have come.
+    /// The follower's progress through phases 1 and 2.
     @usableFromInline
     enum Stage: UInt8, Sendable {
         /// It doesn't follow.
@@ -247,25 +249,25 @@ struct Learner: Sendable {
         case truncating
         /// It was told to fetch a snapshot.
         case fetching
-        /// It is told the transactions that it lacks, one after the other.
+        /// It is being sent its missing transactions in order.
         case streaming
     }
 
     @usableFromInline let id: NodeID
     @usableFromInline var stage = Stage.absent
-    /// Its attempt to follow.
+    /// Identifies its current attempt to follow.
     @usableFromInline var session = UInt64(0)
-    /// Whether it is counted for quorums: one whose disk was replaced isn't at first.
+    /// Whether it counts towards quorums; initially false after a disk replacement.
     @usableFromInline var isCounted = true
     /// Whether it has promised this leader's epoch.
     @usableFromInline var hasPromised = false
     /// The end of its history, as it last said.
     @usableFromInline var last = HistoryPoint.start
-    /// Where its history and the leader's part.
+    /// The point after which its history diverges from the leader's.
     @usableFromInline var common = HistoryPoint.start
     /// Whether it has said that its history is a prefix of the leader's.
     @usableFromInline var isInLine = false
-    /// The end of the history that NEWLEADER stands for, and whether NEWLEADER has left.
+    /// The end of the history that NEWLEADER covers, and whether NEWLEADER was sent.
     @usableFromInline var newLeader = HistoryPoint.start
     @usableFromInline var isNewLeaderSent = false
     @usableFromInline var hasAcknowledgedNewLeader = false
@@ -273,10 +275,10 @@ struct Learner: Sendable {
     @usableFromInline var next = LogIndex(1)
     @usableFromInline var match = LogIndex.zero
     @usableFromInline var matchAtHeartbeat = LogIndex.zero
-    /// Where a gap was last mended, so that the messages that were under way don't mend it again and again.
+    /// The last gap that caused a rewind, so that messages in flight don't cause more.
     @usableFromInline var mended = LogIndex.zero
     @usableFromInline var inFlight: InFlight
-    /// The last commit that it was told of.
+    /// The last commit index sent to it.
     @usableFromInline var toldCommitted = LogIndex.zero
     /// Whether it was told that the leader is established (UPTODATE).
     @usableFromInline var isToldEstablished = false
@@ -287,7 +289,7 @@ struct Learner: Sendable {
     /// Its requests up to this number are proposed.
     @usableFromInline var forwarded = UInt64(0)
     @usableFromInline var own = OwnQueue()
-    /// The last of them.
+    /// The index of its last forwarded request.
     @usableFromInline var lastOwn = LogIndex.zero
 
     @inlinable
@@ -296,8 +298,7 @@ struct Learner: Sendable {
         inFlight = InFlight(window: window)
     }
 
-    /// Whether its acknowledgements count: it follows with a history that begins as the leader's, and is no stranger to
-    /// what it promised before.
+    /// Whether its acknowledgements count: it has acknowledged NEWLEADER and isn't awaiting readmission.
     @inlinable
     var isFollowing: Bool { hasAcknowledgedNewLeader && isCounted }
 
@@ -305,7 +306,7 @@ struct Learner: Sendable {
     @inlinable
     var firstMissing: LogIndex { max(match, common.index).next }
 
-    /// Whether nothing of what it was sent has been acknowledged since the last heartbeat.
+    /// Whether it has outstanding proposals and has made no progress since the last heartbeat.
     var isStuck: Bool { match == matchAtHeartbeat && next > firstMissing }
 
     /// Sends again from the first transaction that isn't known to be there.
@@ -317,7 +318,7 @@ struct Learner: Sendable {
     }
 }
 
-/// The proposals that a follower's own clients asked for and that it hasn't acknowledged: it is told which they are.
+/// The unacknowledged proposals that a follower forwarded, which are marked in its PROPOSE messages.
 @usableFromInline
 struct OwnQueue: Sendable {
     @usableFromInline var indices = Fifo<LogIndex>()
@@ -329,7 +330,7 @@ struct OwnQueue: Sendable {
     @inlinable
     init() {}
 
-    /// Those among `count` transactions after `previous`, which are the next to be sent.
+    /// Returns the follower's own proposals among the next `count` transactions after `previous`.
     @inlinable
     mutating func take(after previous: LogIndex, count: Int) -> OwnProposals {
         let last = previous.rawValue &+ UInt64(count)

@@ -1,9 +1,9 @@
 import ProtocolKit
 import Replication
 
-// What services need that stand on Zab and have options of their own.
+// Support for services that are built on Zab and have their own options.
 extension ZabOptions {
-    /// The usual options but for these.
+    /// Creates the default options with the given overrides.
     package init(replica: ReplicaOptions, electionTimeout: UInt64) {
         self.init()
         self.replica = replica

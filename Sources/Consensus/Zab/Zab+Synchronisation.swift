@@ -3,7 +3,7 @@ import Replication
 
 // Phase 2 at the leader: DIFF, TRUNC or SNAP, then NEWLEADER.
 extension Zab {
-    /// The leader's history is the initial history of its epoch (I_e' in the paper): a quorum takes it over.
+    /// Starts copying the leader's history, the epoch's initial history (I_e' in the paper), to a quorum.
     mutating func beginSynchronisation(of epoch: Epoch, effects: inout Effects<Self>) {
         phase = .synchronisation
         currentEpoch = epoch
@@ -15,9 +15,11 @@ extension Zab {
         establishIfAcknowledged(effects: &effects)
     }
 
-    /// Finds where a follower's history parts from the leader's. Both have a transaction exactly if they agree on
-    /// everything up to it, so the leader's last transaction that isn't later than the follower's last is either that
-    /// one or a bound behind which the follower's has to end. Where that is discarded, the follower fetches a snapshot.
+    /// Finds where a follower's history diverges from the leader's.
+    ///
+    /// Histories that share a transaction agree up to it. The leader therefore looks up its latest transaction at or
+    /// before the follower's last. If they are equal it sends DIFF, otherwise TRUNC to that point, or SNAP if the point
+    /// is discarded.
     mutating func synchronise(_ position: Int, effects: inout Effects<Self>) {
         learners[position].newLeader = replica.log.last
         learners[position].isNewLeaderSent = false
@@ -52,7 +54,7 @@ extension Zab {
             after: hardStateTicket)
     }
 
-    /// NEWLEADER, behind the history that it stands for.
+    /// Sends NEWLEADER after the history that it covers.
     @usableFromInline
     mutating func tellNewLeader(to position: Int, effects: inout Effects<Self>) {
         learners[position].isNewLeaderSent = true
@@ -61,7 +63,7 @@ extension Zab {
             after: hardStateTicket)
     }
 
-    /// Says again what a follower hasn't answered since the last heartbeat.
+    /// Resends the messages that a follower hasn't answered since the last heartbeat.
     mutating func repeatSynchronisation(_ position: Int, effects: inout Effects<Self>) {
         switch learners[position].stage {
         case .absent, .accepted: break
@@ -121,7 +123,7 @@ extension Zab {
         case .truncate where !following.isInLine:
             truncate(after: point, effects: &effects)
         case .diff, .truncate, .snapshot:
-            // A late word of this follower's made the leader begin again: it has to hear where the history ends by now.
+            // A delayed message made the leader restart synchronisation, so report the current end of the history.
             tellHistory(effects: &effects)
         }
     }
@@ -134,7 +136,7 @@ extension Zab {
         following.owesAcknowledgement = true
     }
 
-    /// Removes what is later than a point: none of it was ever committed, or the leader's history had it.
+    /// Removes the transactions after `bound`, which can't be committed because the leader lacks them.
     private mutating func truncate(after bound: HistoryPoint, effects: inout Effects<Self>) {
         guard replacedEntries != .none else {
             alignHistory(at: bound)
@@ -150,8 +152,9 @@ extension Zab {
         tellHistory(effects: &effects)
     }
 
-    /// A leader's snapshot, once durable, takes the place of state and history. The follower then begins anew: what became of
-    /// its clients' writes in the snapshot it can't know.
+    /// Installs the leader's snapshot once it is durable.
+    ///
+    /// The follower then starts a new attempt, because the outcomes of its clients' writes are unknown.
     @usableFromInline
     mutating func snapshotPersisted(through ticket: Ticket, at now: Now, effects: inout Effects<Self>) {
         let wasInstalling = isInstalling
@@ -166,8 +169,7 @@ extension Zab {
         }
     }
 
-    /// NEWLEADER: from now on the history counts as one of the leader's epoch. Acknowledged when that is durable, and
-    /// with it everything before it.
+    /// Handles NEWLEADER by adopting the leader's epoch, and acknowledges once the epoch and history are durable.
     mutating func accept(
         newLeader bond: Bond, _ end: HistoryPoint, from: NodeID, at now: Now, effects: inout Effects<Self>
     ) {

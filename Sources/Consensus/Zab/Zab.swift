@@ -2,15 +2,15 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What a process is doing (Medeiros 2012, section 3).
+/// A process's current role (Medeiros 2012, section 3).
 public enum ZabRole: UInt8, WireCase, Sendable {
     /// Looks for a leader and votes.
     case looking
     /// Looks for a leader without a vote: its disk was replaced.
     case observing
-    /// Follows, or would like to.
+    /// Follows an established or prospective leader.
     case following
-    /// Leads, or would like to.
+    /// Is an established or prospective leader.
     case leading
 
     /// Whether it has no leader.
@@ -19,11 +19,11 @@ public enum ZabRole: UInt8, WireCase, Sendable {
 
 /// The phases of the protocol (section 4 of the paper; phase 0: Medeiros 2012).
 public enum ZabPhase: UInt8, Sendable {
-    /// Phase 0: the process with the latest history is looked for.
+    /// Phase 0: the process with the latest history is elected.
     case election
     /// Phase 1: a quorum accepts a new epoch.
     case discovery
-    /// Phase 2: a quorum takes over the leader's history.
+    /// Phase 2: a quorum adopts the leader's history.
     case synchronisation
     /// Phase 3: transactions are broadcast.
     case broadcast
@@ -58,15 +58,15 @@ public enum ZabPhase: UInt8, Sendable {
 ///       │◀────────────┤ applyCommitted                                 │
 ///       │       reply ├── COMMIT ── tellCommit ───────────────────────▶│ learn: applies it
 ///
-/// It costs 4 message delays, 3(N−1) messages and 1 sync delay, since leader and followers sync at the same time; through a
-/// follower, which forwards it and answers when it has applied it, 6 delays and one message more. Reads are local. What
-/// clients see is in Zab+Clients, what replicated logs have in common in the ``Replica``.
+/// A write costs 4 message delays, 3(N−1) messages and 1 sync delay, since leader and followers sync in parallel.
+/// Through a follower, which forwards it and replies after applying it, it costs 6 delays and one more message. Reads
+/// are local. Client handling is in Zab+Clients, and ``Replica`` provides the common log machinery.
 public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.Request: PrefixedRequest {
-    /// Between processes.
+    /// The messages between processes.
     public typealias Message = ZabMessage
-    /// From clients.
+    /// The requests from clients.
     public typealias Request = OrderedRequest<Machine.Request>
-    /// To clients.
+    /// The replies to clients.
     public typealias Response = OrderedResponse<Machine.Response>
 
     // Persistent state (section 4 of the paper). The history h is the replica's log.
@@ -78,13 +78,13 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
     @usableFromInline var currentEpoch = Epoch.zero
     /// Whether the disk was replaced and the process isn't counted for quorums yet.
     @usableFromInline var isReplacement = false
-    /// The ticket of the last hard state written: what an epoch is promised with waits for it.
+    /// The ticket of the last hard state write, which epoch promises wait for.
     @usableFromInline var hardStateTicket = Ticket.none
 
     // Volatile state.
     @usableFromInline var role = ZabRole.looking
     @usableFromInline var phase = ZabPhase.election
-    /// The history, whose tags are zxids, and the state machine; the process that is followed, itself when it leads.
+    /// The history (tagged with zxids), the state machine and the current leader.
     @usableFromInline package var replica: Replica<Machine, EntryLog>
     @usableFromInline let options: ZabOptions
     @usableFromInline let quorum: Int
@@ -93,9 +93,9 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
     @usableFromInline var election: FastElection
     @usableFromInline var introduction: Introduction
     @usableFromInline var following = Following()
-    /// e' in the paper: the epoch that a leader proposes; nil until a quorum has said what it had accepted.
+    /// The leader's proposed epoch (e' in the paper), or nil until a quorum has reported its accepted epochs.
     @usableFromInline var proposedEpoch: Epoch?
-    /// The latest epoch that a follower said it had accepted: one that was too late to be counted is outdone next time.
+    /// The highest accepted epoch that any follower reported, even too late to count; the next proposal exceeds it.
     @usableFromInline var latestHeard = Epoch.zero
 
     // Clients.
@@ -103,10 +103,10 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
     /// The last writes of all connections, and reads that wait for them.
     @usableFromInline var order = ClientOrder<WaitingRead>()
     @usableFromInline var reads = SynchronisedReads<Response>()
-    /// Connections that were ended and not yet closed: what still comes on them came too late.
+    /// The connections being closed, whose further requests are ignored.
     @usableFromInline var endedConnections: Set<ConnectionID> = []
 
-    /// A process as it is before its start.
+    /// Creates a process that hasn't started yet.
     ///
     /// - Parameter members: all processes, this one included.
     public init(id: NodeID, members: [NodeID], options: ZabOptions = ZabOptions()) {
@@ -120,7 +120,9 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
         introduction = Introduction(others: others.count)
     }
 
-    /// Handles one input. Inlined, so that the caller's input needn't be put together and taken apart.
+    /// Handles one input.
+    ///
+    /// Inlining avoids constructing and destructuring the `Input` value.
     @inlinable
     @inline(__always)
     public mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
@@ -199,7 +201,7 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
         }
     }
 
-    /// Sends what the turn has collected.
+    /// Sends the messages batched during this pass.
     @inlinable
     mutating func endPass(at now: Now, effects: inout Effects<Self>) {
         let isMoreDurable = replica.noteWritten(through: effects.lastTicket)
@@ -226,14 +228,14 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
         if replica.snapshots.isPending { snapshotPersisted(through: ticket, at: now, effects: &effects) }
     }
 
-    /// The place of a process in `learners`; nil for a stranger.
+    /// The position of a process in `learners`, or nil if it is unknown.
     @inlinable
     func position(of peer: NodeID) -> Int? {
         for position in learners.indices where learners[position].id == peer { return position }
         return nil
     }
 
-    /// Role, phase, epochs and how far the history is.
+    /// The role, phase, epochs and log positions.
     public var status: NodeStatus {
         let name =
             switch role {
@@ -253,10 +255,10 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
 
 /// The timers of a process, beside its replica's.
 enum ZabTimer {
-    /// Whatever a process that doesn't lead is waiting for hasn't come: it says again what it has to say, or gives up.
+    /// Makes a non-leader resend its last message or abandon its attempt.
     static let attempt = TimerID(1)
     /// No better vote has come for a while.
     static let decision = TimerID(2)
-    /// The leader shows that it lives.
+    /// Triggers the leader's next heartbeat.
     static let heartbeat = TimerID(3)
 }

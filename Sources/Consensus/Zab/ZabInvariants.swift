@@ -2,8 +2,9 @@ import ProtocolKit
 import Replication
 
 extension Zab {
-    /// The properties of section 3 of the paper (agreement and total order: state machine safety), and what they follow
-    /// from, for any service.
+    /// The properties of section 3 of the paper and their supporting invariants, for any service.
+    ///
+    /// State machine safety covers agreement and total order.
     public static var invariants: [InvariantCheck<Self>] {
         [
             InvariantCheck(ZabIntegrity<Machine>()), InvariantCheck(StateMachineSafety(\Zab<Machine>.replica)),
@@ -13,18 +14,18 @@ extension Zab {
     }
 }
 
-/// What a process delivers, a primary has broadcast (integrity, section 3 of the paper).
+/// Every delivered transaction was broadcast by a primary (integrity, section 3 of the paper).
 struct ZabIntegrity<Machine: StateMachine>: Invariant where Machine.Request: PrefixedRequest {
     typealias Node = Zab<Machine>
 
-    /// What was broadcast at each index; mostly one transaction.
+    /// The transactions broadcast at each index; usually one.
     private var transactions: [[LogRecord]] = []
     private var broadcasts = BroadcastWatch()
     private var deliveries = DeliveryWatch()
 
     var name: String { "integrity" }
 
-    /// Looks at what the process that took a step has newly broadcast and delivered.
+    /// Checks the changed process's new broadcasts and deliveries.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         if let range = broadcasts.newlyBroadcast(nodes, changed: changed) {
             while transactions.count <= range.upperBound { transactions.append([]) }
@@ -43,9 +44,10 @@ struct ZabIntegrity<Machine: StateMachine>: Invariant where Machine.Request: Pre
     }
 }
 
-/// What primaries broadcast is delivered in order (section 3 of the paper). Local primary order: a process that delivers the
-/// n-th transaction of an epoch has delivered the one before. Global primary order: what an earlier primary broadcast is
-/// delivered before what a later one broadcast.
+/// Transactions are delivered in primary order (section 3 of the paper).
+///
+/// Local primary order: the transactions of an epoch are delivered in sequence without gaps. Global primary order: an
+/// earlier primary's transactions are delivered before a later primary's.
 struct ZabPrimaryOrder<Machine: StateMachine>: Invariant where Machine.Request: PrefixedRequest {
     typealias Node = Zab<Machine>
 
@@ -53,7 +55,7 @@ struct ZabPrimaryOrder<Machine: StateMachine>: Invariant where Machine.Request: 
 
     var name: String { "primary order" }
 
-    /// Looks at what the process that took a step has newly delivered.
+    /// Checks the changed process's new deliveries.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         guard let range = watch.newlyDelivered(nodes, changed: changed),
             let tag = nodes[changed].replica.log.tag(at: LogIndex(range.lowerBound - 1))
@@ -83,14 +85,14 @@ struct ZabPrimaryIntegrity<Machine: StateMachine>: Invariant where Machine.Reque
     }
 
     private var primaries: [Primary] = []
-    /// The epoch of what was delivered at each index, from 1.
+    /// The epoch of the transaction delivered at each index, starting at 1.
     private var epochs: [Epoch] = []
     private var broadcasts = BroadcastWatch()
     private var deliveries = DeliveryWatch()
 
     var name: String { "primary integrity" }
 
-    /// Looks at what the process that took a step has newly broadcast and delivered.
+    /// Checks the changed process's new broadcasts and deliveries.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         if let wrong = noteDeliveries(nodes, changed: changed) { return wrong }
         guard broadcasts.newlyBroadcast(nodes, changed: changed) != nil else { return nil }
@@ -120,36 +122,36 @@ struct ZabPrimaryIntegrity<Machine: StateMachine>: Invariant where Machine.Reque
     }
 }
 
-/// A quorum promises an epoch to one leader only, and the history that this then chooses holds every transaction of an
-/// earlier epoch that is ever delivered (section 4 of the paper: it is that of a quorum's latest). A leader that was slow
-/// may well be established after a later one has delivered something.
+/// Each epoch has one leader, whose history includes every transaction ever delivered from earlier epochs.
+///
+/// That history is the latest in a quorum (section 4 of the paper). A slow leader may still become established after a
+/// later one has delivered transactions.
 struct ZabOnePrimary<Machine: StateMachine>: Invariant where Machine.Request: PrefixedRequest {
     typealias Node = Zab<Machine>
 
-    /// A process on one of its starts.
+    /// One incarnation of a process.
     private struct Leader: Equatable {
         var id: NodeID
         var incarnation: UInt64
     }
 
-    /// An epoch and how far its leader has come with it, on one of its starts.
+    /// A leader's epoch, incarnation and phase.
     private struct Reign: Equatable {
         var epoch = Epoch.zero
         var incarnation = UInt64(0)
         var phase = ZabPhase.election
     }
 
-    /// The leader of each epoch, over the whole run: one that has crashed since counts too.
+    /// The leader of each epoch in the run, including processes that have since crashed.
     private var leaders: [Epoch: Leader] = [:]
-    /// What each process was last seen to lead.
+    /// The last observed leadership of each process.
     private var lastLed = GrowingArray(of: Reign())
-    /// The identifier of what was delivered at each index, from 1.
+    /// The zxid delivered at each index, starting at 1.
     private var delivered: [Zxid] = []
     private var watch = DeliveryWatch()
 
     var name: String { "one complete primary an epoch" }
 
-    /// Looks at the process that took a step.
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         let wrong = checkLeader(nodes, changed: changed)
         if let range = watch.newlyDelivered(nodes, changed: changed) {
@@ -183,9 +185,9 @@ struct ZabOnePrimary<Machine: StateMachine>: Invariant where Machine.Request: Pr
     }
 }
 
-/// Which transactions a process has delivered since the last look.
+/// Tracks the transactions that each process has delivered since the last check.
 struct DeliveryWatch {
-    /// How far each process was looked at, on one of its starts.
+    /// The last index checked for one incarnation of a process.
     private struct Look {
         var last = LogIndex.zero
         var incarnation = UInt64(0)
@@ -193,8 +195,9 @@ struct DeliveryWatch {
 
     private var looks = GrowingArray(of: Look())
 
-    /// The indices that are newly delivered, or nil. After a restart a process delivers again what follows its snapshot;
-    /// what a snapshot contains isn't delivered one by one.
+    /// The newly delivered indices, excluding those covered by a snapshot, or nil.
+    ///
+    /// A restarted process redelivers the transactions after its snapshot.
     mutating func newlyDelivered<Machine: StateMachine>(
         _ nodes: NodeStates<Zab<Machine>>, changed: Int
     ) -> ClosedRange<UInt64>? {
@@ -208,7 +211,7 @@ struct DeliveryWatch {
     }
 }
 
-/// Which transactions an established leader has broadcast since the last look.
+/// Tracks the transactions that an established leader has broadcast since the last check.
 struct BroadcastWatch {
     private var epochs = GrowingArray(of: Epoch.zero)
     private var looked = GrowingArray(of: LogIndex.zero)

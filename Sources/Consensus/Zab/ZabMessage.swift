@@ -2,21 +2,25 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// What Zab's processes say to each other, with the paper's names in capitals (Junqueira, Reed & Serafini 2011, section
-/// 4; FLE, TRUNC, SNAP, UPTODATE and the forwarded requests: Medeiros 2012).
+/// The messages between Zab processes.
 ///
-/// The paper assumes FIFO channels that lose nothing while they last. Here every message says to which ``Bond`` and
-/// place of the history it belongs, so that it can be lost, repeated or overtaken.
+/// Names in capitals are from Junqueira, Reed & Serafini 2011, section 4; FLE, TRUNC, SNAP, UPTODATE and request
+/// forwarding are from Medeiros 2012.
+///
+/// The paper assumes reliable FIFO channels. Here each message carries its ``Bond`` and position in the history, so
+/// messages may be lost, duplicated or reordered.
 public enum ZabMessage: Hashable, Sendable {
     /// Phase 0: the sender's vote in a round of elections, or the leader that it follows.
     case notification(round: UInt64, role: ZabRole, vote: Vote)
-    /// CEPOCH(f.p): a follower that attempts to follow a leader tells the last epoch that it accepted, and whose that was.
-    /// A process whose disk was replaced doesn't know what it has promised before.
+    /// CEPOCH(f.p): a follower reports its last accepted epoch and that epoch's leader.
+    ///
+    /// A process whose disk was replaced doesn't know its earlier promises.
     case followerEpoch(session: UInt64, accepted: Epoch, of: NodeID?, isReplacement: Bool)
     /// NEWEPOCH: a prospective leader proposes an epoch.
     case newEpoch(Bond)
-    /// ACK-E(f.a, h): a follower has accepted the epoch. It tells the epoch and the end of its history. It promises
-    /// nothing where it had accepted the same epoch of another leader, which never became established.
+    /// ACK-E(f.a, h): a follower accepts the epoch and reports the epoch and end of its history.
+    ///
+    /// This isn't a promise if it had accepted the same epoch from another leader that was never established.
     case epochAccepted(Bond, current: Epoch, last: HistoryPoint, isPromise: Bool)
     /// DIFF, TRUNC or SNAP: the leader's last transaction that isn't later than the follower's last, or the last one in
     /// the snapshot.
@@ -25,13 +29,13 @@ public enum ZabMessage: Hashable, Sendable {
     case snapshotRequest(SnapshotFetchRequest)
     /// A part of it.
     case snapshotPart(SnapshotFetchPart)
-    /// NEWLEADER: the history ends here; follow me with it.
+    /// NEWLEADER: asks the follower to adopt the history that ends at this point.
     case newLeader(Bond, HistoryPoint)
     /// ACK-LD: the follower has that history, durably.
     case newLeaderAccepted(Bond, LogIndex)
-    /// PROPOSE, of one transaction or several; COMMIT of earlier ones rides along.
+    /// PROPOSE for one or more transactions, with a piggybacked COMMIT for earlier ones.
     case propose(Propose)
-    /// ACK of all proposals up to one. A gap lies between it and what came later.
+    /// ACK for all proposals through an index; `isGap` reports that later ones arrived after a gap.
     case acknowledge(Bond, LogIndex, isGap: Bool)
     /// COMMIT of all transactions up to one; a new follower's first is UPTODATE.
     case commit(Bond, LogIndex)
@@ -41,15 +45,17 @@ public enum ZabMessage: Hashable, Sendable {
     case sync(Bond, UInt64)
     /// The round is over: everything committed before it is covered by this index.
     case synced(Bond, number: UInt64, committed: LogIndex)
-    /// The leader shows that it lives and asks whether it is still followed: an answer to a later round answers earlier
-    /// ones. It tells how many of the follower's requests are proposed, and COMMIT once it is established.
+    /// A heartbeat; a reply also confirms all earlier rounds.
+    ///
+    /// It carries the number of the follower's requests that were proposed and, once the leader is established, COMMIT.
     case ping(Bond, round: UInt64, committed: LogIndex?, forwarded: UInt64)
-    /// The follower confirms that it still follows, and how far it has the leader's history durably. It names no index
-    /// while it doesn't know whether its history is a part of the leader's.
+    /// The follower confirms that it still follows, and reports its durable index.
+    ///
+    /// The index is nil until its history is known to be a prefix of the leader's.
     case pong(Bond, round: UInt64, LogIndex?)
-    /// A process whose disk was replaced asks the others to forget its predecessor's attempts, those before this one.
+    /// A process whose disk was replaced asks the others to ignore its sessions before this one.
     case introduce(UInt64)
-    /// Done; and the last epoch that the sender has accepted.
+    /// Acknowledges `introduce` and reports the sender's last accepted epoch.
     case introduced(UInt64, Epoch)
 }
 
@@ -121,15 +127,16 @@ extension ZabMessage: SnapshotMessages {
     }
 }
 
-/// What ties a follower to a leader: one attempt of the one to follow, in one epoch of the other. Whatever was sent in
-/// another attempt is ignored, as what a broken connection held back would be.
+/// Identifies a follower's session with a leader in one epoch.
+///
+/// Messages from other sessions are ignored, like data from a closed connection.
 public struct Bond: Hashable, Sendable, BitwiseCopyable {
-    /// The follower's attempt, which grows over restarts too.
+    /// The follower's session number, which increases across restarts.
     public var session: UInt64
     /// The leader's epoch.
     public var epoch: Epoch
 
-    /// A bond of its parts.
+    /// Creates a bond.
     @inlinable
     public init(session: UInt64, epoch: Epoch) {
         self.session = session
@@ -147,7 +154,7 @@ extension Bond: WireCodable {
     }
 }
 
-/// A vote for a process by its history: the later the better, its number decides between equals (Fast Leader Election).
+/// A vote in Fast Leader Election; the latest history wins, and the process number breaks ties.
 public struct Vote: Hashable, Sendable, Comparable, BitwiseCopyable {
     /// The epoch of the candidate's history (f.a in the paper).
     public var epoch: Epoch
@@ -176,9 +183,9 @@ extension Vote: WireCodable {
 public enum Synchronisation: UInt8, WireCase, Sendable {
     /// DIFF: the follower's last transaction is in the leader's history. Proposals follow.
     case diff
-    /// TRUNC: it isn't. Everything after the point has to go.
+    /// TRUNC: the follower must remove its transactions after the point, which the leader lacks.
     case truncate
-    /// SNAP: the leader has discarded what the follower lacks: a snapshot that ends at the point, or later, is fetched.
+    /// SNAP: the missing transactions are discarded, so the follower fetches a snapshot that covers the point.
     case snapshot
 }
 
@@ -195,7 +202,7 @@ public struct Propose: Hashable, Sendable {
     /// The transactions, without gaps from `previous` on.
     public var transactions: ContiguousArray<LogRecord>
 
-    /// A message of its parts.
+    /// Creates a message.
     @inlinable
     public init(
         bond: Bond, previous: HistoryPoint, committed: LogIndex?, own: OwnProposals,
@@ -232,14 +239,14 @@ extension Propose: WireCodable {
     }
 }
 
-/// Which of a message's proposals a follower had forwarded: its requests from `first` on, one for each place.
+/// Identifies the proposals in a message that the follower forwarded, as consecutive requests from `first`.
 public struct OwnProposals: Hashable, Sendable {
     /// The first request's number.
     public var first: UInt64
-    /// Places in the message's transactions, rising.
+    /// The offsets in the message's transactions, in ascending order.
     public var places: ContiguousArray<UInt32>
 
-    /// Requests of their parts.
+    /// Creates a list of forwarded proposals.
     @inlinable
     public init(first: UInt64, places: ContiguousArray<UInt32>) {
         self.first = first

@@ -3,16 +3,15 @@ import ProtocolKit
 import Replication
 import Verification
 
-/// Zab under a replicated key-value store: the catalogue's entry.
+/// The catalogue entry for a key-value store replicated by Zab.
 public struct ZabSystem: ClusterSystem {
     /// A server of the key-value store.
     public typealias Node = Zab<KeyValueStore>
     /// A client that stays with its server.
     public typealias Client = OrderedKeyValueClient<Node>
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = OrderedKeyValueService
 
-    /// What every node is set to.
     let options: ZabOptions
 
     /// Name, source and options.
@@ -27,12 +26,12 @@ public struct ZabSystem: ClusterSystem {
         self.options = try ZabOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// A server before its start.
+    /// Creates a server that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         Zab(id: id, members: members, options: options)
     }
 
-    /// A client before its start.
+    /// Creates a client that hasn't started yet.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> Client {
@@ -42,11 +41,14 @@ public struct ZabSystem: ClusterSystem {
     /// Sequentially consistent; linearizable with `reads=sync`.
     public var promise: ConsistencyModel { options.reads == .sync ? .linearizable : .sequential }
 
-    /// At the leader: request, PROPOSE, ACK, reply; PROPOSE, ACK and COMMIT for each of N−1 followers; leader and
-    /// followers sync at once. Through a follower (`serves=followers`) the forwarded request is one message and one
-    /// delay more, and the reply waits for COMMIT. A local read is the client's two messages; one with `sync` waits for
-    /// a ping and a pong of each follower, at a follower for its question and the leader's answer, too. A single
-    /// server has no one to ask.
+    /// The theoretical costs.
+    ///
+    /// A write at the leader takes request, PROPOSE, ACK and reply, with PROPOSE, ACK and COMMIT for each of N−1
+    /// followers; all sync in parallel. Through a follower (`serves=followers`), forwarding adds a message and a delay,
+    /// and the reply waits for COMMIT.
+    ///
+    /// A local read, or any read on a single server, costs the client's two messages. A read with `sync` adds a ping
+    /// and a pong per follower and, at a follower, a round trip to the leader.
     public func costs(nodes: Int) -> [OperationCost] {
         let isAlone = nodes == 1
         let isForwarded = options.serving == .followers && !isAlone
@@ -66,9 +68,12 @@ public struct ZabSystem: ClusterSystem {
         }
     }
 
-    /// A minority: the rest is a quorum, the intact part of which remembers every epoch that one of the minority promised.
+    /// Tolerates the failure of a minority.
     ///
-    /// A process that has lost its disk gets the history first, and counts once every other has forgotten its predecessor.
+    /// The rest is a quorum, whose intact members remember every epoch that the failed processes promised.
+    ///
+    /// A process that lost its disk first receives the history, and counts once all others have discarded its old
+    /// incarnation.
     public func faultModel(nodes: Int) -> FaultModel { FaultModel(tolerated: (nodes - 1) / 2, replacesNodes: true) }
 
     /// The delivered transactions and the state's digest.
@@ -77,11 +82,11 @@ public struct ZabSystem: ClusterSystem {
     /// Snapshots after every few transactions, messages of single proposals, short pipelines.
     public static func rareOptions(seed: UInt64) -> VariantOptions { .rareForReplicatedLogs(seed: seed) }
 
-    /// What must hold at every moment.
+    /// The invariants that are checked after every step.
     public static var invariants: [InvariantCheck<Node>] { Node.invariants }
 }
 
-/// What a read promises.
+/// The consistency of reads.
 public enum ZabReads: String, Sendable, CaseIterable {
     /// The node that is asked answers from its own state: sequentially consistent.
     case local
@@ -90,31 +95,30 @@ public enum ZabReads: String, Sendable, CaseIterable {
     case sync
 }
 
-/// Which nodes serve clients; the others name one that does.
+/// Which nodes serve clients; the others redirect them.
 public enum ZabServing: String, Sendable, CaseIterable {
     /// Every node that is up to date.
     case any
     /// The leader only.
     case leader
-    /// Followers only, which leaves the leader its broadcasts (ZooKeeper's `leaderServes=no`).
+    /// Followers only, which frees the leader for broadcasting (ZooKeeper's `leaderServes=no`).
     case followers
 }
 
-/// What a Zab node is set to.
+/// The options of a Zab node.
 public struct ZabOptions: SystemOptions {
-    /// What it has in common with other replicas.
     @usableFromInline var replica: ReplicaOptions
     @usableFromInline var batchEntries: Int
-    /// About the most payload bytes in one message; a larger proposal goes alone.
+    /// The approximate payload limit of a message; a larger proposal is sent alone.
     @usableFromInline var batchBytes = 1 << 20
     @usableFromInline var window: Int
     @usableFromInline var reads: ZabReads
     @usableFromInline var serving: ZabServing
-    /// How long a follower waits for word from its leader, and a leader for word from a quorum, in nanoseconds.
+    /// How long a follower waits to hear from its leader, and a leader from a quorum, in nanoseconds.
     @usableFromInline var electionTimeout: UInt64
     @usableFromInline var mutation: ZabMutation?
 
-    /// Declares the options and takes the user's choice of them.
+    /// Declares the options and reads their values.
     public init(_ options: inout OptionReader) {
         batchEntries = options.integer(
             "batch", 1...65_536, default: 1_024, "most proposals in a message; 1 sends each request at once")
@@ -132,11 +136,11 @@ public struct ZabOptions: SystemOptions {
         mutation = options.plantedFault()
     }
 
-    /// Nanoseconds between heartbeats, and between attempts at whatever wasn't answered.
+    /// The interval for heartbeats and retries, in nanoseconds.
     var heartbeatInterval: UInt64 { electionTimeout / 6 }
 }
 
-/// Rules that can be left out, for tests of the checkers.
+/// Planted faults that each disable one rule, to test the checkers.
 public enum ZabMutation: String, PlantedFault {
     /// NEWLEADER is acknowledged before the history is durable.
     case acknowledgeNewLeaderEarly =
@@ -148,7 +152,7 @@ public enum ZabMutation: String, PlantedFault {
     case forgetAcceptedEpoch = "forget-accepted-epoch: f.p is durable before ACK-E (phase 1)"
     /// A follower acknowledges proposals before they are durable.
     case skipSync = "skip-sync-before-ack: a proposal is durable before it is acknowledged (phase 3)"
-    /// The leader commits what it holds itself.
+    /// The leader commits transactions as soon as they are locally durable.
     case commitWithoutQuorum =
         "commit-without-quorum: a transaction is committed once a quorum has acknowledged it (phase 3)"
     /// The highest number wins the election, whatever its history.
@@ -168,7 +172,7 @@ public enum ZabMutation: String, PlantedFault {
         "sync-without-quorum: a quorum confirms the leader before a read with sync is answered"
 }
 
-// The rules as the protocol asks for them: what each says in the paper, unless it is left out.
+// The rules that planted faults disable.
 extension Zab {
     @inlinable
     func leavesOut(_ rule: ZabMutation) -> Bool { options.mutation == rule }
@@ -187,7 +191,7 @@ extension Zab {
         return (epoch, last) > (currentEpoch, replica.log.last.zxid)
     }
 
-    /// What must be durable before an epoch is accepted.
+    /// The promise to persist before an epoch is acknowledged.
     var promise: (epoch: Epoch, leader: NodeID?) {
         leavesOut(.forgetAcceptedEpoch) ? (currentEpoch, nil) : (acceptedEpoch, acceptedFrom)
     }
@@ -195,11 +199,11 @@ extension Zab {
     /// Whether a leader waits for a quorum to have its history.
     var isQuorumNeededToBroadcast: Bool { !leavesOut(.broadcastEarly) }
 
-    /// Which transactions of a follower give way to the leader's: after TRUNC none is left that would have to.
+    /// Which existing transactions a follower overwrites; no conflicts remain after TRUNC.
     @inlinable
     var replacedEntries: ReplacedEntries { leavesOut(.noTruncate) ? .none : .conflicting }
 
-    /// What has to be durable before NEWLEADER is acknowledged.
+    /// The ticket that must be durable before NEWLEADER is acknowledged.
     var newLeaderAcknowledgedAfter: Ticket {
         leavesOut(.acknowledgeNewLeaderEarly) ? .none : following.newLeaderTicket
     }
@@ -208,7 +212,7 @@ extension Zab {
     @inlinable
     var mayAcknowledge: Bool { replica.log.lastIndex <= replica.durable.index || leavesOut(.skipSync) }
 
-    /// What is committed: the history that a quorum has acknowledged.
+    /// The last index that a quorum has acknowledged.
     @inlinable
     var committable: LogIndex { leavesOut(.commitWithoutQuorum) ? replica.durable.index : quorumIndex }
 

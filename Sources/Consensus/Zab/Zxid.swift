@@ -14,7 +14,7 @@ public struct Epoch: Identifier {
     /// The following epoch.
     @inlinable
     public var next: Epoch { Epoch(rawValue + 1) }
-    /// The largest that an identifier has room for.
+    /// The largest epoch that fits in a zxid.
     public static var wireBound: UInt32 { Zxid.largestEpoch.rawValue }
 }
 
@@ -46,7 +46,7 @@ public struct Zxid: Identifier {
     public var description: String { "\(epoch).\(counter)" }
 
     @usableFromInline static let counterBits = UInt64(40)
-    /// A leader that has numbered so many transactions gives way to one of a new epoch.
+    /// The counter value at which the leader steps down to start a new epoch.
     @usableFromInline static let largestCounter = UInt64(1) << counterBits - 1
     /// The largest epoch: identifiers stay positive as signed 64-bit integers, which is what RESP can carry.
     static let largestEpoch = Epoch(1 << 23 - 1)
@@ -62,7 +62,7 @@ public struct HistoryPoint: Hashable, Sendable, BitwiseCopyable {
     /// Its identifier.
     public var zxid: Zxid
 
-    /// A place of its parts.
+    /// Creates a point.
     @inlinable
     public init(index: LogIndex, zxid: Zxid) {
         self.index = index
@@ -83,7 +83,7 @@ extension HistoryPoint: WireCodable {
     }
 }
 
-// Where tags are identifiers of transactions.
+// For logs whose tags are zxids.
 extension EntryLog {
     /// The last transaction, or the last discarded one.
     @inlinable

@@ -2,15 +2,15 @@ import ProtocolKit
 
 /// Two logs that hold an entry of the same index and tag are identical up to there (figure 3 of the Raft paper).
 ///
-/// By induction it is enough that entries of the same index and tag have the same content and the same tag before them, over
-/// all logs of the run; so each entry is looked at once when it enters a log.
+/// By induction, it is enough that entries with the same index and tag have the same content and preceding tag in all
+/// logs of the run. Each entry is therefore checked once, when it enters a log.
 public struct LogMatching<Node: ProtocolNode, Machine: StateMachine>: Invariant {
     private struct Seen {
         let previousTag: UInt64
         let record: LogRecord
     }
 
-    /// How far a node's log was looked at.
+    /// How far a node's log has been checked.
     private struct Watch {
         var last = LogIndex.zero
         var truncations = UInt64(0)
@@ -18,11 +18,11 @@ public struct LogMatching<Node: ProtocolNode, Machine: StateMachine>: Invariant 
     }
 
     private let replica: StoredField<Node, Replica<Machine, EntryLog>>
-    /// What was seen at each index, from 1; mostly one entry.
+    /// The entries seen at each index, starting at 1; usually one per index.
     private var seen: [[Seen]] = []
     private var watched: [Watch] = []
 
-    /// Before the first step of nodes whose replica is here.
+    /// Creates the invariant from the key path to a node's replica.
     public init(_ replica: KeyPath<Node, Replica<Machine, EntryLog>>) {
         self.replica = StoredField(replica)
     }
@@ -30,7 +30,7 @@ public struct LogMatching<Node: ProtocolNode, Machine: StateMachine>: Invariant 
     /// The property's name in the paper.
     public var name: String { "log-matching" }
 
-    /// Looks at the entries that are new in the log of the node that took a step: all of them after a truncation or a restart.
+    /// Checks the changed node's new entries, or its whole log after a truncation or restart.
     public mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         while watched.count < nodes.count { watched.append(Watch()) }
         let last = nodes[changed, replica].log.lastIndex

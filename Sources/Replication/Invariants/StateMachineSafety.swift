@@ -3,15 +3,15 @@ import ProtocolKit
 /// No two servers apply different commands at the same index (figure 3 of the Raft paper).
 public struct StateMachineSafety<Node: ProtocolNode, Machine: StateMachine, Log: ReplicaLog>: Invariant {
     private let replica: StoredField<Node, Replica<Machine, Log>>
-    /// What was applied at each index, from 1, by the first node that did.
+    /// The first entry that any node applied at each index, starting at 1.
     private var applied: [LogRecord] = []
-    /// How far each node was looked at.
+    /// The last index checked for each node.
     private var looked: [LogIndex] = []
     private var incarnations: [UInt64] = []
-    /// The state's digest after an index, where a step ended.
+    /// The state digest at each index at which a step ended.
     private var digests: [LogIndex: UInt64] = [:]
 
-    /// Before the first step of nodes whose replica is here.
+    /// Creates the invariant from the key path to a node's replica.
     public init(_ replica: KeyPath<Node, Replica<Machine, Log>>) {
         self.replica = StoredField(replica)
     }
@@ -19,19 +19,19 @@ public struct StateMachineSafety<Node: ProtocolNode, Machine: StateMachine, Log:
     /// The property's name in the paper.
     public var name: String { "state-machine-safety" }
 
-    /// Looks at what the node that took a step has newly applied.
+    /// Checks the entries that the changed node has newly applied.
     public mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         while looked.count < nodes.count {
             looked.append(.zero)
             incarnations.append(0)
         }
         if incarnations[changed] != nodes.incarnation(changed) {
-            // It applies again what its log holds, or goes on after its snapshot.
+            // A restarted node replays its log, from the start or from its snapshot.
             incarnations[changed] = nodes.incarnation(changed)
             looked[changed] = .zero
         }
         let lastApplied = nodes[changed, replica].lastApplied
-        // What is applied before it is committed may be taken back, as by an asynchronous primary.
+        // Entries applied before commit, as on an asynchronous primary, may be rolled back.
         guard lastApplied != looked[changed], lastApplied <= nodes[changed, replica].commitIndex else { return nil }
         var index = max(looked[changed], nodes[changed, replica].log.baseIndex).next
         looked[changed] = lastApplied

@@ -53,7 +53,7 @@ struct DynamoClientTests {
         }
     }
 
-    @Test("it asks a replica of the key, clients spread over them, or its own node where the nodes route")
+    @Test("clients spread requests over a key's replicas, or use their own node with server routing")
     func routing() throws {
         var asked: Set<NodeID> = []
         for number in 0..<5 {
@@ -71,7 +71,7 @@ struct DynamoClientTests {
         #expect(asked.count == 5)
     }
 
-    @Test("it gives back what it has seen of a key with its next write, joined where answers come out of order")
+    @Test("a write carries the merge of all contexts received for its key")
     func contexts() throws {
         var client = Stepped(.versionVectors)
         client.invoke(1, .put(key: "k", value: "a"))
@@ -95,7 +95,7 @@ struct DynamoClientTests {
         #expect(client.requests.first?.request.context == "")
     }
 
-    @Test("a read whose connection ends is asked elsewhere, a write is not: it may have been made")
+    @Test("after a disconnect a read is retried on another node, but a write is indeterminate")
     func disconnected() throws {
         var client = Stepped()
         client.invoke(1, .get(key: "k"))
@@ -112,7 +112,7 @@ struct DynamoClientTests {
         #expect(client.completions.map(\.0) == [OperationID(1)])
     }
 
-    @Test("a write that was never sent, or refused for want of a quorum, is asked elsewhere")
+    @Test("a write that was never sent or was refused without a quorum is retried on another node")
     func unreachable() throws {
         var client = Stepped()
         client.invoke(1, .put(key: "k", value: "v"))
@@ -127,7 +127,7 @@ struct DynamoClientTests {
         #expect(try #require(client.requests.first).node != second.node)
     }
 
-    @Test("an operation that wasn't answered in time may have had its effect, one that isn't served never has")
+    @Test("a timed-out write is indeterminate, and a refused or unsupported operation fails")
     func timeout() {
         var client = Stepped()
         client.invoke(1, .put(key: "k", value: "v"))

@@ -7,16 +7,16 @@ import ProtocolKit
 typealias DynamoCluster = SteppedNetwork<Dynamo>
 
 extension SteppedNetwork<Dynamo> {
-    /// So many nodes that run and are linked.
+    /// Creates `count` running, connected nodes.
     convenience init(_ count: Int = 3, options: DynamoOptions = DynamoOptions()) {
         self.init(count, tellsLinks: true) { Dynamo(id: $0, members: $1, options: options) }
         for node in 0..<count { start(node) }
     }
 
-    /// The receivers of what is on its way.
+    /// The receivers of the messages in flight.
     var receivers: [Int] { network.map { Int($0.to.rawValue) } }
 
-    /// What a node holds of a key in its store.
+    /// The cell of a key in a node's store.
     func cell(_ key: Bytes, at node: Int) -> Cell? { nodes[node]?.store.cell(key, hash: KeyHash.hash(key)) }
 
     /// The key's preference list.

@@ -43,7 +43,7 @@ struct DynamoConflictTests {
         #expect(read(cluster, at: 1).values == ["c", "d"])
     }
 
-    @Test("two writes at one coordinator by clients that had seen the same are both kept")
+    @Test("two writes with the same context at one coordinator are both kept")
     func sameCoordinator() {
         let cluster = DynamoCluster(3, options: options { $0.conflicts = .versionVectors })
         _ = cluster.call(put("old"), at: 0)
@@ -53,7 +53,7 @@ struct DynamoConflictTests {
         #expect(read(cluster, at: 1).values == ["a", "b"])
     }
 
-    @Test("a write answers with what it leaves beside it, so that the client's next replaces its own")
+    @Test("a write returns its siblings and a context with which the next write replaces it")
     func ownWrites() {
         let cluster = DynamoCluster(3, options: options { $0.conflicts = .versionVectors })
         guard case .versions(let first, let beside)? = cluster.call(put("a"), at: 0) else {
@@ -92,7 +92,7 @@ struct DynamoConflictTests {
     }
 
     @Test(
-        "a node that has forgotten a write it hadn't synced names the next one otherwise, and loses none",
+        "a node that lost an unsynced write doesn't reuse its version, so both writes survive",
         arguments: [1, 2])
     func forgottenWrite(held: Int) throws {
         let cluster = DynamoCluster(3, options: options { $0.conflicts = .versionVectors })
@@ -142,7 +142,7 @@ struct DynamoConflictTests {
         #expect(zip(before, (0..<3).map(cluster.logLength)).map { $1 - $0 } == [0, 0, 4])
     }
 
-    @Test("with fewer replicas than nodes each two compare only what they share, and end up alike", arguments: [5, 7])
+    @Test("with fewer replicas than nodes, peers compare only shared ranges and converge", arguments: [5, 7])
     func sharedRanges(count: Int) {
         let cluster = DynamoCluster(count, options: options { $0.antiEntropyInterval = .seconds(1) })
         let keys = (0..<300).map { Bytes("k\($0)") }
@@ -159,7 +159,7 @@ struct DynamoConflictTests {
         }
     }
 
-    @Test("a deletion is forgotten after its time of grace, and not brought back by a replica that still has it")
+    @Test("a tombstone is collected after the grace period and not restored by another replica")
     func tombstones() throws {
         let cluster = DynamoCluster(
             3,

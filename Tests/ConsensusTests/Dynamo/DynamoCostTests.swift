@@ -4,7 +4,7 @@ import Testing
 
 @testable import Consensus
 
-@Suite("What Dynamo costs")
+@Suite("Dynamo's costs")
 struct DynamoCostTests {
     @Test("with as many replicas as nodes a write and a read cost 2(N−1) messages")
     func messages() throws {
@@ -14,12 +14,12 @@ struct DynamoCostTests {
         }
     }
 
-    @Test("a request that is forwarded costs 6 delays and 2N messages, and as many syncs")
+    @Test("a forwarded request costs 6 delays and 2N messages, and no extra syncs")
     func forwarded() throws {
         let rows = try CostAudit.run(
             DynamoSystem.self, variant: Variant(parsing: "dynamo[n=2,routing=server]").options, nodes: [9])
         for row in rows {
-            // Of nine nodes the asked one is a replica of few keys: what was seen most often was forwarded.
+            // With nine nodes, each replicates few keys, so most requests are forwarded.
             #expect(row.measured?.messageDelays == 6, "\(row)")
             #expect(row.measured?.messages == 4)
             #expect(row.measured?.syncDelays == row.expected.syncDelays)

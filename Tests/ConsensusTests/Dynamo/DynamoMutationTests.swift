@@ -6,11 +6,11 @@ import Workload
 
 @testable import Consensus
 
-/// Planted faults by schedules that are written out by hand. The protocol as it is passes the same schedules.
+/// Exposes planted faults with hand-written schedules, which the correct protocol passes.
 @Suite("Dynamo's planted faults")
 struct DynamoMutationTests {
     @Test(
-        "a read shows a later write of its connection unless that waits for it",
+        "without per-key ordering, a read sees a later write of its connection",
         arguments: [nil, DynamoFault.readOvertakesWrite])
     func readOvertakesWrite(mutation: DynamoFault?) {
         var options = DynamoOptions()
@@ -27,7 +27,7 @@ struct DynamoMutationTests {
     }
 
     @Test(
-        "replicas that never compare half of the partitions stay apart there",
+        "replicas don't converge if anti-entropy skips half of the partitions",
         arguments: [nil, DynamoFault.skipRange])
     func skipRange(mutation: DynamoFault?) throws {
         var options = DynamoOptions()

@@ -43,7 +43,7 @@ struct DynamoQuorumTests {
         #expect(cluster.cell("k", at: 2) == nil)
     }
 
-    @Test("with quorums of 1 the coordinator answers alone, and may answer what is stale")
+    @Test("with quorums of 1 the coordinator answers alone and may return stale data")
     func quorumOfOne() {
         let cluster = DynamoCluster(
             3,
@@ -59,7 +59,7 @@ struct DynamoQuorumTests {
         #expect(cluster.call(.read("k"), at: 1) == .value("v"))
     }
 
-    @Test("a read brings the replicas up to date that it found stale, the coordinator among them")
+    @Test("a read repairs stale replicas, including the coordinator")
     func readRepair() {
         let cluster = DynamoCluster(
             3,
@@ -79,7 +79,7 @@ struct DynamoQuorumTests {
         #expect(cluster.cell("j", at: 0)?.newestValue == "w")
     }
 
-    @Test("with strict quorums a write that W replicas can't have ends its connection, a read is refused")
+    @Test("without a strict quorum, a write closes its connection and a read is refused")
     func strict() {
         let cluster = DynamoCluster(3, options: options { $0.hasHints = false })
         cluster.kill(1)
@@ -111,7 +111,7 @@ struct DynamoQuorumTests {
         #expect(cluster.nodes[order[4]]?.hints.count == 1)
     }
 
-    @Test("a hint survives its keeper's crash, and is delivered then")
+    @Test("a hint survives a crash and is delivered afterwards")
     func durableHint() {
         let cluster = DynamoCluster(5, options: options())
         let order = cluster.preferences("k")
@@ -128,7 +128,7 @@ struct DynamoQuorumTests {
         #expect(cluster.nodes[order[3]]?.hints.count == 0)
     }
 
-    @Test("where every node is a replica the coordinator keeps the hint itself")
+    @Test("the coordinator keeps the hint itself if every node is a replica")
     func ownHint() {
         let cluster = DynamoCluster(3, options: options())
         cluster.kill(2)
@@ -154,7 +154,7 @@ struct DynamoQuorumTests {
         #expect(cluster.nodes[order[3]]?.hints.count == 0)
     }
 
-    @Test("a node that is no replica forwards: two delays and two messages more")
+    @Test("a non-replica forwards a request, which adds two delays and two messages")
     func forwards() {
         let cluster = DynamoCluster(5, options: options())
         let order = cluster.preferences("k")
@@ -173,7 +173,7 @@ struct DynamoQuorumTests {
         }
     }
 
-    @Test("a forwarded write that the network repeats is made once")
+    @Test("a duplicated forwarded write is executed once")
     func repeatedForward() throws {
         let cluster = DynamoCluster(5, options: options())
         let order = cluster.preferences("k")
@@ -186,7 +186,7 @@ struct DynamoQuorumTests {
         #expect(cluster.call(.read("k"), at: order[0]) == .value("new"))
     }
 
-    @Test("a read is forwarded again when its coordinator goes, a write ends its connection")
+    @Test("if the coordinator fails, a forwarded read is retried and a write closes its connection")
     func forwardedAgain() {
         let cluster = DynamoCluster(5, options: options())
         let order = cluster.preferences("k")

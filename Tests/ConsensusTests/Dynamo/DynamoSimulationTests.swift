@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Dynamo in the simulator")
 struct DynamoSimulationTests {
-    @Test("what keeps replicas alike happens: hints, repairs, comparisons, siblings")
+    @Test("simulations cover hints, read repair, anti-entropy and siblings")
     func coverage() throws {
         var options = SimulationOptions.chaos(for: DynamoSystem.self)
         options.variant = try Variant(parsing: "dynamo[conflicts=version-vectors,n=3,snapshot-bytes=4096]").options

@@ -7,7 +7,7 @@ import Workload
 
 @Suite("Dynamo's tables and ring")
 struct DynamoStorageTests {
-    @Test("a table holds what a dictionary holds, whatever was removed, with hashes that collide")
+    @Test("a table behaves like a dictionary under removals and hash collisions")
     func table() {
         for mask in [UInt64.max, 7, 0] {
             var random = SeededGenerator(seed: 9)
@@ -78,7 +78,7 @@ struct DynamoStorageTests {
         #expect(counts.allSatisfy { $0 > 50 && $0 < 160 })
     }
 
-    @Test("a store's digests follow from its content alone, whatever the order in which it came")
+    @Test("a store's digests are independent of the order of writes")
     func digests() {
         var random = SeededGenerator(seed: 4)
         var records: [VersionedRecord] = []
@@ -102,7 +102,7 @@ struct DynamoStorageTests {
         #expect(stores[0].count == 0 && stores[0].tombstones == 0)
     }
 
-    @Test("of forwarded requests each number comes once, and an old incarnation's not at all")
+    @Test("forwarded requests are admitted once, and never from an old incarnation")
     func window() {
         var window = ForwardWindow()
         var random = SeededGenerator(seed: 6)

@@ -31,7 +31,7 @@ struct DynamoVersionTests {
             }
         }
 
-        /// Every write that no client had seen when it wrote, and what is in place.
+        /// The writes that no later write had seen, and the values that actually remain.
         var expected: Set<UInt64> { Set(values.values).subtracting(overwritten) }
         var final: Set<UInt64> { Set(sets[0].siblings.map { UInt64($0.value.text)! }) }
     }
@@ -54,7 +54,7 @@ struct DynamoVersionTests {
         return replicas
     }
 
-    @Test("replicas that have merged agree, and have lost no write that no client had seen")
+    @Test("merged replicas converge and lose no concurrent write")
     func converges() {
         for seed in 1...200 as ClosedRange<UInt64> {
             let replicas = Self.random(seed) { $0.merge($1) }
@@ -123,7 +123,7 @@ struct DynamoVersionTests {
         }
     }
 
-    @Test("a truncated vector loses its oldest incarnations, except those of versions in place")
+    @Test("truncation drops the oldest incarnations, except those of current versions")
     func truncation() {
         var vector = VersionVector()
         for incarnation in 1...10 as ClosedRange<UInt64> {

@@ -48,7 +48,7 @@ struct DynamoWireTests {
         ]),
     ]
 
-    @Test("random and damaged bytes are refused or understood, and a node survives what is understood")
+    @Test("random and corrupted messages are rejected or handled without a crash")
     func random() {
         for conflicts in DynamoConflicts.allCases {
             var options = DynamoOptions()
@@ -65,7 +65,7 @@ struct DynamoWireTests {
     }
 
     @Test(
-        "a request comes back from its RESP form",
+        "a request round-trips through RESP",
         arguments: [
             DynamoRequest(.get, key: "k"), DynamoRequest(.put, key: "k", value: "v"), DynamoRequest(.delete, key: "k"),
             DynamoRequest(.get, key: "k", context: ""), DynamoRequest(.put, key: "k", value: "v", context: ""),
@@ -81,7 +81,7 @@ struct DynamoWireTests {
         #expect(try DynamoRequest(command) == request)
     }
 
-    @Test("a context that no node has given out is refused, and changes nothing")
+    @Test("a forged context is refused and changes nothing")
     func foreignContext() {
         var options = DynamoOptions()
         options.conflicts = .versionVectors
@@ -95,7 +95,7 @@ struct DynamoWireTests {
         #expect(cluster.call(.read("k"), at: 1) == .absent)
         #expect(cluster.call(.set("k", "w"), at: 0) == .done)
         #expect(cluster.call(.read("k"), at: 1) == .value("w"))
-        // Another node can't know that this one has written no such version; its next write is kept all the same.
+        // Another node can't detect the forgery, but node 0's next write must still survive.
         #expect(cluster.call(greedy, at: 1)?.refusal == nil)
         let context = vector.encoded()
         #expect(cluster.call(DynamoRequest(.put, key: "k", value: "x", context: ""), at: 0)?.refusal == nil)

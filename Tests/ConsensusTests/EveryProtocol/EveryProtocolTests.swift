@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Every protocol")
 struct EveryProtocolTests {
-    @Test("is safe under all faults, and lives once they are healed", arguments: Subject.all.flatMap(\.survivors))
+    @Test("is safe under all faults and live once they are healed", arguments: Subject.all.flatMap(\.survivors))
     func survives(trial: Subject.Trial) throws {
         let (system, seeds) = (trial.subject.system, seedRange(trial.subject.seeds))
         for nodes in trial.nodes {
@@ -21,7 +21,7 @@ struct EveryProtocolTests {
         }
     }
 
-    @Test("answers every operation where there are no faults, and keeps its leader", arguments: Subject.all)
+    @Test("answers every operation and keeps its leader without faults", arguments: Subject.all)
     func undisturbed(subject: Subject) throws {
         let options = SimulationOptions(for: subject.system)
         let summary = try SimulationCampaign.run(subject.system, seeds: 1...2, options: options)
@@ -30,7 +30,7 @@ struct EveryProtocolTests {
         #expect(summary.coverage[.leaderElected] <= 2)
     }
 
-    @Test("does each operation at exactly the cost that its paper says", arguments: Subject.all.flatMap(\.audits))
+    @Test("has exactly the operation costs stated in its paper", arguments: Subject.all.flatMap(\.audits))
     func costs(trial: Subject.Trial) throws {
         let variant = try Variant(parsing: trial.variant).options
         let rows = try CostAudit.run(trial.subject.system, variant: variant, nodes: trial.nodes)
@@ -42,7 +42,7 @@ struct EveryProtocolTests {
     }
 
     @Test(
-        "reads its messages as they were written, and refuses them cut or with more after them", arguments: Subject.all)
+        "round-trips its messages and rejects truncation and trailing bytes", arguments: Subject.all)
     func messages(subject: Subject) throws {
         try subject.checkMessages()
     }
@@ -53,12 +53,12 @@ struct EveryProtocolTests {
         #expect(Set(shown) == Set(subject.system.descriptor.mutations.map(\.name)))
     }
 
-    @Test("is caught without a rule, by faults of the kind that shows it", arguments: Subject.all.flatMap(\.planted))
+    @Test("fails a check when a planted fault is enabled", arguments: Subject.all.flatMap(\.planted))
     func caught(planted: Subject.Planted) throws {
         try planted.ordeal.expectCatch(of: planted.fault, by: planted.properties)
     }
 
-    @Test("passes the same seeds with all its rules", arguments: Subject.all.flatMap(\.ordeals))
+    @Test("passes the same seeds without planted faults", arguments: Subject.all.flatMap(\.ordeals))
     func unmutated(ordeal: Ordeal) throws {
         try ordeal.expectPass()
     }

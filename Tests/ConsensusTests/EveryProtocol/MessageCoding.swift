@@ -2,7 +2,7 @@ import ByteCoding
 import Testing
 import Workload
 
-/// Every message comes back as it was. One that is cut anywhere, or has more after it, is refused.
+/// Checks that every message round-trips, and is rejected if truncated or followed by extra bytes.
 func expectCoding<Message: WireCodable & Equatable>(of messages: [Message]) throws {
     for message in messages {
         let bytes = message.encoded()
@@ -14,7 +14,7 @@ func expectCoding<Message: WireCodable & Equatable>(of messages: [Message]) thro
     }
 }
 
-/// Hands on what is understood of random bytes and of damaged messages. Nodes must survive it.
+/// Calls `take` with each random or corrupted message that still decodes.
 func forEachDamaged<Message: WireCodable>(
     _ messages: [Message], rounds: Int = 6_000, _ take: (_ message: Message, _ random: inout SeededGenerator) -> Void
 ) {

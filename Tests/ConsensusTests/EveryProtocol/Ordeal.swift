@@ -4,10 +4,11 @@ import Simulation
 import Testing
 import Workload
 
-/// A kind of chaos that brings some of a protocol's planted faults out. The protocol as it is bears it, with the same
-/// seeds.
+/// A fault profile that exposes some of a protocol's planted faults.
+///
+/// The correct protocol passes it with the same seeds.
 struct Ordeal: Sendable, CustomTestStringConvertible {
-    /// Makes a run of the usual chaos one of this kind. The rates that it sets hold for every seed.
+    /// Adjusts the default chaos options; the rates that it sets apply to every seed.
     typealias Strike = @Sendable (_ options: inout SimulationOptions, _ rates: inout FaultRates) -> Void
 
     let testDescription: String
@@ -44,7 +45,7 @@ struct Ordeal: Sendable, CustomTestStringConvertible {
         }
     }
 
-    /// A run, with a rule left out or none.
+    /// The options of a run, with an optional planted fault.
     private func options(_ fault: String? = nil) throws -> SimulationOptions {
         var options = SimulationOptions.chaos(for: system)
         options.variesBySeed = false
@@ -56,9 +57,9 @@ struct Ordeal: Sendable, CustomTestStringConvertible {
         return options
     }
 
-    /// With the rule left out one of these properties doesn't hold; whichever, where none is named.
+    /// Expects the planted fault to violate one of `properties`, or any property if the list is empty.
     func expectCatch(of fault: String, by properties: [String]) throws {
-        // One seed after the other, so that it is always the same that fails first.
+        // Run the seeds sequentially so that the first failure is deterministic.
         let summary = try SimulationCampaign.run(
             system, seeds: seeds, options: options(fault), workers: 1, stopsAtFailure: true)
         let failure = try #require(summary.failures.first)
@@ -66,7 +67,7 @@ struct Ordeal: Sendable, CustomTestStringConvertible {
             properties.isEmpty || failure.brokenProperty.map(properties.contains) == true, "\(failure.outcome)")
     }
 
-    /// Every rule observed, everything holds.
+    /// Expects all seeds to pass without a planted fault.
     func expectPass() throws {
         let summary = try SimulationCampaign.run(system, seeds: seeds, options: options())
         #expect(summary.passed == seeds.count, summary.explanation)
@@ -84,7 +85,7 @@ extension SimulationCampaign.Summary {
 }
 
 extension FaultRates.Rate {
-    /// In milliseconds: the mean time between strikes, and how long they last.
+    /// Creates a rate from the mean time between faults and their duration, in milliseconds.
     static func every(_ interval: UInt64, lasting duration: ClosedRange<UInt64> = 0...0) -> FaultRates.Rate {
         FaultRates.Rate(
             every: .milliseconds(interval),
@@ -98,7 +99,8 @@ extension SimulationOptions {
         network.delay = .exponential(minimum: .microseconds(50), mean: .milliseconds(3), maximum: .milliseconds(30))
     }
 
-    /// Many clients with little patience read much, so that some stay with an old leader and some find the new one.
+    /// Uses many read-heavy clients with short timeouts, so that some stay with an old leader and some find the new
+    /// one.
     mutating func askOften(clients count: Int = 8, reads share: Int = 90) {
         clients = count
         usersPerClient = 1
@@ -111,7 +113,7 @@ extension SimulationOptions {
 }
 
 extension OperationMix {
-    /// A mix that is known to be one.
+    /// Parses a mix that is known to be valid.
     static func of(_ text: String) -> OperationMix {
         guard let mix = try? OperationMix(parsing: text) else { preconditionFailure("\(text) is no mix") }
         return mix

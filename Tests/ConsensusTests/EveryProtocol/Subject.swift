@@ -6,7 +6,9 @@ import Workload
 
 @testable import Consensus
 
-/// A protocol, and what the tests that all protocols share try it with. A new one gets them by its place in ``all``.
+/// A protocol and its inputs for the shared tests.
+///
+/// Add new protocols to ``all``.
 struct Subject: Sendable, CustomTestStringConvertible {
     static let all = [
         UnreplicatedSubject.subject, RaftSubject.subject, PrimaryBackupSubject.subject, PaxosSubject.subject,
@@ -22,7 +24,7 @@ struct Subject: Sendable, CustomTestStringConvertible {
         var testDescription: String { "\(variant) on \(nodes) nodes" }
     }
 
-    /// A planted fault, an ordeal that brings it out, and the properties of which one is then found broken.
+    /// A planted fault, an ordeal that exposes it, and the properties that it may violate.
     struct Planted: Sendable, CustomTestStringConvertible {
         let fault: String
         let ordeal: Ordeal
@@ -32,20 +34,20 @@ struct Subject: Sendable, CustomTestStringConvertible {
 
     let system: SimulatedSystem
     let operationKinds: [String]
-    /// Seeds of each simulation, where nobody asks for more.
+    /// The default number of seeds per simulation.
     let seeds: UInt64
-    /// What is peculiar to the protocol's simulations.
+    /// Applies protocol-specific simulation options.
     let load: @Sendable (inout SimulationOptions) -> Void
     private let survivingVariants: [(String, [Int])]
     private let auditedVariants: [(String, [Int])]
     /// Checks the coding of messages of every kind.
     let checkMessages: @Sendable () throws -> Void
     let planted: [Planted]
-    /// Planted faults that only a schedule written out by hand shows.
+    /// The planted faults that only a hand-written schedule exposes.
     let byHand: [String]
 
     /// - Parameters:
-    ///   - survives: variants that must bear all faults.
+    ///   - survives: variants that must tolerate all faults.
     ///   - costs: variants whose operations must cost exactly what the system says.
     ///   - messages: some of every kind.
     init<System: ClusterSystem>(
@@ -64,7 +66,7 @@ struct Subject: Sendable, CustomTestStringConvertible {
         self.byHand = byHand
     }
 
-    /// Planted faults, each with the ordeal that brings it out and the properties of which one is then found broken.
+    /// Builds the list from tuples of fault, ordeal and properties.
     static func planted<Fault: PlantedFault>(_ catches: [(Fault, Ordeal, [String])]) -> [Planted] {
         catches.map { Planted(fault: $0.0.name, ordeal: $0.1, properties: $0.2) }
     }

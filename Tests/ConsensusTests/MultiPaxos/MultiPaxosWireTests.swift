@@ -51,7 +51,7 @@ struct MultiPaxosWireTests {
         }
     }
 
-    @Test("random and damaged bytes are refused or understood, and a node survives what is understood")
+    @Test("random and corrupted messages are rejected or handled without a crash")
     func random() {
         var nodes = [Stepped(node: 1), Stepped(leader: 0, by: 1)]
         forEachDamaged(Self.messages) { message, random in

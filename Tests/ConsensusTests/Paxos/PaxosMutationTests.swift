@@ -5,7 +5,7 @@ import Testing
 
 @testable import Consensus
 
-/// Planted faults by schedules that are written out by hand. The protocol as it is passes the same schedules.
+/// Exposes planted faults with hand-written schedules, which the correct protocol passes.
 @Suite("Paxos's planted faults")
 struct PaxosMutationTests {
     @Test(

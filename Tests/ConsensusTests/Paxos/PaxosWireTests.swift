@@ -53,7 +53,7 @@ struct PaxosWireTests {
         }
     }
 
-    @Test("random and damaged bytes are refused or understood, and a node survives what is understood")
+    @Test("random and corrupted messages are rejected or handled without a crash")
     func random() {
         var acceptor = Stepped(1)
         var proposer = Stepped(0)

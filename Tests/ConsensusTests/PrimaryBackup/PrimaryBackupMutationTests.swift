@@ -4,7 +4,7 @@ import Testing
 
 @testable import Consensus
 
-/// Planted faults by schedules that are written out by hand. The protocol as it is passes the same schedules.
+/// Exposes planted faults with hand-written schedules, which the correct protocol passes.
 @Suite("Primary-backup's planted faults")
 struct PrimaryBackupMutationTests {
     /// Node 2 hears nothing from node 0 for a while; then node 0, which may be the primary, crashes.

@@ -35,7 +35,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
     private var cuts: Set<[Int]> = []
     private var sequences: [ConnectionID: UInt64] = [:]
     private let tellsLinks: Bool
-    /// A node before its start.
+    /// Creates a node that hasn't started yet.
     let make: (NodeID) -> Node
 
     /// So many nodes, all of them down.

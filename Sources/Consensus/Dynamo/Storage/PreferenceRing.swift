@@ -3,15 +3,15 @@ import ProtocolKit
 import Replication
 import Synchronization
 
-/// Which nodes keep which keys (sections 4.2, 4.3 and 6.2 of the Dynamo paper): every node has many tokens on a ring of
-/// hashes, the ring is cut into partitions of equal size (the paper's third strategy), and a partition's preference list
-/// is the order in which a walk from its beginning meets the nodes. The first N of it are the replicas of its keys.
+/// Maps keys to nodes by consistent hashing (sections 4.2, 4.3 and 6.2 of the Dynamo paper).
+///
+/// Each node has many tokens on a ring that is divided into equal partitions (the paper's third strategy). A
+/// partition's preference list has the nodes in ring order from the partition's start. The first N are its replicas.
 struct PreferenceRing: Sendable {
-    /// Number of partitions; a key's is told by the highest bits of its hash.
+    /// The number of partitions; the top bits of a key's hash select one.
     static let partitions = 256
     private static let tokensPerNode: UInt64 = 64
 
-    /// Number of nodes.
     let nodes: Int
     /// N: number of replicas of a key.
     let replicas: Int
@@ -20,11 +20,10 @@ struct PreferenceRing: Sendable {
     /// The replicas of each partition, by position among the members.
     private var homes: ContiguousArray<NodeSet> = []
 
-    /// The ring that was made last, with its members: a simulation starts nodes of one cluster over and over, and making
-    /// the ring is most of a start.
+    /// Caches the last ring, because simulations restart nodes often and building the ring dominates startup.
     private static let last = Mutex<(members: [NodeID], ring: PreferenceRing)?>(nil)
 
-    /// The ring of these members; the one that was made last where it is the same.
+    /// Returns the ring for these members, from the cache if possible.
     static func shared(members: [NodeID], replicas wanted: Int) -> PreferenceRing {
         last.withLock { last in
             if let last, last.members == members, last.ring.replicas == min(max(1, wanted), members.count) {
@@ -36,7 +35,6 @@ struct PreferenceRing: Sendable {
         }
     }
 
-    /// The ring of these members.
     init(members: [NodeID], replicas wanted: Int) {
         precondition(!members.isEmpty && members.count <= 63, "between 1 and 63 nodes are told apart in 64 bits")
         nodes = members.count
@@ -76,7 +74,6 @@ struct PreferenceRing: Sendable {
         }
     }
 
-    /// The partition of a key's hash.
     @inline(__always)
     static func partition(of hash: UInt64) -> Int { Int(truncatingIfNeeded: hash >> 56) }
 
@@ -84,18 +81,16 @@ struct PreferenceRing: Sendable {
     @inline(__always)
     func node(_ partition: Int, rank: Int) -> Int { Int(orders[partition &* nodes &+ rank]) }
 
-    /// The replicas of a partition.
     @inline(__always)
     func replicas(of partition: Int) -> NodeSet { homes[partition] }
 
-    /// Whether a node is a replica of a partition.
     @inline(__always)
     func isReplica(_ position: Int, of partition: Int) -> Bool { homes[partition].contains(position) }
 }
 
 /// The hash that places keys on the ring and finds them in tables: the same in every process and on every node.
 enum KeyHash {
-    /// Of a key: eight bytes a step, multiplied and folded.
+    /// Hashes a key eight bytes at a time, by multiplying and folding.
     static func hash(_ key: Bytes) -> UInt64 {
         key.withUnsafeBytes { region in
             var hash = 0x2545_F491_4F6C_DD1D ^ UInt64(region.count)
@@ -114,7 +109,7 @@ enum KeyHash {
         }
     }
 
-    /// One word after another: the folded product of both, each made odd in its own way.
+    /// Mixes a word into the state: XORs each with a constant and folds their full-width product.
     static func mix(_ state: UInt64, _ word: UInt64) -> UInt64 {
         let product = (state ^ 0xE703_7ED1_A0B4_28DB).multipliedFullWidth(by: word ^ 0x8EBC_6AF0_9C88_C6E3)
         return product.high ^ product.low ^ (word &+ 0x9E37_79B9_7F4A_7C15)

@@ -5,9 +5,9 @@ import Replication
 
 /// The keys that a node is a replica of, by partition, each partition with a digest.
 ///
-/// The digests are the leaves of the Merkle tree by which replicas compare themselves (section 4.7 of the Dynamo paper).
-/// A range's digest is the sum of its keys' digests, so that a write changes one number and every node above and below
-/// the leaves, for whichever keys two replicas share, is summed up when it is asked for.
+/// The digests are the leaves of the Merkle tree used for anti-entropy (section 4.7 of the Dynamo paper). A range's
+/// digest is the sum of its keys' digests. A write therefore updates one number, and the digests of larger or smaller
+/// ranges are computed on demand over the keys that two replicas share.
 struct ReplicaStore: Sendable {
     struct Partition: Sendable {
         var table = KeyTable<Cell>()
@@ -20,15 +20,14 @@ struct ReplicaStore: Sendable {
     /// Number of keys without a value.
     private(set) var tombstones = 0
 
-    /// What is known of a key.
     func cell(_ key: Bytes, hash: UInt64) -> Cell? {
         let partition = PreferenceRing.partition(of: hash)
         return partitions[partition].table.find(key, hash: hash).map { partitions[partition].table[$0] }
     }
 
-    /// Merges a record with what is there.
+    /// Merges a record with the stored cell.
     ///
-    /// - Returns: what is there now, nil where everything was known.
+    /// - Returns: the merged record, or nil if nothing changed.
     mutating func merge(_ record: VersionedRecord) -> VersionedRecord? {
         let partition = PreferenceRing.partition(of: record.hash)
         guard let position = partitions[partition].table.find(record.key, hash: record.hash) else {
@@ -44,7 +43,7 @@ struct ReplicaStore: Sendable {
         return merged
     }
 
-    /// Puts a record in the place of whatever is there.
+    /// Stores a record without merging.
     mutating func set(_ record: VersionedRecord) {
         let partition = PreferenceRing.partition(of: record.hash)
         if let position = partitions[partition].table.find(record.key, hash: record.hash) {
@@ -68,7 +67,6 @@ struct ReplicaStore: Sendable {
         if record.cell.isTombstone { tombstones += 1 }
     }
 
-    /// Removes a key.
     mutating func remove(_ key: Bytes, hash: UInt64) {
         let partition = PreferenceRing.partition(of: hash)
         guard let position = partitions[partition].table.find(key, hash: hash) else { return }
@@ -86,8 +84,9 @@ struct ReplicaStore: Sendable {
 
     static func digest(_ hash: UInt64, _ cell: Cell) -> UInt64 { KeyHash.mix(hash, cell.digest) }
 
-    /// The values in place, for the check that replicas end up equal; what was deleted is left out, since replicas forget
-    /// it each in its own time.
+    /// A digest of the live values, for the convergence check.
+    ///
+    /// It excludes tombstones, which replicas collect at different times.
     var valueDigest: UInt64 {
         var digest: UInt64 = 0
         for item in partitions.lazy.flatMap(\.table.items) {
@@ -105,17 +104,17 @@ struct ReplicaStore: Sendable {
     }
 }
 
-/// A key with what is known of it, in the form in which log, wire and snapshot carry it: coded once where it comes to be.
-/// Key and values share the storage of the coded form.
+/// A key and its cell, encoded once for the log, the wire and snapshots.
+///
+/// The key and values share the encoded bytes.
 struct VersionedRecord: Hashable, Sendable {
-    /// The key after its length, and the cell.
+    /// The length-prefixed key, followed by the cell.
     let payload: Bytes
     let key: Bytes
     let cell: Cell
     /// The key's hash.
     let hash: UInt64
 
-    /// Codes a key with a cell.
     init(key: Bytes, hash: UInt64, cell: Cell) {
         var writer = ByteWriter(capacity: key.count + 96 + (cell.newestValue?.count ?? 0))
         writer.write(key)
@@ -130,14 +129,13 @@ struct VersionedRecord: Hashable, Sendable {
         }
     }
 
-    /// Reads the coded form.
     init(payload: Bytes) throws(WireError) {
         self.payload = payload
         let (keyCount, decoded) = try payload.withUnsafeBytes { (region) throws(WireError) -> (Int, Cell?) in
             var reader = ByteReader(region)
             let keyCount = try reader.readCount(limit: KeyValueLimits.keyBytes, of: "length of a key")
             _ = try reader.readRegion(count: keyCount)
-            // The common form is taken apart in place: its value needn't be copied.
+            // Parse the common case in place to avoid copying the value.
             if let cell = try Self.registerWithoutCopy(&reader, payload) { return (keyCount, cell) }
             let cell = try Cell(from: &reader)
             try reader.expectEnd()
@@ -161,7 +159,7 @@ struct VersionedRecord: Hashable, Sendable {
 }
 
 extension VersionedRecord: WireCodable {
-    /// The payload after its length.
+    /// Appends the length-prefixed payload.
     func encode(into writer: inout ByteWriter) { writer.write(payload) }
 
     init(from reader: inout ByteReader) throws(WireError) {
@@ -169,36 +167,37 @@ extension VersionedRecord: WireCodable {
     }
 }
 
-/// What is kept of a key until some replicas have it (section 4.6: hinted handoff).
+/// A write held for replicas that missed it (hinted handoff, section 4.6).
 struct Hint: Sendable {
-    /// What is kept; nil where the keeper is a replica itself, whose store has it.
+    /// The versions to deliver, or nil if this node is a replica and has them in its store.
     var cell: Cell?
     /// The replicas that lack it.
     var targets: NodeSet
-    /// A number that changes with the hint: only the delivery of its last state ends it.
+    /// Changes with every update, so that only delivering the latest revision removes the hint.
     var revision: UInt64 = 0
-    /// Under which name this incarnation has coordinated writes of the key, 0 for none. Forgotten with the hint, and in a
-    /// crash: a name is never used where some of what was written under it may be unknown.
+    /// The actor generation with which this incarnation coordinated writes to the key, or 0.
+    ///
+    /// It is lost with the hint and in a crash, so an actor is never reused once some of its writes may be forgotten.
     var generation: UInt32 = 0
 }
 
-/// What a node keeps on disk.
+/// A node's durable state.
 struct DynamoState: Sendable {
     /// The kinds of records, in the log and in a snapshot.
     enum Record {
         /// A key's cell in the store: a ``VersionedRecord``.
         static let stored: UInt8 = 1
-        /// What is kept of a key for replicas: their bits, a ``VersionedRecord``.
+        /// A substitute's hint: the bit set of targets and a ``VersionedRecord``.
         static let kept: UInt8 = 2
-        /// The replicas that a write in the store is owed to: their bits, the key.
+        /// A hint for a write in the store: the bit set of targets and the key.
         static let owed: UInt8 = 3
-        /// A hint's remaining replicas, 0 when it is gone: their bits, the key.
+        /// A delivery: the bit set of remaining targets, empty if the hint is done, and the key.
         static let delivered: UInt8 = 4
     }
 
     /// The keys that the node is a replica of.
     var store = ReplicaStore()
-    /// What is kept for others, by key.
+    /// Writes held for other replicas, by key.
     var hints = KeyTable<Hint>()
 }
 

@@ -5,9 +5,9 @@ import Verification
 
 /// One write event: the `counter`-th of an actor (Preguiça et al. 2012, "Dotted version vectors").
 ///
-/// An actor is a node's incarnation, so that a node that has lost what it had not synced never names two writes alike,
-/// and never claims to have seen what it has forgotten. A node that stands in for a key's replicas and forgets the key
-/// when it has handed it over is another actor each time: its `generation` counts them, 0 being the replica itself.
+/// An actor is one incarnation of a node. A node that lost unsynced data therefore never reuses a dot or claims to have
+/// seen writes that it forgot. A substitute forgets a key after handoff, so it becomes a new actor each time, with a
+/// new `generation`. Replicas use generation 0.
 struct Dot: Hashable, Sendable, BitwiseCopyable {
     /// Node, incarnation and generation in 8, 24 and 32 bits.
     let actor: UInt64
@@ -55,8 +55,9 @@ extension Version: WireCodable {
     }
 }
 
-/// A set of write events that holds, with each, all earlier ones of its actor: what a replica or client has seen of a
-/// key (section 4.4 of the Dynamo paper, where it is called vector clock).
+/// The writes to a key that a replica or client has seen, stored as the highest counter of each actor.
+///
+/// Section 4.4 of the Dynamo paper calls it a vector clock.
 struct VersionVector: Hashable, Sendable {
     struct Entry: Hashable, Sendable, BitwiseCopyable {
         let actor: UInt64
@@ -85,7 +86,7 @@ struct VersionVector: Hashable, Sendable {
         return true
     }
 
-    /// Adds an event and all of its actor before it.
+    /// Adds an event and all earlier events of its actor.
     mutating func insert(_ dot: Dot) {
         let place = self.place(of: dot.actor)
         if place < entries.count, entries[place].actor == dot.actor {
@@ -102,8 +103,9 @@ struct VersionVector: Hashable, Sendable {
         for entry in other.entries { insert(Dot(actor: entry.actor, counter: entry.counter)) }
     }
 
-    /// Drops entries of the oldest incarnations while there are more than `limit`, except those of `kept` dots: the
-    /// paper's truncation, after which what was overwritten long ago could come back, though nothing is lost.
+    /// Drops the entries of the oldest incarnations down to `limit`, except for `kept` actors.
+    ///
+    /// This is the paper's clock truncation: it loses no data, but versions overwritten long ago may reappear.
     mutating func truncate(to limit: Int, keeping kept: (UInt64) -> Bool) {
         guard entries.count > limit else { return }
         let oldest = entries.map(\.actor).filter { !kept($0) }.sorted {
@@ -140,16 +142,16 @@ extension VersionVector.Entry: WireCodable {
     }
 }
 
-/// What a replica holds of a key; a key that it knows nothing of has none.
+/// The versions that a replica stores for one key.
 enum Cell: Hashable, Sendable {
     /// Last writer wins: one version, without a value when it is a deletion.
     case register(Version, Bytes?)
-    /// Version vectors: all that is concurrent.
+    /// Version vectors: all concurrent versions.
     case siblings(SiblingSet)
 }
 
 extension Cell {
-    /// What a merge came to.
+    /// The result of a merge.
     struct Merge: Hashable, Sendable, BitwiseCopyable {
         /// Whether the receiver has changed: it lacked something that the other has.
         var tookOver: Bool
@@ -157,9 +159,9 @@ extension Cell {
         var otherIsStale: Bool
     }
 
-    /// Takes over what another replica knows.
+    /// Merges in another replica's versions.
     ///
-    /// Cells of different kinds don't meet, because all nodes are set alike; if they do, nothing changes.
+    /// A cell of the other kind is ignored. That doesn't occur if all nodes have the same options.
     mutating func merge(_ other: Cell) -> Merge {
         switch (self, other) {
         case (.register(let mine, _), .register(let theirs, _)):
@@ -179,7 +181,7 @@ extension Cell {
         }
     }
 
-    /// Whether everything that the other knows is known here: its writes are in place or were superseded.
+    /// Whether every write in `other` is present or superseded in this cell.
     func includes(_ other: Cell) -> Bool {
         switch (self, other) {
         case (.register(let mine, _), .register(let theirs, _)): theirs <= mine
@@ -212,7 +214,9 @@ extension Cell {
         }
     }
 
-    /// A number for what is known; never 0, which stands for nothing. Versions tell values, so values needn't be read.
+    /// A nonzero digest; 0 is reserved for an absent key.
+    ///
+    /// Versions identify values, so the values aren't hashed.
     var digest: UInt64 {
         var digest: UInt64 = 0x51_7C_C1_B7_27_22_0A_95
         switch self {
@@ -232,7 +236,7 @@ extension Version {
 }
 
 extension SiblingSet {
-    /// Whether the same is known: times of deletion are no knowledge.
+    /// Whether both sets have the same clock and versions, ignoring deletion times.
     fileprivate func hasSame(as other: SiblingSet) -> Bool {
         clock == other.clock && siblings.count == other.siblings.count
             && siblings.indices.allSatisfy { siblings[$0].version == other.siblings[$0].version }
@@ -269,10 +273,9 @@ extension Cell: WireCodable {
 
 /// A key's values under version vectors: those that no write has replaced, and the clock of all writes seen.
 ///
-/// A write that is in the clock and no sibling has been overwritten or deleted. So two sets merge without asking other
-/// nodes, and no write is taken for overwritten that merely happened at the same time at the same coordinator, as
-/// happens where values carry plain version vectors (Preguiça et al. 2012; Bieniusa et al. 2012, "An optimized
-/// conflict-free replicated set").
+/// A write that the clock covers but that isn't a sibling was overwritten or deleted, so two sets can be merged
+/// locally. Unlike with plain version vectors, concurrent writes at the same coordinator don't overwrite each other
+/// (Preguiça et al. 2012; Bieniusa et al. 2012, "An optimized conflict-free replicated set").
 struct SiblingSet: Hashable, Sendable {
     struct Sibling: Hashable, Sendable {
         let version: Version
@@ -281,9 +284,9 @@ struct SiblingSet: Hashable, Sendable {
 
     /// Every write seen, overwritten ones included.
     var clock = VersionVector()
-    /// The values in place, in the order of their dots; none when the key is deleted.
+    /// The current values, ordered by dot; empty if the key is deleted.
     var siblings: ContiguousArray<Sibling> = []
-    /// The latest deletion's wall time in nanoseconds, 0 for none: from it a tombstone's age is told.
+    /// The wall time of the latest deletion in nanoseconds, or 0, which gives a tombstone's age.
     var deletedAt: UInt64 = 0
 
     func contains(_ dot: Dot) -> Bool { siblings.contains { $0.version.dot == dot } }
@@ -291,7 +294,7 @@ struct SiblingSet: Hashable, Sendable {
     /// The values for a reader, the latest writer's first.
     var newestFirst: [Sibling] { siblings.sorted { $1.version < $0.version } }
 
-    /// A write by a client that has seen `context`: it replaces what is in it and stands beside all else.
+    /// Adds a value and removes the siblings that `context` covers.
     mutating func put(_ value: Bytes, as version: Version, seen context: VersionVector) {
         siblings.removeAll { context.covers($0.version.dot) }
         clock.join(context)
@@ -300,7 +303,7 @@ struct SiblingSet: Hashable, Sendable {
         truncate()
     }
 
-    /// A deletion by a client that has seen `context`: a write that leaves nothing.
+    /// Removes the siblings that `context` covers.
     mutating func delete(as version: Version, seen context: VersionVector) {
         siblings.removeAll { context.covers($0.version.dot) }
         clock.join(context)
@@ -309,7 +312,7 @@ struct SiblingSet: Hashable, Sendable {
         truncate()
     }
 
-    /// Takes over what another replica knows.
+    /// Merges in another replica's versions.
     mutating func merge(_ other: SiblingSet) {
         let mine = siblings
         siblings.removeAll { other.clock.covers($0.version.dot) && !other.contains($0.version.dot) }

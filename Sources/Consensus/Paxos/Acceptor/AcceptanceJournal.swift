@@ -2,15 +2,15 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// An acceptor's log: the values it accepted in the order in which it did.
+/// An acceptor's on-disk log, with values in the order of acceptance.
 ///
-/// A record's position says nothing of its slot. A marker names the slot and ballot of the record that follows; further
-/// records are for the following slots in the same ballot. A marker stands wherever that isn't so and at the start of
-/// every stretch, so that a journal is understood from the start of any stretch. Under a stable leader and with nothing
-/// lost, one record in 256 is a marker.
+/// A record's position is unrelated to its slot. A marker gives the slot and ballot of the next record, and later
+/// records continue with consecutive slots in that ballot. A marker is written when that sequence breaks and at the
+/// start of every segment, so replay can start at any segment. With a stable leader and no loss, one record in 256 is a
+/// marker.
 @usableFromInline
 struct AcceptanceJournal: Sendable {
-    /// The kind of a marker; those of values are ``EntryKind``'s.
+    /// The record kind of a marker; values use ``EntryKind``.
     @inlinable static var markerKind: UInt8 { 16 }
     /// The kind of a promise for one slot.
     static var promiseKind: UInt8 { 17 }
@@ -56,18 +56,18 @@ struct AcceptanceJournal: Sendable {
     mutating func promise<Node: ProtocolNode>(
         _ ballot: Ballot, for slot: LogIndex, decided: LogIndex, effects: inout Effects<Node>
     ) -> Ticket {
-        // Where a stretch begins with it, the next value needs a marker.
+        // If the promise starts a segment, the next value needs a marker.
         if segments.isFull { next = .zero }
         return mark(Self.promiseKind, slot, ballot, decided, effects: &effects)
     }
 
-    /// Gives up the records that are only for slots through one.
+    /// Discards the leading segments that contain no slot after `slot`.
     mutating func discard<Node: ProtocolNode>(through slot: LogIndex, effects: inout Effects<Node>) {
         if let position = segments.discard(through: slot) { effects.discardPrefix(through: position) }
     }
 }
 
-/// What a marker says beside the ballot.
+/// A marker's payload; the ballot is in the record's tag.
 struct JournalMarker: Hashable {
     /// The slot of the record that follows.
     var slot: LogIndex
@@ -84,14 +84,14 @@ extension JournalMarker: WireCodable {
     }
 }
 
-/// What a journal holds, read from its start.
+/// The state recovered by replaying a journal.
 struct JournalReplay {
     var slots = AcceptedSlots()
     /// The highest ballot in which something was accepted.
     var highest = Ballot.zero
     /// Every slot through this one was known to be decided, and its value is there.
     var decided = LogIndex.zero
-    /// What was promised for single slots.
+    /// The promises for individual slots.
     var promises: [(slot: LogIndex, ballot: Ballot)] = []
 
     /// Reads records; those for slots through `base` are in a snapshot already.
@@ -127,7 +127,7 @@ struct JournalReplay {
         while decided < known, slots.ballot(at: decided.next) > .zero { decided = decided.next }
     }
 
-    /// Refuses a slot that no acceptor has accepted or promised so far beyond others: each in between takes a place.
+    /// Rejects a slot beyond an acceptor's reach, because every slot in the gap would take memory.
     static func check(_ slot: LogIndex, after last: LogIndex) throws(WireError) {
         guard slot.rawValue <= last.rawValue + PaxosLimits.reach else {
             throw .tooLarge(what: "slot", value: slot.rawValue, limit: last.rawValue + PaxosLimits.reach)

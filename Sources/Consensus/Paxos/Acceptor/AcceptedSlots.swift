@@ -29,20 +29,20 @@ extension PValue: WireCodable {
     }
 }
 
-/// What an acceptor has accepted, slot by slot after `baseIndex`: for each slot the pvalue of the highest ballot (van Renesse
-/// & Altinbuken 2015, section 4.5), or nothing yet.
+/// An acceptor's highest-ballot pvalue, if any, for each slot after `baseIndex` (van Renesse & Altinbuken 2015, section
+/// 4.5).
 ///
-/// A record's index is the slot and its tag the value's name, which it keeps in whatever ballots it is proposed: in
-/// multi-Paxos the ballot in which a leader first proposed it there, in Paxos the name that its proposer gave it.
+/// A record's index is the slot. Its tag is the value's name, which stays the same across ballots. In Multi-Paxos that
+/// is the ballot that first proposed the value; in Paxos the proposer assigns it.
 @usableFromInline
 struct AcceptedSlots: ReplicaLog {
     /// The values; no-ops where nothing was accepted.
     @usableFromInline var values = EntryLog()
     /// The ballot in which each was accepted last; zero where nothing was.
     @usableFromInline var ballots = Fifo<Ballot>()
-    /// How often a slot was written that isn't the next one. After a change, slots before the end may differ.
+    /// Counts writes to existing slots, so that observers can detect changes before the end.
     @usableFromInline var rewrites = UInt64(0)
-    /// The same on disk.
+    /// The durable copy.
     @usableFromInline var journal = AcceptanceJournal()
 
     @inlinable
@@ -52,7 +52,7 @@ struct AcceptedSlots: ReplicaLog {
     @inlinable
     var baseIndex: LogIndex { values.baseIndex }
 
-    /// The last slot that has a place.
+    /// The last allocated slot.
     @inlinable
     var lastIndex: LogIndex { values.lastIndex }
 
@@ -70,7 +70,7 @@ struct AcceptedSlots: ReplicaLog {
     @inlinable
     func place(_ slot: LogIndex) -> Int { Int(truncatingIfNeeded: slot.rawValue &- baseIndex.rawValue &- 1) }
 
-    /// A value for a slot where there is none: what a leader first proposes there in a ballot.
+    /// A no-op that fills an empty slot, named after the ballot that first proposes it.
     static func noOperation(_ slot: LogIndex, born ballot: Ballot = .zero) -> LogRecord {
         LogRecord(index: slot, tag: ballot.rawValue, kind: EntryKind.noOperation.rawValue, payload: Bytes())
     }
@@ -110,7 +110,7 @@ struct AcceptedSlots: ReplicaLog {
         return (values, .zero)
     }
 
-    /// Gives up the slots through one, which may lie beyond `lastIndex`.
+    /// Discards the slots through `slot`, which may be beyond `lastIndex`.
     @usableFromInline
     mutating func discard(through slot: LogIndex) {
         guard slot > baseIndex else { return }

@@ -1,11 +1,11 @@
 import ProtocolKit
 import Replication
 
-/// Which slots the records of an acceptor's journal are for, told by stretches of it.
+/// Tracks the highest slot in each segment of an acceptor's journal.
 ///
-/// Paxos accepts slots in any order and some more than once, while a log's records are consecutive: so the log is a
-/// journal whose positions say nothing of slots. A stretch at its front can be given up once all of its slots are in a
-/// snapshot. The newest stretch never is, so that a recovered journal tells its own position.
+/// Paxos accepts slots out of order and repeatedly, so journal positions are unrelated to slots. A leading segment can
+/// be discarded once a snapshot covers all its slots. The newest segment is always kept, so that recovery can find the
+/// journal's position.
 @usableFromInline
 struct JournalSegments: Sendable {
     @usableFromInline
@@ -21,7 +21,7 @@ struct JournalSegments: Sendable {
         }
     }
 
-    /// Records of a stretch.
+    /// The number of records per segment.
     @inlinable
     static var length: UInt64 { 256 }
 
@@ -32,7 +32,7 @@ struct JournalSegments: Sendable {
     @inlinable
     init() {}
 
-    /// Whether the next record begins a stretch.
+    /// Whether the next record starts a segment.
     @inlinable
     var isFull: Bool {
         segments.isEmpty || last &- segments[segments.count &- 1].first &+ 1 >= Self.length
@@ -40,7 +40,7 @@ struct JournalSegments: Sendable {
 
     /// Notes that the next record is for a slot; returns the record's position.
     ///
-    /// - Parameter mayBegin: whether a stretch may begin with it.
+    /// - Parameter mayBegin: whether the record may start a segment.
     @inlinable
     mutating func append(_ slot: LogIndex, mayBegin: Bool) -> LogIndex {
         let begins = mayBegin && isFull
@@ -53,9 +53,9 @@ struct JournalSegments: Sendable {
         return LogIndex(last)
     }
 
-    /// Gives up the stretches at the front whose slots are all at or before `slot`.
+    /// Discards the leading segments that contain no slot after `slot`.
     ///
-    /// - Returns: the position of the last record given up, or nil.
+    /// - Returns: the position of the last discarded record, or nil.
     mutating func discard(through slot: LogIndex) -> LogIndex? {
         var count = 0
         while count + 1 < segments.count, segments[count].highestSlot <= slot { count += 1 }

@@ -11,7 +11,9 @@ extension Replica where Log == AcceptedSlots {
         log.journal.append(value, in: ballot, decided: commitIndex, effects: &effects)
     }
 
-    /// Takes over what was found on disk. What the journal knows to be decided after the snapshot is still to be applied.
+    /// Restores the state from disk.
+    ///
+    /// The caller must apply the decided slots after the snapshot.
     mutating func recover(_ recovery: Recovery) throws(WireError) -> JournalReplay {
         if let (mark, data) = recovery.snapshot { stand(at: mark, try snapshots.recover(mark, data)) }
         let replay = try JournalReplay(recovery.log, after: lastApplied)
@@ -38,10 +40,10 @@ extension Replica where Log == AcceptedSlots {
         }
     }
 
-    /// Puts a peer's snapshot in the place of the state; what was accepted beyond it stays.
+    /// Replaces the state with a peer's snapshot, keeping the values accepted for later slots.
     mutating func install(_ snapshot: FetchedSnapshot<Machine>, effects: inout Effects<some ProtocolNode>) {
         let mark = snapshot.mark
-        // What became of the commands in it isn't known here, and the states that waiting reads belong to are passed over.
+        // The outcomes of the covered commands are unknown, and the states that waiting reads need are skipped.
         for connection in pending.removeAll(through: mark.index) { effects.disconnect(connection) }
         for read in reads.removeAll() { redirect(read.token, effects: &effects) }
         stand(at: mark, snapshot.machine)

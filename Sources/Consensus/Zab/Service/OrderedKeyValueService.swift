@@ -4,14 +4,14 @@ import Replication
 import Verification
 import Workload
 
-/// What a user of an ordered key-value store gets: the answer, and its place in the order of all writes.
+/// A response with its position in the total order of writes.
 public struct OrderedAnswer: Sendable, Hashable {
     /// The answer.
     public var response: KeyValueResponse
-    /// Of a write: its identifier. Of a read: that of the last write which it saw.
+    /// The zxid of a write or, for a read, of the last write that it saw.
     public var zxid: Zxid
 
-    /// An answer of its parts.
+    /// Creates an answer.
     @inlinable
     public init(_ response: KeyValueResponse, at zxid: Zxid) {
         self.response = response
@@ -19,18 +19,19 @@ public struct OrderedAnswer: Sendable, Hashable {
     }
 }
 
-/// The key-value service of a store that tells its clients the order of writes: the same operations and load as
-/// ``KeyValueService``, and a history that can be proved sequentially consistent by that order.
+/// A key-value service that reports the order of writes to its clients.
+///
+/// It has the operations and load of ``KeyValueService``, and uses that order to prove sequential consistency.
 public enum OrderedKeyValueService: Service {
-    /// What users ask.
+    /// A user's operation.
     public typealias Operation = KeyValueCommand
-    /// What users get.
+    /// The result of an operation.
     public typealias Result = OrderedAnswer
-    /// What is kept of an operation until it ends.
+    /// The data kept about a pending operation.
     public typealias Note = KeyValueNote
-    /// Makes the load.
+    /// Generates the load.
     public typealias Source = OrderedKeyValueSource
-    /// Judges the history.
+    /// Checks the history.
     public typealias Judge = OrderedKeyValueJudge
 
     /// `key-value`: for scenarios it is the same service.
@@ -39,7 +40,7 @@ public enum OrderedKeyValueService: Service {
     public static var kinds: [String] { KeyValueService.kinds }
     /// Half reads, half writes.
     public static var defaultMix: String { KeyValueService.defaultMix }
-    /// What is kept of an operation.
+    /// Returns the data to keep about a pending operation.
     public static func note(of operation: KeyValueCommand) -> KeyValueNote { KeyValueNote(operation) }
 
     /// The kind of an operation.
@@ -59,9 +60,9 @@ extension Completion<OrderedAnswer> {
 
 /// The load of ``KeyValueService``.
 public struct OrderedKeyValueSource: OperationSource {
-    /// What users ask.
+    /// A user's operation.
     public typealias Operation = KeyValueCommand
-    /// What users get.
+    /// The result of an operation.
     public typealias Result = OrderedAnswer
 
     private var source: KeyValueSource
@@ -74,10 +75,10 @@ public struct OrderedKeyValueSource: OperationSource {
     /// The user's next operation.
     public mutating func next() -> KeyValueCommand { source.next() }
 
-    /// The user's next operation, and what is kept of it.
+    /// The user's next operation and its note.
     public mutating func nextNoted() -> (operation: KeyValueCommand, note: KeyValueNote) { source.nextNoted() }
 
-    /// Nothing must follow.
+    /// Key-value operations need no follow-up.
     public mutating func followUp(
         _ note: KeyValueNote, _ completion: Completion<OrderedAnswer>
     ) -> (operation: KeyValueCommand, delayNanoseconds: UInt64)? {
@@ -100,22 +101,21 @@ public struct OrderedKeyValueSource: OperationSource {
     }
 }
 
-/// A client of an ordered key-value store: stays with one server while that serves it, and carries the last identifier
-/// that it has seen to the next.
+/// A client that stays with one server as long as possible and carries its last seen zxid to the next.
 ///
 /// A write that may have arrived is never sent again: its outcome is reported as indeterminate.
 public struct OrderedKeyValueClient<Node: ProtocolNode>: RetryingClient
 where Node.Request == OrderedRequest<KeyValueRequest>, Node.Response == OrderedResponse<KeyValueResponse> {
-    /// What users ask.
+    /// A user's operation.
     public typealias Operation = KeyValueCommand
-    /// What users get.
+    /// The result of an operation.
     public typealias Result = OrderedAnswer
 
     private static var patience: Int { 10 }
 
     /// The operations under way.
     public var requests: RequestTable<KeyValueRequest>
-    /// Refusals in a row by the server that is asked: an election takes a moment, and the client would rather stay.
+    /// Consecutive refusals by the current server; a few are tolerated so that the client stays through an election.
     private var refusals = 0
     /// The latest state that was seen, over all servers.
     private var lastSeen = Zxid.zero
@@ -128,10 +128,10 @@ where Node.Request == OrderedRequest<KeyValueRequest>, Node.Response == OrderedR
     /// The request of a command.
     public func content(for command: KeyValueCommand) -> KeyValueRequest { KeyValueRequest(command) }
 
-    /// Reads.
+    /// Only reads can be retried safely.
     public func isRepeatable(_ request: KeyValueRequest) -> Bool { request.isRead }
 
-    /// Sends a request behind what the client has seen.
+    /// Sends a request with the last seen zxid.
     public mutating func send(_ slot: Int, _ now: Now, _ effects: inout ClientEffects<Self>) {
         let server = requests.server
         effects.request(
@@ -156,7 +156,7 @@ where Node.Request == OrderedRequest<KeyValueRequest>, Node.Response == OrderedR
         }
     }
 
-    /// Asks the next server; where this one only knows no leader, after some refusals.
+    /// Switches to the next server, but only after several refusals if the current one merely has no leader.
     public mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now) {
         refusals += 1
         guard error != .noLeader || refusals >= Self.patience else { return }
@@ -165,17 +165,18 @@ where Node.Request == OrderedRequest<KeyValueRequest>, Node.Response == OrderedR
     }
 }
 
-/// Takes down a key-value history with the place of each operation in the order of writes, in 48 bytes an operation, and
-/// proves by it that the history is sequentially consistent; linearizable, too, where that is promised.
+/// Records a key-value history and checks sequential consistency using the reported order of writes.
+///
+/// It stores 48 bytes per operation, and also checks linearizability if the system promises it.
 public struct OrderedKeyValueJudge: HistoryJudge {
-    /// What was kept of an operation.
+    /// The data kept about an operation.
     public typealias Note = KeyValueNote
-    /// What users get.
+    /// The result of an operation.
     public typealias Result = OrderedAnswer
 
     /// The history, each user on its own connection being a process.
     private var judge: KeyValueJudge
-    /// The place of each operation; zero where it has none.
+    /// The zxid of each operation, or zero if it has none.
     private var positions = RunList<UInt64>()
     private var leftOut = 0
     private let promise: ConsistencyModel
@@ -186,10 +187,10 @@ public struct OrderedKeyValueJudge: HistoryJudge {
         judge = KeyValueJudge(options: options, promise: .sequential)
     }
 
-    /// Number of operations taken down.
+    /// The number of recorded operations.
     public var count: Int { judge.count }
 
-    /// Takes down one ended operation.
+    /// Records a finished operation.
     public mutating func record(
         client: Int, user: Int, note: KeyValueNote, completion: Completion<OrderedAnswer>, sent: UInt64,
         received: UInt64
@@ -207,7 +208,7 @@ public struct OrderedKeyValueJudge: HistoryJudge {
         }
     }
 
-    /// Whether the history is what was promised.
+    /// Checks the history against the promised consistency model.
     public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         let basis = "\(count) operations"
         var verdicts: [JudgedProperty] = []
@@ -229,7 +230,7 @@ public struct OrderedKeyValueJudge: HistoryJudge {
         return verdicts
     }
 
-    /// Every model that the history keeps, and how old its reads were; nil where it isn't known whole.
+    /// The models that the history satisfies and the staleness of its reads, or nil if it is incomplete.
     public func consistency(knowing verdicts: [JudgedProperty], budgetNanoseconds: UInt64) -> ConsistencyEvidence? {
         guard leftOut == 0 else { return nil }
         return judge.consistency(knowing: verdicts, budgetNanoseconds: budgetNanoseconds)

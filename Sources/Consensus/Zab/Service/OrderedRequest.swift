@@ -2,15 +2,16 @@ import ByteCoding
 import ProtocolKit
 import RESP
 
-/// A request to a Zab node: a plain command, which is answered plainly, or one after `AFTER zxid`, by which a client
-/// says the latest state that it has seen and asks to be told what it sees now.
+/// A request to a Zab node: a command, optionally prefixed with `AFTER zxid`.
+///
+/// The prefix gives the latest state that the client has seen and asks for a zxid in the reply.
 public struct OrderedRequest<Content: PrefixedRequest>: ClientRequest {
     /// The command.
     public let content: Content
     /// The last identifier that the client has seen; nil for a plain command.
     public let lastSeen: Zxid?
 
-    /// A command, plain or of a client that has seen this much.
+    /// Creates a request, optionally with the client's last seen zxid.
     @inlinable
     public init(_ content: Content, after lastSeen: Zxid? = nil) {
         self.content = content

@@ -8,7 +8,9 @@ public enum OrderedResponse<Content: ClientResponse>: ClientResponse {
     case plain(Content)
     /// To a command after `AFTER`: the answer, and the identifier of the write, or of the state that was read.
     case ordered(Content, Zxid)
-    /// The node hasn't seen what the client has; its own last identifier. The client should ask elsewhere.
+    /// The node's last zxid, which is older than the client's.
+    ///
+    /// The client should try another node.
     case behind(Zxid)
 
     /// An answer with its identifier where one was asked for; a refusal has none.
@@ -17,7 +19,7 @@ public enum OrderedResponse<Content: ClientResponse>: ClientResponse {
         if let zxid, content.refusal == nil { self = .ordered(content, zxid) } else { self = .plain(content) }
     }
 
-    /// The answer that isn't one.
+    /// Wraps a refusal.
     @inlinable
     public static func refusal(_ refusal: Refusal) -> Self { .plain(.refusal(refusal)) }
 
@@ -36,8 +38,9 @@ public enum OrderedResponse<Content: ClientResponse>: ClientResponse {
         }
     }
 
-    /// Reads a plain answer, or an array that begins with an identifier: with the answer, or alone where the node is behind. So
-    /// no plain answer can begin with a number.
+    /// Reads a plain answer, `[zxid, answer]`, or `[zxid]` if the node is behind.
+    ///
+    /// A plain answer therefore can't be an array that starts with an integer.
     @inlinable
     public init?(_ value: RESPValue) {
         guard case .array(let elements) = value, case .integer(let number)? = elements.first else {
