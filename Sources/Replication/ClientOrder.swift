@@ -1,13 +1,12 @@
 import ProtocolKit
 
-/// Keeps the requests of each connection in the order in which it sent them, where writes take time to be applied and
-/// reads aren't part of the log.
+/// Preserves each connection's request order when writes are applied asynchronously and reads bypass the log.
 ///
-/// Writes have numbers, such as log indices, and are applied in the order of their numbers. A read has to see the last
-/// write that its own connection had sent before it. While that write isn't applied, the read waits here. It is answered
-/// right after that write, before any later one. A connection with no write under way costs one look into an array.
+/// Writes are applied in the order of their numbers, such as log indices. A read must see the preceding write of its
+/// connection, so it waits here and is answered right after that write, before any later one. A connection without
+/// pending writes costs one array lookup.
 ///
-/// Where there are more connections than ``places``, some of them share a place. A read may then wait for a write of
+/// If there are more connections than ``places``, some of them share a place. A read may then wait for a write of
 /// another connection: it is answered later than necessary, and still in order.
 @usableFromInline
 package struct ClientOrder<Read: Sendable>: Sendable {
@@ -85,8 +84,9 @@ package struct ClientOrder<Read: Sendable>: Sendable {
         }
     }
 
-    /// Takes out the next read that waits for a write of a connection. Called after the write was applied, until there is
-    /// no such read.
+    /// Removes the next read that waits for a write.
+    ///
+    /// Call this repeatedly after applying the write, until it returns nil.
     @inlinable
     package mutating func takeRead(behind write: UInt64, of connection: ConnectionID) -> Read? {
         guard count > 0 else { return nil }
@@ -99,7 +99,7 @@ package struct ClientOrder<Read: Sendable>: Sendable {
         return first.read
     }
 
-    /// Takes out all reads, which won't be answered.
+    /// Removes and returns all waiting reads.
     package mutating func removeAll() -> [Read] {
         guard count > 0 else { return [] }
         var reads: [Read] = []

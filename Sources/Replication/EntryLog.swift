@@ -4,8 +4,8 @@ import Verification
 
 /// An in-memory log that stores the entries after `baseIndex` in one contiguous array.
 ///
-/// An entry's tag says under which leader it was appended: Raft's term, Zab's zxid. Tags never fall in a log, and two logs
-/// that have an entry of the same index and tag agree on everything up to it.
+/// An entry's tag identifies the leader that appended it: Raft's term or Zab's zxid. Tags never decrease within a log,
+/// and two logs with the same tag at an index agree up to that index.
 public struct EntryLog: ReplicaLog {
     @usableFromInline package var records: ContiguousArray<LogRecord> = []
     /// Slots before this one are discarded and hold nothing.
@@ -14,7 +14,7 @@ public struct EntryLog: ReplicaLog {
     public var baseIndex = LogIndex.zero
     /// The tag of the entry at `baseIndex`.
     @usableFromInline package var baseTag = UInt64(0)
-    /// How often a suffix was removed. After a change an index may stand for another entry.
+    /// The number of truncations, after which an index may refer to a different entry.
     @usableFromInline package var truncations = UInt64(0)
 
     /// An empty log.

@@ -17,7 +17,7 @@ package struct KeyLane: Hashable, Sendable {
 ///
 /// Operations on other keys or from other connections run concurrently.
 package struct KeyOrder<Operation: Sendable>: Sendable {
-    /// The lanes in which an operation is under way, with those that wait for it.
+    /// The queue of waiting operations for each busy lane.
     private var lanes: [KeyLane: Fifo<Operation>] = [:]
     /// How many operations wait.
     package private(set) var waitingCount = 0
@@ -35,7 +35,7 @@ package struct KeyOrder<Operation: Sendable>: Sendable {
         return false
     }
 
-    /// The operation under way in a lane has ended.
+    /// The operation in progress in a lane has ended.
     ///
     /// - Returns: the operation that begins now, if one has waited.
     package mutating func end(_ lane: KeyLane) -> Operation? {

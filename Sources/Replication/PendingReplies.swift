@@ -45,7 +45,7 @@ package struct PendingReplies: Sendable {
         commands.removeLast(count)
     }
 
-    /// Takes out the client that waits for an entry. Called for each entry that is applied, in order.
+    /// Removes the client that waits for an entry. Called for each entry that is applied, in order.
     @inlinable
     package mutating func take(_ index: LogIndex, tag: UInt64) -> RequestToken? {
         guard let first = commands.first, first.index == index, first.tag == tag else { return nil }
@@ -59,7 +59,7 @@ package struct PendingReplies: Sendable {
         !overwritten.isEmpty || !commands.isEmpty && commands[0].index <= index
     }
 
-    /// Takes out all commands through an index.
+    /// Removes all commands through an index.
     @usableFromInline
     package mutating func takeOthers(through index: LogIndex) -> [Command] {
         var others = overwritten.filter { $0.index <= index }
@@ -71,7 +71,7 @@ package struct PendingReplies: Sendable {
         return others
     }
 
-    /// Takes out all commands through an index, without an answer.
+    /// Removes all commands through an index, without an answer.
     ///
     /// - Returns: their connections, each once.
     @usableFromInline

@@ -20,9 +20,9 @@ public struct Progress: Sendable {
     public var next: LogIndex
     /// The last entry up to which the logs are known to agree, durably.
     public var match = LogIndex.zero
-    /// A probe is under way; the next waits for its answer or the next heartbeat.
+    /// A probe is in flight; the next waits for its answer or the next heartbeat.
     public var isProbing = false
-    /// The messages under way.
+    /// The messages in flight.
     @usableFromInline package var inFlight: InFlight
     /// When the follower was last heard from.
     @usableFromInline package var contact: UInt64
@@ -131,7 +131,7 @@ public struct Progress: Sendable {
     }
 }
 
-/// The last indices of the messages with entries that are under way to a follower: a ring of fixed size.
+/// A fixed-size ring with the last index of each message in flight to a follower.
 @usableFromInline
 package struct InFlight: Sendable {
     @usableFromInline package var lasts: ContiguousArray<LogIndex>

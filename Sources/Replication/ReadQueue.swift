@@ -30,8 +30,8 @@ package struct PlacedRead: Sendable {
 /// - A read that is confirmed before its connection's last write is applied waits for that write (``ClientOrder``).
 ///   Committing the write doesn't confirm the read: the followers may have acknowledged the write before the read
 ///   arrived and then switched to a newer leader.
-/// - Before the first entry beyond `end` is applied, the answer of a read that isn't confirmed yet is taken from the
-///   state, and kept until the read is confirmed. Applying never waits for a read.
+/// - An unconfirmed read's answer is computed before the first entry beyond `end` is applied, and held until the read
+///   is confirmed. Applying never waits for a read.
 ///
 /// **Why such an answer isn't stale.** Say that a read came at time t, and that its round, which began after t, is
 /// confirmed. Then no newer leader had committed anything by t. Everything that was acknowledged by t is therefore in
@@ -73,7 +73,7 @@ package struct ReadQueue<Machine: StateMachine>: Sendable {
     @usableFromInline package var waiting = Fifo<PlacedRead>()
     /// Answers computed ahead of confirmation for the first reads in `waiting`.
     @usableFromInline package var answers = Fifo<Machine.Response>()
-    /// The last entry that may be applied before the next answer has to be taken.
+    /// The last entry that may be applied before the next answer must be computed.
     @usableFromInline package var horizon = LogIndex(.max)
     @usableFromInline package var batches = Fifo<Batch>()
     /// How many of `waiting` belong to a batch.
@@ -230,7 +230,7 @@ extension ReadQueue {
         horizon = answers.count < waiting.count ? waiting[answers.count].end : LogIndex(.max)
     }
 
-    /// Takes out all reads, which won't be answered: none has had an effect.
+    /// Removes and returns all waiting reads.
     package mutating func removeAll() -> [PlacedRead] {
         var reads = (0..<waiting.count).map { waiting[$0] }
         reads += order.removeAll()

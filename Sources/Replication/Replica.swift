@@ -23,7 +23,7 @@ public protocol ReplicaLog: Sendable {
 /// A node keeps its replica in a stored property. It moves `commitIndex` by its own rules and then calls
 /// ``apply(through:effects:)``. The other calls are in the order of a node's life: ``recover(_:effects:)``;
 /// ``beginLeading(from:at:)``, ``append(command:of:tag:at:effects:)``, ``read(_:_:isLeased:effects:)`` and
-/// ``endLeading(effects:)`` where it leads; ``merge(_:after:of:replacing:effects:)`` where it follows;
+/// ``endLeading(effects:)`` while it leads; ``merge(_:after:of:replacing:effects:)`` while it follows;
 /// ``endPass(at:effects:)``; ``snapshotPersisted(through:effects:)`` and ``install(_:effects:)``.
 public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
     /// The node.

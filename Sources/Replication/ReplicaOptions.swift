@@ -18,7 +18,7 @@ public struct ReplicaOptions: SystemOptions {
     public init(_ options: inout OptionReader) {
         snapshotBytes = options.integer(
             "snapshot-bytes", 4_096...1 << 32, default: 8 << 20,
-            "bytes of applied entries after which a snapshot is taken, or as many as the last one had")
+            "bytes of applied entries between snapshots, or the size of the last snapshot if that is larger")
     }
 }
 

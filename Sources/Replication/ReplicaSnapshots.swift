@@ -89,7 +89,7 @@ public struct ReplicaSnapshots<Machine: StateMachine>: Sendable {
         return machine
     }
 
-    /// Begins a snapshot of a state, if none is under way.
+    /// Begins a snapshot of a state, if none is in progress.
     ///
     /// - Parameter header: protocol-specific data to include.
     @usableFromInline

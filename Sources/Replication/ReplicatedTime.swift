@@ -46,7 +46,7 @@ package struct LeaderClock: Sendable {
         writtenAt = now.monotonic
     }
 
-    /// The time to be written now, in milliseconds; nil where none is due.
+    /// The time to be written now, in milliseconds; nil if none is due.
     package mutating func next<Machine: StateMachine>(for machine: Machine, isBeforeCommand: Bool, at now: Now)
         -> UInt64?
     {

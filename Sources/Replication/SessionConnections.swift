@@ -11,7 +11,7 @@ package struct SessionConnections: Sendable {
     @usableFromInline
     package init() {}
 
-    /// Where a session's client is connected; nil where it isn't connected to this node.
+    /// The connection of a session, or nil if its client isn't connected to this node.
     @usableFromInline
     package func connection(of session: SessionID) -> ConnectionID? { connections[session] }
 

@@ -24,7 +24,7 @@ package struct SnapshotWriter<Machine: SnapshottableState>: Sendable {
     @inlinable
     package var isWriting: Bool { frozen != nil }
 
-    /// Whether no snapshot is under way.
+    /// Whether no snapshot is in progress.
     @inlinable
     package var isIdle: Bool { frozen == nil && ticket == .none }
 

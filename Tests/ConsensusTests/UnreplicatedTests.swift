@@ -35,8 +35,7 @@ struct UnreplicatedTests {
     }
 }
 
-/// All values of a type without any are equal. The shared tests of messages ask for it, and Swift derives it only for types with
-/// values.
+/// Makes an uninhabited type `Equatable`, which the shared message tests need and Swift doesn't synthesise.
 protocol WithoutValues: Equatable {}
 
 extension WithoutValues {

@@ -14,7 +14,7 @@ private struct ABDOptions: SystemOptions {
     init(_ options: inout OptionReader) {
         let reads = options.choice(
             "reads", default: Reads.twoPhase,
-            "one-phase: a read skips its second phase where the first has found a majority in agreement")
+            "one-phase: a read skips its second phase if a majority agrees in the first")
         var registers = RegisterOptions(&options)
         registers.reads = reads == .onePhase ? .writeBackUnlessAgreed : .alwaysWriteBack
         registers.fault = options.plantedFault(among: [
@@ -30,7 +30,7 @@ private struct ABDOptions: SystemOptions {
 /// It serves only reads and writes. It needs no leader, but its consensus number is 1 (Herlihy 1991), so it has no
 /// atomic read-modify-write: no compare-and-set, no increment, and no delete that reports whether the key existed.
 public struct ABDSystem: ClusterSystem {
-    /// A replica that coordinates, too.
+    /// A replica that also acts as coordinator.
     public typealias Node = RegisterReplica
     /// A client of one replica.
     public typealias Client = KeyValueClient<Node>
@@ -46,7 +46,7 @@ public struct ABDSystem: ClusterSystem {
         source: "Attiya, Bar-Noy & Dolev 1995; Lynch & Shvartsman 1997; Michael et al. 2017 for lost disks",
         options: ABDOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
-    /// The system with a user's choice of options.
+    /// The system with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try ABDOptions(options, mutation: mutation, for: Self.descriptor).registers
     }

@@ -27,7 +27,7 @@ extension Dynamo {
         if ring.isReplica(me, of: task.partition) { return coordinate(task, at: now, effects: &effects) }
         guard case .client = task.origin else {
             return answer(
-                .refused(.rejected("node \(id) is no replica of the key")), to: task.origin, effects: &effects)
+                .refused(.rejected("node \(id) is not a replica of the key")), to: task.origin, effects: &effects)
         }
         forward(task, at: now, effects: &effects)
     }

@@ -61,7 +61,7 @@ extension Dynamo {
 
     /// Why a write can't be made.
     private struct RefusedWrite: Error {
-        static let context = RefusedWrite(reason: "the context is none that a node has given out")
+        static let context = RefusedWrite(reason: "the context was not issued by any node")
         let reason: String
     }
 

@@ -18,7 +18,7 @@ import Replication
 ///
 /// The handling of unreachable and stale nodes, with the paper's sections:
 ///
-///     a node that is no replica forwards the request (4.5)        forward, chaseForward (+Coordinating)
+///     a non-replica node forwards the request (4.5)               forward, chaseForward (+Coordinating)
 ///     another node stands in for a replica that is down (4.6)     findSubstitute, and handOff (+Replica) later
 ///     replicas compare what they hold, and exchange it (4.7)      compareWithNextPeer (+AntiEntropy)
 ///
@@ -232,7 +232,7 @@ public struct Dynamo: ProtocolNode, Sendable {
             (store, hints) = (state.store, state.hints)
         } catch {
             isHalted = true
-            return effects.halt("what was recovered can't be read: \(error)")
+            return effects.halt("can't decode the stored state: \(error)")
         }
         // An acknowledgement that an earlier incarnation waited for must not end a hint of this one.
         revisions = recovery.incarnation << 40

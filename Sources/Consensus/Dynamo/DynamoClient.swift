@@ -18,7 +18,7 @@ public struct DynamoClient: RetryingClient {
     /// The result of an operation.
     public typealias Result = KeyValueResponse
 
-    /// The operations under way.
+    /// The operations in progress.
     public var requests: RequestTable<DynamoRequest>
     private let number: Int
     /// The position of the client's own node among the members.
@@ -135,7 +135,7 @@ private struct SeenContexts: Sendable {
     /// The keys in the order in which they came.
     private var order = Fifo<Bytes>()
 
-    /// The context for a write of a key, empty where nothing is remembered.
+    /// The context for a write of a key, empty if nothing is remembered.
     subscript(key: Bytes) -> Bytes { contexts[key] ?? Bytes() }
 
     /// Merges a reply's context into the stored one, because replies may arrive out of order.

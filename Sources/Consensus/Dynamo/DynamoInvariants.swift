@@ -138,7 +138,7 @@ struct NoLostUpdate: Invariant {
                 set.clock.covers($0.dot) && !set.contains($0.dot)
             }
             return lost.map {
-                "node \(nodes[changed].id) takes \($0) of \(key) for overwritten, which no client had seen"
+                "node \(nodes[changed].id) treats \($0) of \(key) as overwritten, but no client had seen it"
             }
         }
     }

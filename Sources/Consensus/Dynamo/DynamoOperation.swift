@@ -128,7 +128,7 @@ struct DynamoPeer: Sendable {
 
     /// The progress of hint delivery, which sends one batch at a time.
     struct Handoff: Sendable {
-        /// Where among the hints the next search begins.
+        /// The position in the hint table at which the next scan starts.
         var cursor = 0
         /// How many of the batch are not acknowledged.
         var outstanding = 0

@@ -52,7 +52,7 @@ public struct DynamoOptions: SystemOptions {
         writeQuorum = options.integer("w", 0...16, default: 0, "answers that a write waits for; 0: a majority of n")
         conflicts = options.choice(
             "conflicts", default: .lastWriterWins,
-            "concurrent writes: the last by wall clock stays, or all as siblings")
+            "concurrent writes: keep the latest by wall clock, or keep all as siblings")
         hasHints = options.toggle(
             "hints", default: true,
             "sloppy quorums: other nodes stand in for replicas that can't be reached, and hand over later")
@@ -65,10 +65,10 @@ public struct DynamoOptions: SystemOptions {
             "milliseconds that a deletion is remembered: must exceed the longest partition")
         quorumTimeout = options.milliseconds(
             "timeout-ms", 10...60_000, default: 1_000,
-            "milliseconds that a coordinator waits for its quorum; a replica silent for a quarter is doubted")
+            "quorum timeout in milliseconds; a silent replica is suspected after a quarter of it")
         routing = options.choice(
             "routing", default: .client,
-            "who finds the key's replicas: the client, or the node that it happens to ask")
+            "whether the client or the receiving node routes a request to the key's replicas")
         snapshotBytes = options.integer(
             "snapshot-bytes", 4_096...1 << 32, default: 8 << 20, "bytes of log after which a snapshot is taken")
         fault = options.plantedFault()
@@ -155,7 +155,7 @@ extension Dynamo {
 
 /// Bounds of a Dynamo node.
 enum DynamoLimits {
-    /// Operations that a coordinator has under way; more are refused.
+    /// Operations that a coordinator has in progress; more are refused.
     static let pending = 1 << 16
     /// Hints per node; anti-entropy repairs writes beyond this limit.
     static let hints = 1 << 20
@@ -201,7 +201,7 @@ public struct DynamoSystem: ClusterSystem {
         source: "DeCandia et al. 2007, sections 4.2 to 4.8; Bailis et al. (PBS) 2012",
         options: DynamoOptions.self, defaultNodes: 3, nodeRange: 1...16)
 
-    /// Dynamo with a user's choice of options.
+    /// Dynamo with the given options.
     ///
     /// - Throws: ``OptionError`` for invalid options, including a quorum larger than the number of replicas.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

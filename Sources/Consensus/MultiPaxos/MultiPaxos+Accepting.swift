@@ -155,7 +155,7 @@ extension MultiPaxos {
             }
             commit(through: replay.decided, effects: &effects)
         } catch {
-            return replica.halt("what was recovered can't be read: \(error)", effects: &effects)
+            return replica.halt("can't decode the stored state: \(error)", effects: &effects)
         }
         if options.reads == .lease, recovery.incarnation > 1 { election.heardAt = now.monotonic }
         if recovery.hardState != nil { effects.count(.recovered) }

@@ -85,7 +85,7 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
         precondition(members.contains(id), "node \(id) is not among the members")
         precondition(members.count <= 16, "acceptances are counted in 16 bits")
         guard let sizes = try? options.quorums.sizes(nodes: members.count) else {
-            preconditionFailure("the quorums are to be checked against the number of nodes")
+            preconditionFailure("the quorums must first be checked against the number of nodes")
         }
         self.options = options
         choosingQuorum = sizes.phase2

@@ -169,7 +169,7 @@ extension MultiPaxosMessage.Accept: WireCodable {
         round = try reader.readNumber("round")
         let latest = ballot.rawValue
         values = try reader.readRecords(after: try reader.read()) { (record) throws(WireError) in
-            guard record.tag <= latest else { throw .invalid(what: "birth of a value") }
+            guard record.tag <= latest else { throw .invalid(what: "original ballot of a value") }
             guard record.kind <= EntryKind.tick.rawValue else {
                 throw .unknownTag(what: "kind of value", value: UInt64(record.kind))
             }

@@ -21,7 +21,7 @@ public struct MultiPaxosSystem: ClusterSystem {
         source: "Lamport 2001, section 3; van Renesse & Altinbuken 2015; Howard, Malkhi & Spiegelman 2016",
         options: MultiPaxosOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
-    /// Multi-Paxos with a user's choice of options.
+    /// Multi-Paxos with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try MultiPaxosOptions(options, mutation: mutation, for: Self.descriptor)
     }
@@ -97,8 +97,8 @@ public struct MultiPaxosOptions: SystemOptions {
     /// Declares the options and reads their values.
     public init(_ options: inout OptionReader) {
         batchValues = options.integer(
-            "batch", 1...65_536, default: 1_024, "most values in an Accept; 1 sends each request at once")
-        window = options.integer("pipeline", 1...256, default: 16, "most Accepts under way to an acceptor")
+            "batch", 1...65_536, default: 1_024, "maximum values per Accept; 1 sends each request at once")
+        window = options.integer("pipeline", 1...256, default: 16, "maximum Accepts in flight per acceptor")
         isParallel = options.toggle("parallel", default: true, "the leader writes its journal while the others do")
         quorums = QuorumOptions(&options)
         reads = options.choice("reads", default: .log, "how reads are made linearizable")
@@ -128,7 +128,7 @@ public enum MultiPaxosMutation: String, PlantedFault {
     /// The promised ballot isn't written to the hard state.
     case forgetPromise = "forget-promise: a promise is durable before it is given (section 2.5)"
     /// An acceptor says that it accepted before that is durable.
-    case skipSync = "skip-sync-before-accepted: an acceptance is durable before it is told (section 2.5)"
+    case skipSync = "skip-sync-before-accepted: an acceptance is durable before it is sent (section 2.5)"
     /// A new leader ignores the values reported in phase 1.
     case proposeOwnValue =
         "propose-own-value: a leader proposes the value of the highest ballot found in phase 1 (P2c, section 2.2)"
@@ -136,7 +136,7 @@ public enum MultiPaxosMutation: String, PlantedFault {
     case reuseBallot = "reuse-ballot: a proposer never uses a ballot twice, across restarts (section 2.5)"
     /// The phase-1 quorum is one acceptor too small to intersect every phase-2 quorum.
     case smallPhase1Quorum =
-        "small-phase1-quorum: every phase-1 quorum meets every phase-2 quorum (Howard et al. 2016, section 3)"
+        "small-phase1-quorum: every phase-1 quorum intersects every phase-2 quorum (Howard et al. 2016, section 3)"
     /// Acceptances of any ballot are counted.
     case countOtherBallot =
         "count-other-ballot: a value is chosen when a quorum has accepted it in one ballot (section 2.2)"
@@ -145,14 +145,14 @@ public enum MultiPaxosMutation: String, PlantedFault {
         "ack-before-quorum: a value is chosen once a phase-2 quorum has accepted it (section 2.2)"
     /// Values found in phase 1 are treated as decided without phase 2.
     case adoptAsDecided =
-        "adopt-as-decided: what phase 1 finds was accepted, not chosen: phase 2 is run for it again (section 3)"
+        "adopt-as-decided: values found in phase 1 may not be chosen and must go through phase 2 (section 3)"
     /// A new leader leaves the slots open in which phase 1 has found nothing.
     case leaveGaps = "leave-gaps: a new leader fills gaps with no-ops (section 3)"
     /// An acceptor omits decided values from its promise.
     case promiseWithoutDecided =
-        "promise-without-decided: a promise tells of every accepted value, decided ones too (section 2.2)"
+        "promise-without-decided: a promise reports every accepted value, decided ones too (section 2.2)"
     /// A snapshot claims to cover slots that are accepted but not yet applied.
-    case snapshotAhead = "snapshot-ahead: a snapshot stands for the slots that were applied, and for no more"
+    case snapshotAhead = "snapshot-ahead: a snapshot covers only applied slots"
     /// A node that believes it is the leader answers reads immediately.
     case readWithoutQuorum =
         "read-without-quorum: leadership is confirmed before a read is answered outside the log"

@@ -21,7 +21,7 @@ public struct Ballot: Identifier {
 
     /// A proposer's ballot.
     ///
-    /// - Parameter incarnation: the proposer's durable incarnation; zero where a ballot is made durable before it is used.
+    /// - Parameter incarnation: the proposer's durable incarnation; zero if a ballot is made durable before it is used.
     public init(round: UInt64, incarnation: UInt64 = 0, node: NodeID) {
         precondition(node.rawValue < 1 << Self.nodeBits, "a ballot has room for nodes 0 to 255")
         precondition(incarnation < 1 << Self.incarnationBits, "a ballot has room for 2^23 incarnations")
@@ -35,14 +35,14 @@ public struct Ballot: Identifier {
 
     /// The part that proposers raise to outbid each other.
     public var round: UInt64 { rawValue >> (Self.nodeBits + Self.incarnationBits) }
-    /// The proposer's incarnation; zero where ballots carry none.
+    /// The proposer's incarnation; zero if ballots carry none.
     public var incarnation: UInt64 { rawValue >> Self.nodeBits & (1 << Self.incarnationBits - 1) }
     /// The proposer.
     public var node: NodeID { NodeID(UInt32(rawValue & (1 << Self.nodeBits - 1))) }
 }
 
 extension Ballot: CustomStringConvertible {
-    /// Round, incarnation where there is one, node: `7.2`, `7.3.2`.
+    /// Round, incarnation if there is one, node: `7.2`, `7.3.2`.
     public var description: String { incarnation == 0 ? "\(round).\(node)" : "\(round).\(incarnation).\(node)" }
 }
 

@@ -126,7 +126,7 @@ extension Paxos {
         do {
             try recover(recovery)
         } catch {
-            return replica.halt("what was recovered can't be read: \(error)", effects: &effects)
+            return replica.halt("can't decode the stored state: \(error)", effects: &effects)
         }
         if recovery.isReplacement {
             // Its earlier promises and acceptances are unknown, so it must never be an acceptor again, even after a

@@ -22,7 +22,7 @@ extension Paxos {
         var proposedFor: LogIndex?
     }
 
-    /// A ballot under way.
+    /// A ballot in progress.
     struct Proposal: Sendable {
         enum Phase: Sendable {
             /// Asking for promises.
@@ -38,7 +38,7 @@ extension Paxos {
         var answers = NodeSet()
         /// The highest-ballot value found in phase 1, or the value proposed in phase 2.
         var value: PValue?
-        /// The ticket after which the own acceptor's answer counts.
+        /// The ticket after which the local acceptor's answer counts.
         var ownTicket = Ticket.none
         /// When something was last sent for it.
         var sentAt: UInt64
@@ -121,13 +121,13 @@ extension Paxos {
         beginPhase2IfPromised(at: now, effects: &effects)
     }
 
-    /// Counts the own acceptor's answer once it is durable.
+    /// Counts the local acceptor's answer once it is durable.
     mutating func countOwn(at now: Now, effects: inout Effects<Self>) {
         let own = peers.count
         guard !isLearner, let current = proposal, !current.answers.contains(own),
             current.ownTicket <= replica.durable.persistedThrough
         else { return }
-        // Another proposer may have outbid this one meanwhile at the own acceptor.
+        // Another proposer may have outbid this one meanwhile at the local acceptor.
         if current.phase == .accept, replica.log.ballot(at: current.slot) != current.ballot { return }
         proposal!.answers.insert(own)
         switch current.phase {

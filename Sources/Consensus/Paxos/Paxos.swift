@@ -80,7 +80,7 @@ public struct Paxos<Machine: StateMachine>: ProtocolNode, Sendable {
     init(id: NodeID, members: [NodeID], options: PaxosOptions = PaxosOptions()) {
         precondition(members.contains(id), "node \(id) is not among the members")
         guard let sizes = try? options.quorums.sizes(nodes: members.count) else {
-            preconditionFailure("the quorums are to be checked against the number of nodes")
+            preconditionFailure("the quorums must first be checked against the number of nodes")
         }
         self.options = options
         choosingQuorum = sizes.phase2

@@ -10,7 +10,7 @@ struct PromiseLedger {
     /// The ballot in which each acceptor was last seen to hold a value, by slot.
     private var held = GrowingArray(of: GrowingArray(of: Ballot.zero))
 
-    /// An acceptor's promise as it is now.
+    /// Checks and records an acceptor's current promise.
     mutating func look(_ node: Int, promised: Ballot, isKept: Bool) -> String? {
         guard promised >= kept[node] else {
             return "node \(node) had promised ballot \(kept[node]) and has gone back to \(promised)"
@@ -277,7 +277,7 @@ struct PaxosValidity<Node: PaxosNode, Machine: StateMachine>: Invariant {
         let proposer = Int(Ballot(record.tag).node.rawValue)
         guard proposer < nodes.count, !nodes.isUp(proposer) || nodes[proposer].hasProposed(record) != false else {
             return
-                "node \(node) has accepted a value for slot \(slot) that nobody had proposed: its first ballot would be "
+                "node \(node) has accepted a value for slot \(slot) that was never proposed: its first ballot would be "
                 + "\(Ballot(record.tag))"
         }
         return nil

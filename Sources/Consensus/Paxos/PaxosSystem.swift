@@ -20,7 +20,7 @@ struct PaxosOptions: SystemOptions {
     var fault: PaxosFault?
 
     init(_ options: inout OptionReader) {
-        batchCommands = options.integer("batch", 1...4_096, default: 64, "most commands in a decree")
+        batchCommands = options.integer("batch", 1...4_096, default: 64, "maximum commands per decree")
         let pause = options.integer(
             "backoff-us", 1...1_000_000, default: 1_000,
             "mean pause after a preemption in microseconds; doubles with each further one, up to a second")
@@ -38,19 +38,19 @@ enum PaxosFault: String, PlantedFault {
     case acceptBelowPromise =
         "accept-below-promise: an acceptor accepts only in the highest ballot it has promised (P1a, section 2.2)"
     case forgetPromise = "forget-promise: a promise is durable before it is given (section 2.5)"
-    case skipSync = "skip-sync-before-accepted: an acceptance is durable before it is told (section 2.5)"
+    case skipSync = "skip-sync-before-accepted: an acceptance is durable before it is sent (section 2.5)"
     case proposeOwnValue =
         "propose-own-value: a proposer takes the value of the highest ballot found in phase 1 (P2c, section 2.2)"
     case reuseBallot = "reuse-ballot: a proposer never uses a ballot twice, across restarts (section 2.5)"
     case smallPhase1Quorum =
-        "small-phase1-quorum: every phase-1 quorum meets every phase-2 quorum (Howard et al. 2016, section 3)"
+        "small-phase1-quorum: every phase-1 quorum intersects every phase-2 quorum (Howard et al. 2016, section 3)"
     case countOtherBallot =
         "count-other-ballot: a value is chosen when a quorum has accepted it in one ballot (section 2.2)"
     case acknowledgeBeforeQuorum =
         "ack-before-quorum: a value is chosen once a quorum has accepted it (section 2.2)"
     case renameDecree = "rename-decree: a decree keeps its name until another is decided in its slot"
     case learnLowerBallot =
-        "learn-lower-ballot: what was accepted in a lower ballot than the choosing one may not be what was chosen"
+        "learn-lower-ballot: a value accepted below the choosing ballot may differ from the chosen one"
 }
 
 // The rules that planted faults disable.
@@ -65,7 +65,7 @@ extension Paxos {
     /// Whether phase 1 has found no value (P2c).
     func mayProposeOwn(_ current: Proposal) -> Bool { current.value == nil || options.fault == .proposeOwnValue }
     var ballotIncarnation: UInt64 { options.fault == .reuseBallot ? 0 : incarnation }
-    /// Whether an acceptance is of the ballot under way.
+    /// Whether an acceptance is of the ballot in progress.
     func counts(_ ballot: Ballot) -> Bool { ballot == proposal?.ballot || options.fault == .countOtherBallot }
     var keepsNames: Bool { options.fault != .renameDecree }
     /// Whether the locally accepted value must be the chosen one (P2b).
@@ -104,7 +104,7 @@ public struct PaxosSystem: ClusterSystem {
         source: "Lamport 2001, section 2; Howard, Malkhi & Spiegelman 2016", options: PaxosOptions.self,
         defaultNodes: 3, nodeRange: 1...9)
 
-    /// Paxos with a user's choice of options.
+    /// Paxos with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try PaxosOptions(options, mutation: mutation, for: Self.descriptor)
     }

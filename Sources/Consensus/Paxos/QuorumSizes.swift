@@ -39,7 +39,7 @@ struct QuorumSizes: Hashable, Sendable {
             throw .invalidValue(
                 option: "phase1-quorum", value: "\(phase1)",
                 valid: "\(acceptors + 1 - phase2)...\(acceptors) of \(acceptors) nodes with phase2-quorum=\(phase2): "
-                    + "every phase-1 quorum must meet every phase-2 quorum (flexible Paxos: q1 + q2 > N)")
+                    + "every phase-1 quorum must intersect every phase-2 quorum (flexible Paxos: q1 + q2 > N)")
         }
     }
 

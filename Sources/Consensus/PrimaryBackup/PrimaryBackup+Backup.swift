@@ -24,8 +24,9 @@ extension PrimaryBackup {
         }
     }
 
-    /// Whether a message comes from the primary of the promised epoch, or of a later one, which this node follows from now
-    /// on. The primary of an earlier one is told that its epoch is over.
+    /// Returns whether the sender is the primary of the promised or a later epoch, and follows it if so.
+    ///
+    /// The primary of an earlier epoch is told that its epoch is over.
     @usableFromInline
     mutating func heeds(
         _ epoch: ViewEpoch, of primary: NodeID, at now: Now, effects: inout Effects<Self>
@@ -113,7 +114,7 @@ extension PrimaryBackup {
             }
             try replica.recover(recovery, effects: &effects)
         } catch {
-            return replica.halt("what was recovered can't be read: \(error)", effects: &effects)
+            return replica.halt("can't decode the stored state: \(error)", effects: &effects)
         }
         guard !replica.isHalted else { return }
         if recovery.isReplacement, !isReplacement {

@@ -197,7 +197,7 @@ extension PrimaryBackup {
         awaitsHardState = true
     }
 
-    /// The own promise or acceptance is durable.
+    /// The local promise or acceptance is durable.
     @usableFromInline
     mutating func hardStatePersisted(at now: Now, effects: inout Effects<Self>) {
         awaitsHardState = false

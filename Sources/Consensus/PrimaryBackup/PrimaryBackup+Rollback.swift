@@ -1,7 +1,7 @@
 import ProtocolKit
 import Replication
 
-/// A state that is read back from the own snapshot.
+/// A state that is read back from the local snapshot.
 @usableFromInline
 struct Rebuilding<Machine: StateMachine>: Sendable {
     let mark: SnapshotMark
@@ -46,7 +46,7 @@ extension PrimaryBackup {
             maximumBytes: options.replica.snapshotChunkBytes)
     }
 
-    /// A part of the own snapshot has been read.
+    /// A part of the local snapshot has been read.
     mutating func rebuild(from part: SnapshotPart, effects: inout Effects<Self>) {
         guard let mark = rebuilding?.mark else { return }
         guard part.mark == mark else { return rollBack(effects: &effects) }

@@ -171,7 +171,7 @@ extension Update: WireCodable {
         writer.write(entries)
     }
 
-    /// Reads the fields. Epochs never fall in a log.
+    /// Reads the fields. Epochs never decrease in a log.
     public init(from reader: inout ByteReader) throws(WireError) {
         epoch = try reader.read()
         previousIndex = try reader.read()

@@ -22,7 +22,7 @@ public struct PrimaryBackupSystem: ClusterSystem {
             "Alsberg & Day 1976; Budhiraja, Marzullo, Schneider & Toueg 1993; views as in Lin et al. 2008 (PacificA)",
         options: PrimaryBackupOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
-    /// Primary-backup replication with a user's choice of options.
+    /// Primary-backup replication with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try PrimaryBackupOptions(options, mutation: mutation, for: Self.descriptor)
     }
@@ -138,15 +138,14 @@ public struct PrimaryBackupOptions: SystemOptions {
             "reads", default: .round,
             "how the primary knows that it still is the primary before it answers a read")
         copies = options.choice(
-            "copies", default: .majority, "fewest members of a view: a majority of the nodes, or the primary alone")
+            "copies", default: .majority, "minimum size of a view: a majority of the nodes, or the primary alone")
         batchEntries = options.integer(
-            "batch", 1...65_536, default: 1_024, "most entries in an update; 1 sends each request at once")
-        window = options.integer("pipeline", 1...256, default: 16, "most unanswered updates to a backup (sync)")
+            "batch", 1...65_536, default: 1_024, "maximum entries per update; 1 sends each request at once")
+        window = options.integer("pipeline", 1...256, default: 16, "maximum unanswered updates per backup (sync)")
         replica = ReplicaOptions(&options)
         timeout = options.milliseconds(
             "timeout-ms", 10...60_000, default: 300,
-            "shortest silence in milliseconds after which a primary or backup is replaced; a sixth of it lies between "
-                + "heartbeats")
+            "shortest failure detection timeout in milliseconds; heartbeats come six times as often")
         hasSessions = options.toggle(
             "sessions", default: false, "clients have sessions: a retried command is applied once")
         mutation = options.plantedFault()
@@ -194,7 +193,7 @@ public enum PrimaryBackupMutation: String, PlantedFault {
     case readBeforeCaughtUp =
         "read-before-caught-up: a new primary applies what was acknowledged before it serves reads"
     /// A backup answers before its disk has the entries.
-    case skipSync = "skip-sync: entries are durable before they are answered for"
+    case skipSync = "skip-sync: entries are durable before they are acknowledged"
     /// A read doesn't wait for the write that its connection sent before it.
     case readOvertakesWrite = "read-overtakes-write: a read sees the writes that its connection sent before it"
 }

@@ -33,7 +33,7 @@ extension Raft {
         sendVoteRequests(term: currentTerm.next, isPreVote: true, toAll: isAgain, effects: &effects)
     }
 
-    /// Begins a term and asks for votes; the own vote counts once it is durable.
+    /// Starts a term and requests votes; the candidate's own vote counts once it is durable.
     ///
     /// - Parameter isTakingOver: the leader has asked for it: the candidacy overrides vote stickiness.
     mutating func campaign(at now: Now, isTakingOver: Bool = false, effects: inout Effects<Self>) {

@@ -24,8 +24,9 @@ extension Raft {
         if committed > replica.commitIndex { commit(through: committed, effects: &effects) }
     }
 
-    /// Whether a message comes from the leader of the current term, which this server follows from now on. The leader of an
-    /// earlier one learns that it is deposed.
+    /// Returns whether the sender leads the current or a later term, and follows it if so.
+    ///
+    /// The leader of an earlier term is told that it is deposed.
     @inlinable
     mutating func heeds(_ term: Term, of leader: NodeID, at now: Now, effects: inout Effects<Self>) -> Bool {
         guard term >= currentTerm else {
@@ -122,7 +123,7 @@ extension Raft {
             try replica.recover(recovery, effects: &effects)
             try recoverConfigurations()
         } catch {
-            return replica.halt("what was recovered can't be read: \(error)", effects: &effects)
+            return replica.halt("can't decode the stored state: \(error)", effects: &effects)
         }
         guard !replica.isHalted else { return }
         configurationChanged()

@@ -84,7 +84,7 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
     @usableFromInline var isSettled = true
     /// This server leads a configuration that it is not in, and the configuration is committed.
     @usableFromInline var mustLeave = false
-    /// The request for a change of the membership that is under way.
+    /// The request for a change of the membership that is in progress.
     @usableFromInline var changeToken: RequestToken?
     /// The leadership transfer in progress.
     @usableFromInline var handover: Handover?
@@ -228,7 +228,7 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
     }
 }
 
-/// The timers of a server, beside its replica's.
+/// The timers of a server, in addition to its replica's.
 enum RaftTimer {
     /// Fires when the leader has been silent for too long.
     static let election = ElectionTimer.name

@@ -8,7 +8,7 @@ public enum RaftMutation: String, PlantedFault {
     /// A follower acknowledges entries before they are durable.
     case skipSync = "skip-sync-before-ack: entries are durable before they are acknowledged (section 5.3)"
     /// An entry of an old term is committed by counting replicas (figure 8 of the paper).
-    case commitOldTerm = "commit-old-term: only entries of the own term are committed by counting (section 5.4.2)"
+    case commitOldTerm = "commit-old-term: only current-term entries are committed by counting (section 5.4.2)"
     /// The leader counts its own copy as a quorum.
     case acknowledgeBeforeQuorum = "ack-before-quorum: an entry is committed once a majority holds it (section 5.3)"
     /// A server that believes it is the leader answers reads immediately.
@@ -28,7 +28,7 @@ public enum RaftMutation: String, PlantedFault {
         "truncate-always: only a conflicting entry is deleted, with all that follow it (section 5.3)"
     /// Servers vote although they have just heard from a leader.
     case voteWithoutStickiness =
-        "vote-without-stickiness: no vote within an election timeout of a leader's word (thesis, section 6.4.1)"
+        "vote-without-stickiness: no vote within an election timeout of leader contact (thesis, section 6.4.1)"
     /// A leader goes on serving leases after it has asked another to take over.
     case transferKeepsLease = "transfer-keeps-lease: a leadership transfer ends the lease (thesis, section 6.4.1)"
     /// In a joint configuration, a majority of C_new is enough.
@@ -39,7 +39,7 @@ public enum RaftMutation: String, PlantedFault {
         "learner-counts-as-voter: a learner doesn't count towards majorities (thesis, section 4.2.1)"
     /// A membership change starts before the previous change and an entry of the current term are committed.
     case changeBeforeCommit =
-        "change-before-commit: a change begins after the last one, and an entry of the own term, is committed"
+        "change-before-commit: a change waits until the last one and an entry of the current term are committed"
     /// A snapshot's configuration is ignored.
     case forgetConfiguration =
         "config-left-out-of-snapshot: a snapshot includes the latest configuration in it (section 7)"

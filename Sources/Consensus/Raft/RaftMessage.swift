@@ -147,7 +147,7 @@ extension AppendEntries: WireCodable {
         writer.write(entries)
     }
 
-    /// Reads the fields. Terms never fall in a log, and configurations must be readable.
+    /// Reads the fields. Terms never decrease in a log, and configurations must be readable.
     public init(from reader: inout ByteReader) throws(WireError) {
         term = try reader.read()
         previousIndex = try reader.read()

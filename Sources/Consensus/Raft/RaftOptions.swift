@@ -27,13 +27,13 @@ public struct RaftOptions: SystemOptions {
     /// Declares the options and reads their values.
     public init(_ options: inout OptionReader) {
         batchEntries = options.integer(
-            "batch", 1...65_536, default: 1_024, "most entries in an AppendEntries; 1 sends each request at once")
-        window = options.integer("pipeline", 1...256, default: 16, "most AppendEntries under way to a follower")
+            "batch", 1...65_536, default: 1_024, "maximum entries per AppendEntries; 1 sends each request at once")
+        window = options.integer("pipeline", 1...256, default: 16, "maximum AppendEntries in flight per follower")
         isParallel = options.toggle("parallel", default: true, "the leader writes its log while the followers do")
         hasPreVote = options.toggle("pre-vote", default: true, "a candidate asks first whether it could win")
         checksQuorum = options.toggle(
             "check-quorum", default: true,
-            "a leader without a quorum's contact steps down, and who has just heard from a leader doesn't vote")
+            "a leader that loses its quorum steps down, and a server in contact with a leader doesn't vote")
         reads = options.choice("reads", default: .readIndex, "how reads are made linearizable")
         replica = ReplicaOptions(&options)
         electionTimeout = options.milliseconds(

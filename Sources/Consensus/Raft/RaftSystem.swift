@@ -21,7 +21,7 @@ public struct RaftSystem: ClusterSystem {
         source: "Ongaro & Ousterhout 2014; Ongaro's thesis 2014, chapters 3, 4, 5, 6, 9 and 10",
         options: RaftOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
-    /// Raft with a user's choice of options.
+    /// Raft with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try RaftOptions(options, mutation: mutation, for: Self.descriptor)
     }

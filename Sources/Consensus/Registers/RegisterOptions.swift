@@ -7,7 +7,7 @@ enum RegisterReads: Sendable {
     case alwaysWriteBack
     /// Writes it back unless the query's replies show that it is already durable on a write quorum.
     case writeBackUnlessAgreed
-    /// Answers at once: a later read may return an older value than an earlier one while a write is under way.
+    /// Answers at once: a later read may return an older value than an earlier one while a write is in progress.
     case neverWriteBack
 }
 
@@ -31,8 +31,8 @@ struct RegisterOptions: SystemOptions {
 
     init(_ options: inout OptionReader) {
         batchOperations = options.integer(
-            "batch", 1...65_536, default: 1_024, "most operations in a message; 1 sends each by itself")
-        window = options.integer("pipeline", 1...256, default: 16, "most rounds of a phase under way at a node")
+            "batch", 1...65_536, default: 1_024, "maximum operations per message; 1 sends each by itself")
+        window = options.integer("pipeline", 1...256, default: 16, "maximum rounds in flight per phase and node")
         snapshotBytes = options.integer(
             "snapshot-bytes", 4_096...1 << 32, default: 8 << 20,
             "bytes of stored values after which a snapshot is taken")
@@ -46,8 +46,8 @@ enum RegisterFault: String, PlantedFault {
     case skipSync = "skip-sync: a value is durable before it is acknowledged"
     case smallQuorum = "quorum-too-small: any two quorums have a replica in common (ABD, section 3)"
     case overwriteNewer = "overwrite-newer: a replica keeps the value with the highest tag (ABD, section 3)"
-    case forgetIncarnation = "forget-incarnation: no tag is given out twice, after a restart neither"
-    case forgetCounter = "forget-counter: no tag is given out twice, to two clients of one node neither"
+    case forgetIncarnation = "forget-incarnation: tags are unique across restarts"
+    case forgetCounter = "forget-counter: tags are unique across the clients of one node"
     case forgetWriter = "forget-writer: two writers' tags differ (Lynch & Shvartsman, section 3)"
     case countTwice = "count-twice: a quorum is a set: each replica counts once"
     case staleAnswers = "stale-answers: an answer counts for the round that it answers"
@@ -55,7 +55,7 @@ enum RegisterFault: String, PlantedFault {
     case trustReplacement =
         "trust-replacement: a replica that lost its disk recovers from a quorum before it answers (Michael et al. 2017)"
     case forgetReplacement =
-        "forget-replacement: what a replica acknowledged before it lost its disk no longer counts"
+        "forget-replacement: a replica's acknowledgements no longer count after it loses its disk"
     case countRepresentatives = "count-representatives: quorums are counted in votes (Gifford, section 2)"
     case narrowRead = "narrow-read: r + w exceeds the number of votes (Gifford, section 2)"
     case narrowWrite = "narrow-write: 2w exceeds the number of votes"

@@ -88,13 +88,13 @@ struct RegisterRounds: Sendable {
     private var list = Fifo<RegisterRound>()
     /// The number of the first in the list.
     private var firstNumber = UInt64(1)
-    /// Rounds under way in either phase.
+    /// Rounds in progress in either phase.
     private(set) var queries = 0
     private(set) var stores = 0
 
     /// The number of the next round.
     var nextNumber: UInt64 { firstNumber &+ UInt64(list.count) }
-    /// The numbers of the rounds that may be under way.
+    /// The numbers of the rounds that may be in progress.
     var numbers: Range<UInt64> { firstNumber..<nextNumber }
     var isEmpty: Bool { queries == 0 && stores == 0 }
 

@@ -65,7 +65,7 @@ public struct RegisterReplica: ProtocolNode, Sendable {
     /// Operations that wait for their second phase.
     var storing: ContiguousArray<RegisterOperation> = []
     var rounds = RegisterRounds()
-    /// Rounds whose entries the own replica doesn't hold durably yet.
+    /// Rounds whose entries the local replica doesn't hold durably yet.
     var ownStores = Fifo<OwnStore>()
     var tagCounter = UInt64(0)
     var operationCount = 0
@@ -227,7 +227,7 @@ public struct RegisterReplica: ProtocolNode, Sendable {
             writtenReplacements = hardState.replacements
             store = try disk.recover(found)
         } catch {
-            return halt("what was recovered can't be read: \(error)", effects: &effects)
+            return halt("can't decode the stored state: \(error)", effects: &effects)
         }
         if disk.lastIndex > .zero { effects.count(.recovered) }
         if found.isReplacement, mustRecover {

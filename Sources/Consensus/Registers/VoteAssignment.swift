@@ -32,10 +32,10 @@ struct VoteAssignment: Hashable, Sendable {
             case .noVotes: "at least one node needs a vote"
             case .outOfRange(let name, let votes, let total): "\(name)=\(votes) of \(total) votes; valid: 1...\(total)"
             case .readMissesWrite(let read, let write, let total):
-                "r + w must exceed the number of votes, so that every read quorum meets every write quorum: "
+                "r + w must exceed the number of votes, so that every read quorum intersects every write quorum: "
                     + "\(read) + \(write) ≤ \(total)"
             case .writesMiss(let write, let total):
-                "2w must exceed the number of votes, so that every two write quorums meet: 2 × \(write) ≤ \(total)"
+                "2w must exceed the number of votes, so that any two write quorums intersect: 2 × \(write) ≤ \(total)"
             }
         }
     }

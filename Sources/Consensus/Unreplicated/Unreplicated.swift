@@ -70,7 +70,7 @@ public struct Unreplicated<Machine: StateMachine>: ProtocolNode, Sendable {
         do {
             try replica.recover(recovery, effects: &effects)
         } catch {
-            return replica.halt("what was recovered can't be read: \(error)", effects: &effects)
+            return replica.halt("can't decode the stored state: \(error)", effects: &effects)
         }
         guard !replica.isHalted else { return }
         applyDurable(effects: &effects)
@@ -88,7 +88,7 @@ public struct Unreplicated<Machine: StateMachine>: ProtocolNode, Sendable {
     public var status: NodeStatus { replica.status(role: "single") }
 }
 
-/// The timers of an unreplicated server, beside its replica's.
+/// The timers of an unreplicated server, in addition to its replica's.
 enum UnreplicatedTimer {
     /// Advances replicated time.
     static let tick = TimerID(2)

@@ -15,10 +15,10 @@ public struct UnreplicatedSystem: ClusterSystem {
 
     /// Name and options.
     public static let descriptor = SystemDescriptor(
-        name: "unreplicated", family: .consensus, summary: "one key-value server with a log: the ceiling",
+        name: "unreplicated", family: .consensus, summary: "one key-value server with a log: the upper bound",
         source: "no replication", options: ReplicaOptions.self, defaultNodes: 1, nodeRange: 1...1)
 
-    /// The server with a user's choice of options.
+    /// The server with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try ReplicaOptions(options, mutation: mutation, for: Self.descriptor)
     }

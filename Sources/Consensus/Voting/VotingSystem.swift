@@ -18,7 +18,7 @@ private struct VotingOptions: SystemOptions {
         let write = options.integer("w", 0...891, default: 0, "votes of a write; 0: as few as r allows, or a majority")
         (self.read, self.write) = (read == 0 ? nil : read, write == 0 ? nil : write)
         let writesBack = options.toggle(
-            "write-back", default: false, "reads leave a write quorum with what they return")
+            "write-back", default: false, "reads store their value on a write quorum before returning")
         var registers = RegisterOptions(&options)
         registers.reads = writesBack ? .writeBackUnlessAgreed : .neverWriteBack
         registers.fault = options.plantedFault(among: [
@@ -40,7 +40,7 @@ private struct VotingOptions: SystemOptions {
 /// coordinates its own clients' operations and caches the values that they read, so unchanged values aren't transferred
 /// again.
 public struct VotingSystem: ClusterSystem {
-    /// A representative that coordinates, too.
+    /// A representative that also acts as coordinator.
     public typealias Node = RegisterReplica
     /// A client of one representative.
     public typealias Client = KeyValueClient<Node>
@@ -55,7 +55,7 @@ public struct VotingSystem: ClusterSystem {
         summary: "registers over weighted quorums: regular, or atomic with write-back",
         source: "Gifford 1979", options: VotingOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
-    /// The system with a user's choice of options.
+    /// The system with the given options.
     ///
     /// - Throws: ``OptionError`` for invalid options, including quorums that don't intersect.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

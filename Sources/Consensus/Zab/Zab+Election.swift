@@ -45,7 +45,7 @@ extension Zab {
             }
             try replica.recover(recovery, effects: &effects)
         } catch {
-            return replica.halt("what was recovered can't be read: \(error)", effects: &effects)
+            return replica.halt("can't decode the stored state: \(error)", effects: &effects)
         }
         guard !replica.isHalted else { return }
         if recovery.hardState != nil { effects.count(.recovered) }

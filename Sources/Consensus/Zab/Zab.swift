@@ -253,7 +253,7 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
     }
 }
 
-/// The timers of a process, beside its replica's.
+/// The timers of a process, in addition to its replica's.
 enum ZabTimer {
     /// Makes a non-leader resend its last message or abandon its attempt.
     static let attempt = TimerID(1)

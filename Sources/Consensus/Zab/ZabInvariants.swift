@@ -37,7 +37,7 @@ struct ZabIntegrity<Machine: StateMachine>: Invariant where Machine.Request: Pre
         for index in range {
             let record = nodes[changed].replica.log[LogIndex(index)]
             guard index < transactions.count, transactions[Int(index)].contains(record) else {
-                return "process \(nodes[changed].replica.id) delivers \(Zxid(record.tag)), which wasn't broadcast so"
+                return "process \(nodes[changed].replica.id) delivers \(Zxid(record.tag)), which matches no broadcast"
             }
         }
         return nil

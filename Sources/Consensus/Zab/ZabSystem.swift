@@ -21,7 +21,7 @@ public struct ZabSystem: ClusterSystem {
         source: "Junqueira, Reed & Serafini 2011; Medeiros 2012", options: ZabOptions.self, defaultNodes: 3,
         nodeRange: 1...9)
 
-    /// Zab with a user's choice of options.
+    /// Zab with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try ZabOptions(options, mutation: mutation, for: Self.descriptor)
     }
@@ -121,18 +121,18 @@ public struct ZabOptions: SystemOptions {
     /// Declares the options and reads their values.
     public init(_ options: inout OptionReader) {
         batchEntries = options.integer(
-            "batch", 1...65_536, default: 1_024, "most proposals in a message; 1 sends each request at once")
+            "batch", 1...65_536, default: 1_024, "maximum proposals per message; 1 sends each request at once")
         window = options.integer(
-            "pipeline", 1...256, default: 16, "most messages with proposals under way to a follower")
+            "pipeline", 1...256, default: 16, "maximum proposal messages in flight per follower")
         reads = options.choice(
             "reads", default: .local,
             "local reads are sequentially consistent; sync asks a quorum first: linearizable")
         serving = options.choice(
-            "serves", default: .any, "which nodes serve clients; the others name one that does")
+            "serves", default: .any, "which nodes serve clients; the others redirect them")
         replica = ReplicaOptions(&options)
         electionTimeout = options.milliseconds(
             "election-ms", 10...60_000, default: 300,
-            "how long nodes wait for word from each other, in milliseconds; heartbeats come six times as often")
+            "failure detection timeout in milliseconds; heartbeats come six times as often")
         mutation = options.plantedFault()
     }
 
@@ -147,7 +147,7 @@ public enum ZabMutation: String, PlantedFault {
         "ack-newleader-early: a follower acknowledges NEWLEADER once the history is durable (phase 2)"
     /// The epoch that was accepted counts as the epoch of the history.
     case mergeEpochs =
-        "merge-epochs: f.p and f.a are apart: an accepted epoch says nothing of the history (phases 1 and 2)"
+        "merge-epochs: f.p and f.a are separate: an accepted epoch says nothing of the history (phases 1 and 2)"
     /// The accepted epoch isn't written to the hard state.
     case forgetAcceptedEpoch = "forget-accepted-epoch: f.p is durable before ACK-E (phase 1)"
     /// A follower acknowledges proposals before they are durable.

@@ -55,7 +55,7 @@ public struct LogMatching<Node: ProtocolNode, Machine: StateMachine>: Invariant 
         for other in seen[Int(index.rawValue)] where other.record.tag == record.tag {
             if other.record != record { return "entry \(index) of term \(record.tag) has two contents" }
             if other.previousTag != previous {
-                return "before entry \(index) of term \(record.tag) stand terms \(other.previousTag) and \(previous)"
+                return "entry \(index) of term \(record.tag) follows both terms \(other.previousTag) and \(previous)"
             }
             return nil
         }

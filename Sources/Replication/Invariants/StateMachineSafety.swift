@@ -40,7 +40,7 @@ public struct StateMachineSafety<Node: ProtocolNode, Machine: StateMachine, Log:
             if position < applied.count {
                 guard applied[position] == nodes[changed, replica].log[index] else {
                     return
-                        "node \(nodes[changed, replica].id) applied another command at \(index) than was applied before"
+                        "node \(nodes[changed, replica].id) applied a conflicting command at \(index)"
                 }
             } else if position == applied.count {
                 applied.append(nodes[changed, replica].log[index])
@@ -49,7 +49,7 @@ public struct StateMachineSafety<Node: ProtocolNode, Machine: StateMachine, Log:
         }
         let digest = nodes[changed, replica].machine.digest
         if let other = digests[lastApplied], other != digest {
-            return "node \(nodes[changed, replica].id) has another state after \(lastApplied) than was reached before"
+            return "node \(nodes[changed, replica].id) has a divergent state after \(lastApplied)"
         }
         digests[lastApplied] = digest
         return nil

@@ -115,7 +115,7 @@ extension SimulationOptions {
 extension OperationMix {
     /// Parses a mix that is known to be valid.
     static func of(_ text: String) -> OperationMix {
-        guard let mix = try? OperationMix(parsing: text) else { preconditionFailure("\(text) is no mix") }
+        guard let mix = try? OperationMix(parsing: text) else { preconditionFailure("\(text) is not a valid mix") }
         return mix
     }
 }

@@ -15,7 +15,7 @@ struct MultiPaxosMutationTests {
     }
 
     @Test(
-        "an acceptance of an earlier ballot that is counted for another value has two values chosen",
+        "counting an acceptance from an earlier ballot lets two values be chosen",
         arguments: [nil, MultiPaxosMutation.countOtherBallot])
     func countOtherBallot(mutation: MultiPaxosMutation?) {
         var cluster = SteppedCluster(multiPaxos: 5, options: options(mutation))
@@ -36,7 +36,7 @@ struct MultiPaxosMutationTests {
         cluster[2].persist()
         cluster[2].outbox.removeAll()
 
-        // Nobody answers either; node 0 leads ballot 2.0, in which "B" is accepted by nodes 0 and 2.
+        // Both leaders lose their quorum. Node 0 then leads ballot 2.0, in which nodes 0 and 2 accept "B".
         cluster.wait(2 * cluster[0].node.options.electionTimeout)
         for leader in [0, 2] {
             cluster[leader].heartbeat()
@@ -51,7 +51,7 @@ struct MultiPaxosMutationTests {
         while !cluster[2].outbox.isEmpty { cluster.deliver(from: 2, to: 0) }
         #expect(cluster[0].node.replica.commitIndex == .zero)
 
-        // What node 1 said of ballot 1.0 arrives.
+        // Node 1's delayed acceptance of ballot 1.0 arrives.
         cluster.deliver(from: 1, to: 0)
         #expect((cluster[0].node.replica.commitIndex == LogIndex(1)) == (mutation != nil))
 
@@ -66,7 +66,7 @@ struct MultiPaxosMutationTests {
     }
 
     @Test(
-        "what phase 1 finds and nobody proposes again can be lost",
+        "a value found in phase 1 can be lost unless it is proposed again",
         arguments: [nil, MultiPaxosMutation.adoptAsDecided])
     func adoptAsDecided(mutation: MultiPaxosMutation?) {
         var cluster = SteppedCluster(multiPaxos: 3, options: options(mutation))
@@ -97,13 +97,13 @@ struct MultiPaxosMutationTests {
     }
 
     @Test(
-        "a gap that a new leader leaves open keeps all that follows from being decided",
+        "a gap left by a new leader blocks all later decisions",
         arguments: [
             nil, MultiPaxosMutation.leaveGaps,
         ])
     func leaveGaps(mutation: MultiPaxosMutation?) {
         var cluster = SteppedCluster(multiPaxos: 3, options: options(mutation))
-        // Of what node 2 proposed in slots 1 and 2 only the second reached node 1.
+        // Node 2 proposed slots 1 and 2, but only slot 2 reached node 1.
         let old = Ballot.round(1, of: 2)
         cluster[1].receive(.accept(old, .command(2, born: old)), from: 2)
         cluster[1].persist()

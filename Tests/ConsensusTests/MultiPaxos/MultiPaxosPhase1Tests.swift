@@ -72,7 +72,7 @@ struct MultiPaxosPhase1Tests {
         #expect(candidate.node.replica.commitIndex == .zero, "found isn't chosen")
     }
 
-    @Test("takes what an acceptor knows to be decided for decided, in the ballot that it reports")
+    @Test("commits the slots that an acceptor reports as decided")
     func knownToBeDecided() {
         var candidate = Stepped(node: 0)
         candidate.campaign()
@@ -84,7 +84,7 @@ struct MultiPaxosPhase1Tests {
         #expect(candidate.node.replica.machine.query(KeyValueRequest(.get(key: "k")).payload) == .value("chosen"))
     }
 
-    @Test("outbids what preempted it, asks again after a silence, and goes on while the parts of a promise come")
+    @Test("raises its ballot after preemption, retries after a timeout, and waits for multi-part promises")
     func patience() {
         var candidate = Stepped(node: 0)
         candidate.campaign()
@@ -102,7 +102,7 @@ struct MultiPaxosPhase1Tests {
         #expect(candidate.said(to: 1) == .prepare(ballot), "nothing was promised in it: to begin again is to ask again")
     }
 
-    @Test("leads in no ballot twice, over a crash either")
+    @Test("never leads the same ballot twice, even after a crash")
     func ballotsAreUnique() {
         var node = Stepped(leader: 0, by: 1)
         #expect(node.node.ballot == first)
@@ -117,7 +117,7 @@ struct MultiPaxosPromiseTests {
     private let low = Ballot.round(2, of: 1)
     private let high = Ballot.round(2, of: 2)
 
-    @Test("promises the highest ballot it has heard of, once that is durable, keeps it over a crash and refuses lower")
+    @Test("persists a promise before sending it, and rejects lower ballots even after a crash")
     func promises() throws {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.prepare(high), from: 2)
@@ -134,7 +134,7 @@ struct MultiPaxosPromiseTests {
         #expect(acceptor.hardStates.isEmpty, "and needn't be written again")
     }
 
-    @Test("tells every accepted value from the slot on that is asked for, decided ones too")
+    @Test("reports every accepted value from the requested slot onwards, including decided ones")
     func tellsAll() throws {
         var acceptor = Stepped(node: 0)
         let values = (1...3).map { LogRecord.command($0, born: low, Bytes("\($0)")) }
@@ -148,7 +148,7 @@ struct MultiPaxosPromiseTests {
         #expect(promise.decided == LogIndex(2) && promise.next == .zero)
     }
 
-    @Test("tells in parts what doesn't fit into one message")
+    @Test("splits a large promise into parts")
     func tellsInParts() throws {
         var options = MultiPaxosOptions()
         options.batchValues = 1
@@ -169,7 +169,7 @@ struct MultiPaxosPromiseTests {
         #expect(told == Array(1...40))
     }
 
-    @Test("promises nobody else within the shortest election timeout of hearing from a leader")
+    @Test("ignores other candidates for the shortest election timeout after hearing from a leader")
     func loyalty() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.accept(low), from: 1)
@@ -183,7 +183,7 @@ struct MultiPaxosPromiseTests {
         #expect(acceptor.promise(to: 2)?.ballot == high)
     }
 
-    @Test("a leader promises nobody, and gives way to who leads in a higher ballot")
+    @Test("a leader ignores candidates but yields to a leader with a higher ballot")
     func leader() {
         var leader = Stepped(leader: 0, by: 1)
         leader.receive(.prepare(high), from: 2)
@@ -194,7 +194,7 @@ struct MultiPaxosPromiseTests {
         #expect(leader.replies == [.refused(.redirect(NodeID(2)))])
     }
 
-    @Test("that has lost its disk promises nothing and wants to lead nothing, after further starts neither")
+    @Test("never promises or campaigns after losing its disk, even after further restarts")
     func learner() {
         var acceptor = Stepped(node: 0).restarted(losingDisk: true)
         for _ in 0..<2 {

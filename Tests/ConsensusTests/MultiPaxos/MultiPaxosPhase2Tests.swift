@@ -11,7 +11,7 @@ struct MultiPaxosLeaderTests {
 
     private func put(_ value: Bytes = "v") -> KeyValueCommand { .put(key: "k", value: value) }
 
-    @Test("has a value chosen by a quorum's acceptances, its own counting once it is durable")
+    @Test("chooses a value with a quorum of acceptances, counting its own once it is durable")
     func choosing() throws {
         var leader = Stepped(leader: 0, of: 5, by: 1, 2)
         leader.request(put())
@@ -21,7 +21,7 @@ struct MultiPaxosLeaderTests {
         }
         leader.receive(.accepted(ballot, through: 1), from: 3)
         leader.receive(.accepted(ballot, through: 1), from: 3)
-        #expect(leader.node.replica.commitIndex == .zero, "who answers twice counts once")
+        #expect(leader.node.replica.commitIndex == .zero, "a duplicate answer counts once")
         leader.receive(.accepted(ballot, through: 1), from: 4)
         #expect(leader.node.replica.commitIndex == .zero, "its own isn't durable")
         leader.persist()
@@ -29,7 +29,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("counts nothing of another ballot, of a learner's, or beyond what it has proposed")
+    @Test("ignores acceptances from other ballots, from learners, and for unproposed slots")
     func counting() {
         var leader = Stepped(leader: 0, by: 1)
         leader.request(put())
@@ -44,7 +44,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("has as many Accepts under way to an acceptor as the window has room for, without waiting for answers")
+    @Test("pipelines Accepts up to the window size")
     func pipeline() {
         var options = MultiPaxosOptions()
         (options.batchValues, options.window) = (1, 2)
@@ -60,7 +60,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.accepts(to: 2).isEmpty, "node 2 has answered nothing")
     }
 
-    @Test("applies what is chosen in the order of the slots, whatever was chosen first")
+    @Test("applies values in slot order even if they are chosen out of order")
     func order() {
         var leader = Stepped(leader: 0, by: 1)
         leader.request(put("first"), 0)
@@ -73,7 +73,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.replies == [.done, .done])
     }
 
-    @Test("sends again what a round shows to be lost")
+    @Test("resends values that a heartbeat round shows to be lost")
     func lost() throws {
         var leader = Stepped(leader: 0, by: 1)
         leader.request(put())
@@ -100,7 +100,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.accepts(to: 1).isEmpty == false)
     }
 
-    @Test("steps down when no quorum is heard from, and its commands wait for what a later leader decides")
+    @Test("steps down without a quorum, and its commands wait for the next leader's decision")
     func stepsDown() {
         for isLost in [false, true] {
             var leader = Stepped(leader: 0, by: 1)
@@ -118,7 +118,7 @@ struct MultiPaxosLeaderTests {
         }
     }
 
-    @Test("brings a node that has lost its disk up to date, though it had counted more for it")
+    @Test("catches up a node that lost its disk, despite its earlier acknowledgements")
     func replaced() {
         var options = MultiPaxosOptions()
         (options.batchValues, options.window) = (1, 1)
@@ -139,7 +139,7 @@ struct MultiPaxosLeaderTests {
         #expect(cluster[1].node.replica.machine.digest == cluster[0].node.replica.machine.digest)
     }
 
-    @Test("offers its snapshot to who lacks what is compacted away, and then sends what follows")
+    @Test("offers a snapshot to an acceptor that needs compacted slots, then sends the rest")
     func snapshot() {
         var options = MultiPaxosOptions()
         (options.replica.snapshotBytes, options.replica.snapshotChunkBytes) = (2_000, 256)
@@ -171,7 +171,7 @@ struct MultiPaxosLeaderTests {
 struct MultiPaxosAcceptorTests {
     private let ballot = Ballot.round(2, of: 1)
 
-    @Test("accepts in its promised ballot or a higher one, which that promises, and in no lower one")
+    @Test("accepts at or above its promised ballot, raising the promise, and rejects lower ballots")
     func promised() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.prepare(ballot), from: 1)
@@ -187,7 +187,7 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.node.promised == higher && acceptor.node.replica.log.ballot(at: LogIndex(1)) == higher)
     }
 
-    @Test("accepts in whatever order, and says what it has beyond a gap")
+    @Test("accepts slots out of order and reports those beyond a gap")
     func gaps() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.accept(ballot, .command(2, born: ballot), .command(3, born: ballot)), from: 1)
@@ -197,7 +197,7 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.node.replica.lastApplied == LogIndex(3))
     }
 
-    @Test("answers all Accepts of a turn with one message, and writes what comes twice once")
+    @Test("answers all Accepts of a pass with one message and doesn't write duplicates")
     func batches() {
         var acceptor = Stepped(node: 0)
         let values = (1...2).map { LogRecord.command($0, born: ballot) }
@@ -210,7 +210,7 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.said(to: 1) == .accepted(ballot, through: 2))
     }
 
-    @Test("takes for decided only what it has accepted in the leader's ballot")
+    @Test("commits only values that it accepted in the leader's ballot")
     func learning() {
         var acceptor = Stepped(node: 0)
         let old = Ballot.round(1, of: 2)
@@ -223,7 +223,7 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.node.replica.machine.query(KeyValueRequest(.get(key: "k")).payload) == .value("chosen"))
     }
 
-    @Test("keeps what it has accepted over a crash, and loses what wasn't durable")
+    @Test("keeps exactly its durable acceptances after a crash")
     func recovers() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.accept(ballot, .command(1, born: ballot)), from: 1)
@@ -235,7 +235,7 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.node.promised == ballot)
     }
 
-    @Test("passes over strangers, ballots that aren't their sender's, and slots out of reach")
+    @Test("ignores unknown nodes, ballots of other proposers, and slots out of reach")
     func strangers() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.accept(.round(3, of: 7), .command(1, born: .round(3, of: 7))), from: 7)

@@ -14,12 +14,12 @@ struct MultiPaxosReadTests {
         return options
     }
 
-    /// The latest round that the last turn told node 1 of.
+    /// The latest round sent to node 1 in the last pass.
     private func round(_ leader: Stepped<MultiPaxosServer>) throws -> UInt64 {
         try #require(leader.accepts(to: 1).last).round
     }
 
-    @Test("by read-index wait for a quorum's answer to a round that began after they came, and write nothing")
+    @Test("a read-index read writes nothing and waits for a quorum to answer a later round")
     func readIndex() throws {
         var leader = Stepped(leader: 0, by: 1, options: options(.readIndex))
         let before = try round(leader)
@@ -29,12 +29,12 @@ struct MultiPaxosReadTests {
         leader.receive(.accepted(ballot, through: 0, round: before), from: 1)
         #expect(leader.replies.isEmpty)
         leader.receive(.accepted(ballot, through: 0, round: after, isVoter: false), from: 2)
-        #expect(leader.replies.isEmpty, "a learner's word is none")
+        #expect(leader.replies.isEmpty, "a learner's answer doesn't count")
         leader.receive(.accepted(ballot, through: 0, round: after), from: 1)
         #expect(leader.replies == [.absent])
     }
 
-    @Test("need no disk: an acceptor that has something to write answers the round ahead of that")
+    @Test("an acceptor confirms a round without waiting for its disk")
     func confirmed() throws {
         var acceptor = Stepped(node: 1, options: options(.readIndex))
         acceptor.receive(.accept(ballot, round: 5), from: 0)
@@ -54,7 +54,7 @@ struct MultiPaxosReadTests {
         #expect(leader.replies == [.absent, .absent])
     }
 
-    @Test("wait until a new leader has decided what phase 1 found", arguments: [LogReads.readIndex, .lease])
+    @Test("reads wait for a new leader to decide its inherited slots", arguments: [LogReads.readIndex, .lease])
     func inherited(reads: LogReads) {
         var leader = Stepped(node: 0, options: options(reads))
         leader.campaign()
@@ -76,7 +76,7 @@ struct MultiPaxosReadTests {
         #expect(leader.replies == [.value("written")])
     }
 
-    @Test("under a lease are answered at once, for less than the promise of a quorum from when its round was sent")
+    @Test("lease reads are immediate until shortly before an election timeout after the round was sent")
     func lease() {
         let options = options(.lease)
         var leader = Stepped(leader: 0, by: 1, options: options)
@@ -96,7 +96,7 @@ struct MultiPaxosReadTests {
         #expect(options.leaseDuration < options.electionTimeout)
     }
 
-    @Test("under a lease: a node that restarts promises nobody for an election timeout, since it may have promised one")
+    @Test("with leases, a restarted node makes no promises for an election timeout")
     func restart() {
         for reads in [LogReads.log, .lease] {
             let options = options(reads)
@@ -112,7 +112,7 @@ struct MultiPaxosReadTests {
         }
     }
 
-    @Test("that wait are sent away when their leader gives way, and none has had an effect")
+    @Test("waiting reads are refused when the leader steps down")
     func steppedDown() {
         var leader = Stepped(leader: 0, by: 1, options: options(.readIndex))
         leader.request(.get(key: "k"))

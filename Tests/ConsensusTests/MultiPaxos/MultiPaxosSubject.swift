@@ -32,12 +32,11 @@ enum MultiPaxosSubject {
         (.readWithoutQuorum, reads, ["linearizable"]),
     ]
 
-    /// These take an answer that comes late to just the leader that has adopted another value meanwhile, a gap that the last
-    /// of all leaders finds, or clients that pipeline (``PipelineSimulationTests``).
+    /// Faults that need a precisely delayed reply, a gap found by the final leader, or pipelining clients
+    /// (``PipelineSimulationTests``).
     private static let byHand: [MultiPaxosMutation] = [.countOtherBallot, .leaveGaps, .readOvertakesWrite]
 
-    /// One leader after the other by its own promise alone, with disks slow enough that a crash finds something unsynced:
-    /// whatever one acceptor forgets is forgotten.
+    /// Frequent crashes with slow disks and a phase-1 quorum of one, so that any state one acceptor loses matters.
     private static let alone = Ordeal(
         "alone", MultiPaxosSystem.self, "multi-paxos[election-ms=20,phase1-quorum=1]", seeds: 4...5
     ) { options, rates in
@@ -64,7 +63,7 @@ enum MultiPaxosSubject {
         options.network.reordering = 0.2
     }
 
-    /// Clients with little patience read much, so that some stay with an old leader and some find the new one.
+    /// Read-heavy clients with short timeouts, so that some stay with an old leader and some find the new one.
     private static let reads = Ordeal(
         "reads", MultiPaxosSystem.self, "multi-paxos[election-ms=100,reads=lease]", seeds: 12...13
     ) { options, rates in

@@ -25,7 +25,7 @@ struct MultiPaxosWireTests {
                 mark: SnapshotMark(index: LogIndex(90), tag: 0), offset: 4_096, data: "some bytes", isLast: true)),
     ]
 
-    @Test("unknown tags, numbers near the end of their type and values that contradict their place are refused")
+    @Test("unknown tags, out-of-range numbers and inconsistent values are rejected")
     func contradictions() {
         #expect(throws: WireError.self) { try MultiPaxosMessage(decoding: Bytes([0])) }
         #expect(throws: WireError.self) { try MultiPaxosMessage(decoding: Bytes([99])) }
@@ -76,7 +76,7 @@ extension MultiPaxosMessage {
         }
     }
 
-    /// The same with the ends of the stretch beyond a gap swapped.
+    /// The message with an inverted range of slots beyond a gap.
     fileprivate var reversed: MultiPaxosMessage {
         guard case .accepted(var message) = self else { return self }
         message.strayFirst = message.strayLast.next

@@ -23,7 +23,7 @@ extension Stepped where Node == MultiPaxosServer {
         persist()
     }
 
-    /// The longest silence passes, and the node wants to lead.
+    /// Lets the election timeout expire.
     mutating func campaign() {
         wait(2 * node.options.electionTimeout)
         turn(.timer(MultiPaxosTimer.election))
@@ -34,12 +34,12 @@ extension Stepped where Node == MultiPaxosServer {
         turn(.timer(MultiPaxosTimer.heartbeat))
     }
 
-    /// The 2a that the last turn sent to a node.
+    /// The 2a that the last pass sent to a node.
     func accepts(to peer: UInt32) -> [MultiPaxosMessage.Accept] {
         sent(to: peer).compactMap { if case .accept(let message) = $0.message { message } else { nil } }
     }
 
-    /// The 1b that the last turn sent to a node.
+    /// The 1b that the last pass sent to a node.
     func promise(to peer: UInt32) -> MultiPaxosMessage.Promise? {
         guard case .promise(let message)? = said(to: peer) else { return nil }
         return message
@@ -47,7 +47,7 @@ extension Stepped where Node == MultiPaxosServer {
 }
 
 extension SteppedCluster where Node == MultiPaxosServer {
-    /// So many nodes of multi-paxos.
+    /// Creates a cluster of `count` nodes.
     init(multiPaxos count: UInt32, options: MultiPaxosOptions = MultiPaxosOptions()) {
         self.init((0..<count).map { Stepped(node: $0, of: count, options: options) })
     }
@@ -57,7 +57,7 @@ extension SteppedCluster where Node == MultiPaxosServer {
         for node in nodes.indices { nodes[node].wait(duration) }
     }
 
-    /// After the longest silence a node asks some others for promises, which they give.
+    /// Lets a candidate's election timeout expire and collects the voters' promises.
     mutating func elect(_ candidate: Int, by voters: Int...) {
         let timeout = nodes[candidate].node.options.electionTimeout
         wait(2 * timeout)

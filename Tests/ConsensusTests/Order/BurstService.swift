@@ -24,7 +24,9 @@ extension BurstService.Burst {
         [["GET", key], ["SET", key, "1"], ["GET", key], ["GET", key], ["SET", key, "2"], ["GET", key]]
     }
 
-    /// What is wrong with the answers, if their order isn't that of the commands. A refused command has had no effect.
+    /// Describes an answer that violates command order, if any.
+    ///
+    /// Refused commands have no effect.
     static func fault(in answers: [RESPValue]) -> String? {
         var value = RESPValue.null
         for (command, answer) in zip(commands("k"), answers) {
@@ -32,7 +34,7 @@ extension BurstService.Burst {
             if command[0] == "SET" {
                 value = .bulk(Bytes(command[2]))
             } else if answer != value {
-                return "\(answers): \(value) was to be read where \(answer) was"
+                return "\(answers): expected \(value) but read \(answer)"
             }
         }
         return nil

@@ -3,7 +3,7 @@ import ProtocolKit
 import RESP
 import Verification
 
-/// A key-value system whose clients send bursts: its nodes, options, faults and invariants are those of the other.
+/// Wraps a key-value system so that its clients send bursts.
 struct BurstSystem<Base: ClusterSystem>: ClusterSystem {
     typealias ProvidedService = BurstService
 

@@ -54,9 +54,9 @@ struct PipelineSimulationTests {
         #expect(summary.answered > 40, "too few bursts were answered to show anything")
     }
 
-    /// An asynchronous primary loses writes when it is replaced, and Dynamo's quorums needn't meet while nodes are down.
+    /// An asynchronous primary loses writes on failover, and Dynamo's quorums needn't intersect while nodes are down.
     @Test(
-        "is kept without faults where faults may lose writes",
+        "is kept in fault-free runs of systems that may lose writes",
         arguments: [
             "primary-backup[mode=async]", "primary-backup[mode=async,reads=lease]", "dynamo", "dynamo[r=1,w=3]",
             "dynamo[conflicts=version-vectors]", "dynamo[n=2]",
@@ -67,7 +67,7 @@ struct PipelineSimulationTests {
     }
 
     @Test(
-        "is broken, and that is noticed, where reads don't wait for the writes before them",
+        "is reported as violated if reads don't wait for earlier writes",
         arguments: [
             "raft", "raft[reads=lease]", "primary-backup", "multi-paxos[reads=read-index]", "zab", "abd", "voting",
         ])

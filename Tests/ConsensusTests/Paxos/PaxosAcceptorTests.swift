@@ -20,7 +20,7 @@ struct PaxosAcceptorTests {
         #expect(acceptor.said(to: 2) == .promise(1, Ballot(3, 2)))
     }
 
-    @Test("accepts in no ballot below its promise, and in that one or a higher")
+    @Test("accepts only at or above its promised ballot")
     func accepts() throws {
         var acceptor = Stepped(1)
         acceptor.receive(.prepare(1, Ballot(3, 2)), from: 2)
@@ -31,12 +31,12 @@ struct PaxosAcceptorTests {
         acceptor.receive(.accept(.decree(1, by: 2), Ballot(3, 2)), from: 2)
         let (message, ticket) = try #require(acceptor.sent(to: 2).first)
         #expect(message == .accepted(1, Ballot(3, 2)))
-        #expect(ticket == acceptor.effects.lastTicket, "an acceptance is durable before it is told")
+        #expect(ticket == acceptor.effects.lastTicket, "an acceptance is durable before it is sent")
         acceptor.receive(.accept(.decree(1, by: 0), Ballot(4, 0)), from: 0)
         #expect(acceptor.said(to: 0) == .accepted(1, Ballot(4, 0)))
     }
 
-    @Test("writes what comes twice once, and answers both")
+    @Test("answers a duplicate without writing it again")
     func repeated() {
         var acceptor = Stepped(1)
         acceptor.receive(.accept(.decree(1, by: 0), Ballot(2, 0)), from: 0)
@@ -48,7 +48,7 @@ struct PaxosAcceptorTests {
         #expect(acceptor.appended.isEmpty)
     }
 
-    @Test("tells a later proposer what it has accepted in the highest ballot")
+    @Test("reports its highest-ballot value to a later proposer")
     func tells() {
         var acceptor = Stepped(1)
         acceptor.receive(.accept(.decree(1, by: 0), Ballot(2, 0)), from: 0)
@@ -59,7 +59,7 @@ struct PaxosAcceptorTests {
                 == .promise(1, Ballot(4, 0), PValue(ballot: Ballot(3, 2), record: .decree(1, by: 2))))
     }
 
-    @Test("keeps promises and acceptances over a crash; slots have nothing to do with each other")
+    @Test("keeps each slot's durable promises and acceptances after a crash")
     func remembers() {
         var acceptor = Stepped(1)
         acceptor.receive(.accept(.decree(2, by: 0), Ballot(2, 0)), from: 0)
@@ -73,10 +73,10 @@ struct PaxosAcceptorTests {
         #expect(
             acceptor.said(to: 2) == .promise(2, Ballot(3, 2), PValue(ballot: Ballot(2, 0), record: .decree(2, by: 0))))
         acceptor.receive(.prepare(3, Ballot(3, 2)), from: 2)
-        #expect(acceptor.said(to: 2) == .promise(3, Ballot(3, 2)), "that acceptance wasn't durable, nor was it told")
+        #expect(acceptor.said(to: 2) == .promise(3, Ballot(3, 2)), "that acceptance wasn't durable, nor was it sent")
     }
 
-    @Test("that has lost its disk promises and accepts nothing, after further starts neither, and still learns")
+    @Test("only learns after losing its disk, even after further restarts")
     func replaced() {
         var acceptor = Stepped(1)
         acceptor.receive(.prepare(1, Ballot(7, 2)), from: 2)
@@ -96,7 +96,7 @@ struct PaxosAcceptorTests {
         #expect(acceptor.node.replica.lastApplied == LogIndex(1))
     }
 
-    @Test("tells the decision to whoever asks in a decided slot")
+    @Test("answers a proposal for a decided slot with the decision")
     func decidedSlot() {
         var acceptor = Stepped(1)
         acceptor.receive(.accept(.decree(1, by: 0), Ballot(2, 0)), from: 0)
@@ -108,7 +108,7 @@ struct PaxosAcceptorTests {
                 == .decisions(after: .zero, .init(1, Ballot(2, 0)), [value]))
     }
 
-    @Test("passes over slots out of reach, strangers, and ballots that aren't their sender's")
+    @Test("ignores slots out of reach, unknown nodes, and ballots of other proposers")
     func passesOver() {
         var acceptor = Stepped(1)
         acceptor.receive(.prepare(1 + PaxosLimits.reach, Ballot(1, 0)), from: 0)

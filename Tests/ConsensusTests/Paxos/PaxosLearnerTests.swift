@@ -14,7 +14,7 @@ struct PaxosLearnerTests {
         return options
     }
 
-    /// Nodes 0 and 1 of three after so many decrees of node 0's, of which node 2 has heard nothing.
+    /// A cluster in which nodes 0 and 1 have decided `decrees` decrees and node 2 has missed them all.
     private func compacted(_ decrees: UInt64) -> SteppedCluster<PaxosServer> {
         var cluster = SteppedCluster<PaxosServer>(3, options: Self.smallSnapshots)
         for sequence in 0..<decrees {
@@ -37,7 +37,7 @@ struct PaxosLearnerTests {
         #expect(learner.sent(to: 0).map(\.message) == [.promise(2, Ballot(1, 0))])
     }
 
-    @Test("doesn't take what it accepted in a lower ballot for what was chosen, and asks")
+    @Test("requests the decision if its own value is from a lower ballot")
     func lowerBallot() {
         var learner = Stepped(1)
         learner.receive(.accept(.decree(1, by: 0, "lost"), Ballot(2, 0)), from: 0)
@@ -50,7 +50,7 @@ struct PaxosLearnerTests {
         #expect(learner.node.replica.log[LogIndex(1)] == chosen.record)
     }
 
-    @Test("takes what it accepted in a higher ballot than the choosing one, which can have no other value")
+    @Test("learns its own value if it was accepted above the choosing ballot")
     func higherBallot() {
         var learner = Stepped(1)
         learner.receive(.accept(.decree(1, by: 0), Ballot(4, 2)), from: 2)
@@ -58,7 +58,7 @@ struct PaxosLearnerTests {
         #expect(learner.node.replica.lastApplied == LogIndex(1))
     }
 
-    @Test("keeps a learned decision as if accepted in its highest promise, and is told of no other since")
+    @Test("stores a learned decision under its highest promised ballot")
     func learnedAbovePromise() {
         var learner = Stepped(1)
         learner.receive(.prepare(1, Ballot(7, 0)), from: 0)
@@ -67,7 +67,7 @@ struct PaxosLearnerTests {
         #expect(learner.node.replica.log.ballot(at: LogIndex(1)) == Ballot(7, 0))
     }
 
-    @Test("a snapshot takes the place of the decided slots, in memory and in the journal, but for a tail")
+    @Test("a snapshot replaces all but a tail of the decided slots, in memory and in the journal")
     func compaction() throws {
         let cluster = compacted(200)
         let mark = try #require(cluster[0].disk.synced.snapshot?.mark)
@@ -76,7 +76,7 @@ struct PaxosLearnerTests {
         #expect(try #require(cluster[0].disk.written.log.first).index > LogIndex(1))
     }
 
-    @Test("a node recovers from its snapshot and its journal, without what it didn't know to be decided")
+    @Test("a node recovers its known decisions from snapshot and journal, then catches up")
     func recovery() {
         var cluster = compacted(200)
         let digest = cluster[0].node.replica.machine.digest
@@ -106,7 +106,7 @@ struct PaxosLearnerTests {
         #expect(cluster[2].node.replica.commitIndex > LogIndex(100))
     }
 
-    @Test("whose decree may be in a fetched snapshot ends its clients' connections: it can't tell them the outcome")
+    @Test("disconnects its clients if a fetched snapshot may contain their decree")
     func outcomeUnknown() {
         var cluster = compacted(200)
         cluster[2].request(.increment(key: "n", by: 1))
@@ -127,7 +127,7 @@ struct PaxosLearnerTests {
         #expect(cluster[2].node.decree == nil)
     }
 
-    @Test("what can't be read on the disk halts a node with the reason")
+    @Test("a corrupt journal halts the node with a reason")
     func damaged() {
         let marker = JournalMarker(slot: LogIndex(1), decided: .zero).encoded()
         let value = LogRecord(index: LogIndex(2), tag: 5, kind: EntryKind.command.rawValue, payload: "no decree")

@@ -9,7 +9,7 @@ import Testing
 @Suite("Paxos's planted faults")
 struct PaxosMutationTests {
     @Test(
-        "an acceptance of an earlier ballot that is counted for another value has two values chosen",
+        "counting an acceptance from an earlier ballot lets two values be chosen",
         arguments: [nil, PaxosFault.countOtherBallot])
     func countOtherBallot(mutation: PaxosFault?) {
         var options = PaxosOptions()
@@ -39,7 +39,7 @@ struct PaxosMutationTests {
         cluster.deliver(from: 2, to: 0)
         #expect(cluster[0].node.replica.commitIndex == .zero)
 
-        // What node 1 said of ballot 1.0 arrives.
+        // Node 1's delayed acceptance of ballot 1.0 arrives.
         cluster.deliver(from: 1, to: 0)
         #expect((cluster[0].node.replica.commitIndex == LogIndex(1)) == (mutation != nil))
 
@@ -61,7 +61,7 @@ struct PaxosMutationTests {
 }
 
 extension SteppedCluster where Node == PaxosServer {
-    /// A proposer's 1a reaches some acceptors, their promises reach it, and its own acceptor keeps what it then proposes.
+    /// Runs phase 1 with the given acceptors and persists the proposer's own acceptance.
     fileprivate mutating func prepare(_ proposer: Int, promisedBy acceptors: Int...) {
         nodes[proposer].persist()
         for acceptor in acceptors {

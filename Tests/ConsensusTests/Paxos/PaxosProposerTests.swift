@@ -9,7 +9,7 @@ import Testing
 struct PaxosProposerTests {
     private func put(_ value: Bytes = "v") -> KeyValueCommand { .put(key: "k", value: value) }
 
-    @Test("has a decree chosen by a majority's promises, then its acceptances, its own counting once they are durable")
+    @Test("needs a majority in both phases and counts itself only after syncing")
     func bothPhases() throws {
         var proposer = Stepped(0)
         proposer.request(put())
@@ -51,7 +51,7 @@ struct PaxosProposerTests {
         #expect(proposer.said(to: 4) == .prepare(2, Ballot(1, 0), .init(1, ballot)))
     }
 
-    @Test("takes up what its own acceptor has accepted")
+    @Test("adopts the value that its own acceptor has accepted")
     func adoptsOwn() {
         var proposer = Stepped(0)
         proposer.receive(.accept(.decree(1, by: 2), Ballot(3, 2)), from: 2)
@@ -85,7 +85,7 @@ struct PaxosProposerTests {
         #expect(proposer.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("that is preempted keeps its decree's name, pauses longer each time and then outbids")
+    @Test("keeps its decree's name when preempted, backs off exponentially and raises its ballot")
     func backsOff() throws {
         var proposer = Stepped(0)
         proposer.request(put())
@@ -114,7 +114,7 @@ struct PaxosProposerTests {
         #expect(proposer.node.proposal?.ballot == Ballot(round: 1, incarnation: 2, node: NodeID(0)))
     }
 
-    @Test("makes one decree of all commands that wait, as many as fit, and refuses what it can't keep")
+    @Test("batches waiting commands into a decree and refuses requests when its queue is full")
     func batches() throws {
         var options = PaxosOptions()
         options.batchCommands = 2
@@ -136,7 +136,7 @@ struct PaxosProposerTests {
             try Decree(decoding: payload).commands == [put("1"), put("2")].map { KeyValueRequest($0).payload })
     }
 
-    @Test("asks those again that haven't answered")
+    @Test("resends only to acceptors that haven't answered")
     func resends() {
         var proposer = Stepped(0)
         proposer.request(put())
@@ -147,7 +147,7 @@ struct PaxosProposerTests {
         #expect(proposer.sent(to: 2).map(\.message) == [.notice(.nothing), .prepare(1, Ballot(1, 0))])
     }
 
-    @Test("gives way to another proposer that is at work")
+    @Test("yields to another active proposer")
     func gives() {
         var proposer = Stepped(0)
         proposer.receive(.prepare(1, Ballot(3, 2)), from: 2)
@@ -157,7 +157,7 @@ struct PaxosProposerTests {
         #expect(proposer.node.proposal?.ballot == Ballot(4, 0))
     }
 
-    @Test("two that compete agree, and both clients are answered")
+    @Test("two competing proposers agree and both answer their clients")
     func duel() {
         var cluster = SteppedCluster<PaxosServer>(3)
         cluster[0].request(put("zero"))

@@ -34,7 +34,7 @@ enum PaxosSubject {
         options.disk.maximumSyncNanoseconds = .milliseconds(10)
     }
 
-    /// The same where a proposer needs no promise but its own: whatever one acceptor forgets is forgotten.
+    /// Like `crashes`, with a phase-1 quorum of one, so that any state one acceptor loses matters.
     private static let alone = Ordeal(
         "alone", PaxosSystem.self, "paxos[phase1-quorum=1,backoff-us=100]", seeds: 4...5
     ) { options, rates in
@@ -66,7 +66,7 @@ enum PaxosSubject {
         rates[.slowLink] = .every(30, lasting: 5...60)
     }
 
-    /// Commands that show it when they are applied twice, and reads.
+    /// Mixes reads with increments, which reveal duplicate execution.
     @Sendable private static func incrementOneKey(_ options: inout SimulationOptions) {
         options.workload.keyCount = 1
         options.workload.mix = .of("increment=50,get=50")

@@ -21,7 +21,7 @@ struct PaxosWireTests {
                 mark: SnapshotMark(index: LogIndex(90), tag: 70), offset: 4_096, data: "some bytes", isLast: true)),
     ]
 
-    @Test("unknown tags, numbers near the end of their type and values that contradict their place are refused")
+    @Test("unknown tags, out-of-range numbers and inconsistent values are rejected")
     func contradictions() {
         #expect(throws: WireError.self) { try PaxosMessage(decoding: Bytes([99])) }
         for message in Self.messages.prefix(9) {
@@ -38,7 +38,7 @@ struct PaxosWireTests {
         }
     }
 
-    @Test("a value that is no decree is refused, whatever is wrong with it")
+    @Test("a malformed decree is rejected")
     func notADecree() {
         let sound = LogRecord.decree(1, by: 0).payload.array
         var long = sound

@@ -6,7 +6,7 @@ import Testing
 @Suite("Flexible quorums")
 struct QuorumSizesTests {
     @Test(
-        "what isn't given follows from the other, or is a majority",
+        "an omitted size is derived from the other, or defaults to a majority",
         arguments: [
             ((0, 0, 3), (2, 2)), ((0, 0, 4), (3, 3)), ((0, 0, 1), (1, 1)), ((0, 2, 5), (4, 2)), ((5, 0, 5), (5, 1)),
             ((4, 3, 5), (4, 3)),
@@ -18,9 +18,9 @@ struct QuorumSizesTests {
     }
 
     @Test(
-        "quorums that don't meet or can't be had are refused with the reason",
+        "disjoint or oversized quorums are rejected with a reason",
         arguments: [
-            (2, 3, 5, "every phase-1 quorum must meet every phase-2 quorum"), (6, 0, 5, "1...5 of the nodes"),
+            (2, 3, 5, "every phase-1 quorum must intersect every phase-2 quorum"), (6, 0, 5, "1...5 of the nodes"),
             (0, 4, 3, "1...3 of the nodes"), (1, 1, 2, "2...2 of 2 nodes with phase2-quorum=1"),
         ])
     func refused(phase1: Int, phase2: Int, nodes: Int, reason: String) throws {

@@ -23,14 +23,14 @@ extension Stepped where Node == PaxosServer {
 }
 
 extension SteppedCluster where Node == PaxosServer {
-    /// So many nodes of Paxos.
+    /// Creates a cluster of `count` nodes.
     init(_ count: UInt32, options: PaxosOptions = PaxosOptions()) {
         self.init((0..<count).map { Stepped($0, of: count, options: options) })
     }
 }
 
 extension Ballot {
-    /// A ballot of a node's first start.
+    /// A ballot of a node's first incarnation.
     init(_ round: UInt64, _ node: UInt32) { self.init(round: round, incarnation: 1, node: NodeID(node)) }
 }
 
@@ -67,7 +67,7 @@ extension PaxosMessage {
     }
     static func learn(_ first: UInt64) -> PaxosMessage { .learn(first: LogIndex(first)) }
 
-    /// What is proposed in 2a.
+    /// The value of a 2a message.
     var proposal: PValue? {
         if case .accept(let value, _) = self { value } else { nil }
     }

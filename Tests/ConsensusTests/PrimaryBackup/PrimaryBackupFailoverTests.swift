@@ -3,11 +3,11 @@ import Testing
 
 @testable import Consensus
 
-@Suite("Primary-backup: who becomes primary")
+@Suite("Primary-backup: failover")
 struct PrimaryBackupFailoverTests {
     typealias Stepped = SteppedBackup
 
-    @Test("a node asks before it promises anything to itself, and serves once a majority has agreed to its view")
+    @Test("a node probes before it campaigns, and serves once a majority has accepted its view")
     func takesOffice() {
         var node = Stepped()
         node.loseHope()
@@ -60,7 +60,7 @@ struct PrimaryBackupFailoverTests {
         #expect(node.node.promised == ViewEpoch(7), "a question changes nothing")
     }
 
-    @Test("while the primary is heard, nobody else gets a promise; the primary itself does")
+    @Test("a node in contact with the primary gives promises only to the primary")
     func loyalty() {
         var node = Stepped(2)
         node.receive(.update(Update(epoch: 1, after: 0, of: 0, [1])), from: 1)
@@ -80,7 +80,7 @@ struct PrimaryBackupFailoverTests {
         #expect(node.sent(to: 0).isEmpty)
     }
 
-    @Test("a node outside the newest view that a majority knows tells a member to stand")
+    @Test("a node outside the newest view nominates a member")
     func outsider() {
         var node = Stepped(2, promised: 3, view: Stepped.view(3, 1, 0, 1, 2), log: [3, 3, 3])
         node.loseHope()
@@ -92,7 +92,7 @@ struct PrimaryBackupFailoverTests {
         #expect(member.node.role == .asking)
     }
 
-    @Test("where no member of the newest view answers, nobody becomes primary")
+    @Test("no primary is elected unless a member of the newest view answers")
     func nobody() {
         var node = Stepped(1, of: 5, promised: 5, view: Stepped.view(5, 2, 0, 3), log: [5, 5])
         node.loseHope()
@@ -110,7 +110,7 @@ struct PrimaryBackupFailoverTests {
         #expect(node.node.role == .candidate)
     }
 
-    @Test("among members the log of the later epoch wins, then the longer one; equal ones don't stand back")
+    @Test("the log with the later epoch wins, then the longer log, and the candidate wins ties")
     func longestLog() {
         for (end, isBetter) in [((3, 4), true), ((1, 9), false), ((3, 3), false), ((3, 2), false)]
             as [((UInt64, UInt64), Bool)]
@@ -149,7 +149,7 @@ struct PrimaryBackupFailoverTests {
         #expect(node.proposals(to: 2) == [Stepped.view(4, 1, 1)])
     }
 
-    @Test("a primary that hears of a later promise stands again, in an epoch after it")
+    @Test("a primary that learns of a later epoch campaigns above it")
     func outbid() {
         var node = Stepped()
         node.takeOffice()
@@ -159,7 +159,7 @@ struct PrimaryBackupFailoverTests {
         #expect(node.node.promised == ViewEpoch(9))
     }
 
-    @Test("a primary that hears from no majority for a timeout ceases to be one, and sends its reads away")
+    @Test("a primary that loses its majority for a timeout steps down and refuses its reads")
     func cutOff() {
         var node = Stepped()
         node.takeOffice()
@@ -170,7 +170,7 @@ struct PrimaryBackupFailoverTests {
         #expect(node.replies == [.refused(.noLeader)])
     }
 
-    @Test("a node that lost its disk promises nothing, accepts no view and doesn't stand, even after a restart")
+    @Test("a node that lost its disk records that, and never promises, accepts a view or campaigns")
     func replaced() throws {
         var node = Stepped(2, incarnation: 2, isReplacement: true)
         #expect(try PrimaryBackupHardState(decoding: #require(node.hardStates.first)).isReplacement)

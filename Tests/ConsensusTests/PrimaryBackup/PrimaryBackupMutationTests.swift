@@ -20,7 +20,7 @@ struct PrimaryBackupMutationTests {
         return options
     }()
 
-    @Test("of two backups the one with the longer log takes over; the other would lose what it lacks")
+    @Test("electing the backup with the shorter log loses writes")
     func shortestLogWins() throws {
         var options = Self.lagging
         let sound = try SimulationCampaign.run(PrimaryBackupSystem.self, seeds: 1...10, options: options)
@@ -40,7 +40,7 @@ struct PrimaryBackupMutationTests {
     }
 
     @Test(
-        "a backup that takes updates of an epoch that it has promised to leave loses what the later primary holds",
+        "a backup that accepts updates from an old epoch loses committed entries",
         arguments: [nil, PrimaryBackupMutation.noViewCheck])
     func noViewCheck(mutation: PrimaryBackupMutation?) {
         // Node 0 was primary of epoch 3 with all; node 1 has become primary of epoch 4, with node 2's promise.
@@ -90,7 +90,7 @@ struct PrimaryBackupMutationTests {
         old.nanoseconds = sentAt + SteppedBackup.timeout * 8 / 10
         old.match(1, from: 1)
 
-        // Its promise over, it becomes primary with node 2 and acknowledges a write.
+        // Its lease promise has expired, so it becomes primary with node 2.
         backup.nanoseconds = sentAt
         backup.loseHope()
         backup.nanoseconds = sentAt + SteppedBackup.timeout

@@ -24,7 +24,7 @@ struct PrimaryBackupReadTests {
         #expect(node.replies == [.absent], "any majority will do")
     }
 
-    @Test("a new primary reads nothing before it has applied what was acknowledged by others")
+    @Test("a new primary serves no reads until it has applied its predecessors' writes")
     func caughtUp() {
         var node = Stepped(log: [1, 1])
         node.loseHope()

@@ -17,7 +17,7 @@ struct PrimaryBackupRollbackTests {
         return options
     }
 
-    /// A primary in office that has acknowledged and applied `count` writes which nobody else has.
+    /// An active primary that has acknowledged and applied `count` unreplicated writes.
     private func primary(_ count: UInt64) -> Stepped {
         var node = Stepped(options: options)
         node.takeOffice()
@@ -32,7 +32,7 @@ struct PrimaryBackupRollbackTests {
         return node
     }
 
-    @Test("a write is answered after the own sync, and the log shipped afterwards")
+    @Test("a write is answered after the local sync, and the log shipped afterwards")
     func answersAtOnce() {
         let node = primary(3)
         #expect(node.node.replica.commitIndex == LogIndex(1))
@@ -40,7 +40,7 @@ struct PrimaryBackupRollbackTests {
         #expect(node.value == .value("2"))
     }
 
-    @Test("when it returns, its entries give way, and its state loses what they did")
+    @Test("a deposed primary truncates its conflicting entries and rolls back its state")
     func takesBack() {
         var node = primary(3)
         node.receive(.update(Update(epoch: 4, after: 1, of: 3, [4], commit: 1)), from: 1)
@@ -51,7 +51,7 @@ struct PrimaryBackupRollbackTests {
         #expect(node.value == .value("4.2"))
     }
 
-    @Test("what may still be lost is in no snapshot")
+    @Test("snapshots contain only committed entries")
     func snapshotsWait() {
         var node = primary(20)
         #expect(node.node.frozen != nil)
@@ -86,7 +86,7 @@ struct PrimaryBackupRollbackTests {
         #expect(node.node.replica.lastApplied == LogIndex(21))
     }
 
-    @Test("a heartbeat is answered, and tells how far the backups are")
+    @Test("backups report their progress in replies to heartbeats")
     func heartbeats() {
         var node = primary(2)
         node.heartbeat()

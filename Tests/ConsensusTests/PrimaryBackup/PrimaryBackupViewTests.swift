@@ -3,11 +3,11 @@ import Testing
 
 @testable import Consensus
 
-@Suite("Primary-backup: views and what is acknowledged in them")
+@Suite("Primary-backup: views and acknowledgements")
 struct PrimaryBackupViewTests {
     typealias Stepped = SteppedBackup
 
-    /// A primary of three in office, all of whom are in its view.
+    /// An active primary whose view contains all three nodes.
     private func primary(
         _ options: PrimaryBackupOptions = PrimaryBackupOptions()
     ) -> Stepped {
@@ -40,7 +40,7 @@ struct PrimaryBackupViewTests {
         #expect(node.replies == [.done])
     }
 
-    @Test("without a silent backup writes go on only once a majority has agreed to the smaller view")
+    @Test("a silent backup blocks writes until a majority accepts a view without it")
     func drops() {
         var node = primary()
         node.request(.put(key: "k", value: "v"))
@@ -61,7 +61,7 @@ struct PrimaryBackupViewTests {
         #expect(node.count(.membershipChanged) == 1)
     }
 
-    @Test("a node is admitted by a further view once it holds what was acknowledged, and counts from the proposal on")
+    @Test("a node joins the view once it has caught up, and writes wait for it from the proposal on")
     func admits() {
         var node = Stepped()
         node.takeOffice()
@@ -84,7 +84,7 @@ struct PrimaryBackupViewTests {
         #expect(node.replies == [.done])
     }
 
-    @Test("a view isn't given up while another is proposed, however long that takes")
+    @Test("a proposed view is resent unchanged until it is accepted")
     func oneAtATime() {
         var node = primary()
         for _ in 0..<8 {
@@ -101,7 +101,7 @@ struct PrimaryBackupViewTests {
         }
     }
 
-    @Test("an acceptance is durable before it is given; a proposal of an earlier epoch is told that it is over")
+    @Test("a view is persisted before it is accepted, and proposals from old epochs are rejected")
     func accepts() {
         var node = Stepped(2, promised: 4)
         node.receive(.viewProposal(Stepped.view(6, 1, 0, 1)), from: 0)
@@ -123,7 +123,7 @@ struct PrimaryBackupViewTests {
         #expect(node.sent(to: 0).map(\.message) == [.outbid(ViewEpoch(4))])
     }
 
-    @Test("a backup answers for what is durable, and truncates only a real conflict")
+    @Test("a backup acknowledges only durable entries and truncates only on a conflict")
     func backup() {
         var node = Stepped(2, promised: 1, log: [1, 1, 1])
         node.receive(.update(Update(epoch: 4, after: 1, of: 1, [1, 4], commit: 2)), from: 1)
@@ -159,7 +159,7 @@ struct PrimaryBackupViewTests {
         #expect(node.node.proposed == nil, "it isn't admitted again")
     }
 
-    @Test("one that loses its disk once more while it is put together is given everything again")
+    @Test("a node that loses its disk again while catching up is sent the whole log again")
     func replacedTwice() {
         var node = primary()
         node.request(.put(key: "k", value: "v"))

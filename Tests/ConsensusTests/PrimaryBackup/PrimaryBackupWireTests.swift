@@ -32,7 +32,7 @@ struct PrimaryBackupWireTests {
                 mark: SnapshotMark(index: LogIndex(90), tag: 6), offset: 4_096, data: "some bytes", isLast: false)),
     ]
 
-    @Test("falling epochs, unknown kinds and numbers near the end of their type are refused")
+    @Test("decreasing epochs, unknown kinds and out-of-range numbers are rejected")
     func refused() {
         let falling = PrimaryBackupMessage.update(Update(epoch: 7, after: 4, of: 2, [3, 2]))
         #expect(throws: WireError.invalid(what: "order of epochs")) {
@@ -44,7 +44,7 @@ struct PrimaryBackupWireTests {
         #expect(throws: WireError.self) { try PrimaryBackupMessage(decoding: Bytes([12])) }
     }
 
-    @Test("random and damaged bytes are refused or understood, and nodes survive what is understood")
+    @Test("random and corrupted messages are rejected or handled without a crash")
     func random() {
         let makeBackup = { SteppedBackup(1, promised: 3, log: [1, 2, 3]) }
         let makePrimary = {

@@ -12,7 +12,7 @@ typealias SteppedBackup = Stepped<BackupNode>
 extension Stepped<BackupNode> {
     static var timeout: UInt64 { PrimaryBackupOptions().timeout }
 
-    /// A started node with this on its disk: a log with entries of these epochs.
+    /// A started node whose stored log has entries of the given epochs.
     init(
         _ id: UInt32 = 0, of count: UInt32 = 3, options: PrimaryBackupOptions = PrimaryBackupOptions(),
         promised: UInt64 = 0, view: View? = nil, log: [UInt64] = [], incarnation: UInt64 = 1,
@@ -39,7 +39,7 @@ extension Stepped<BackupNode> {
             number: ViewNumber(epoch: ViewEpoch(epoch), change: change), members: NodeSet(members.map { NodeSet($0) }))
     }
 
-    /// Time passes until the node wants to replace the primary.
+    /// Lets the failover timeout expire.
     mutating func loseHope() {
         wait(2 * Self.timeout)
         turn(.timer(PrimaryBackupTimer.failover))
@@ -50,7 +50,7 @@ extension Stepped<BackupNode> {
         turn(.timer(PrimaryBackupTimer.heartbeat))
     }
 
-    /// A node's answer to this one's question or request.
+    /// Delivers a peer's reply to the current probe or promise request.
     mutating func promise(
         from: UInt32, view: View? = nil, end: (epoch: UInt64, index: UInt64) = (0, 0), promised: UInt64? = nil
     ) {
@@ -64,7 +64,7 @@ extension Stepped<BackupNode> {
                     end: LogEnd(epoch: ViewEpoch(end.epoch), index: LogIndex(end.index)))), from: from)
     }
 
-    /// Takes office with node 1's promise and has the view of the two agreed; everything is durable.
+    /// Becomes primary of a durable view with node 1.
     mutating func takeOffice() {
         loseHope()
         promise(from: 1)

@@ -6,8 +6,9 @@ import Workload
 
 @testable import Consensus
 
-/// Raft with an operator who asks for random changes of membership and leadership while clients are served: option
-/// `operator-ms` has the mean milliseconds between two.
+/// Raft with an operator that requests random membership changes and leadership transfers under load.
+///
+/// The option `operator-ms` is the mean interval in milliseconds.
 struct OperatedRaft: ClusterSystem {
     typealias ProvidedService = KeyValueService
 
@@ -49,7 +50,7 @@ struct OperatorClient: ProtocolClient, Sendable {
     typealias Operation = KeyValueCommand
     typealias Result = KeyValueResponse
 
-    /// Fewer voters are never left over, so that a lost disk doesn't take the only copy with it.
+    /// The minimum number of voters, so that a lost disk never holds the only copy.
     private static let fewestVoters = 3
     private static let timer = TimerID(.max)
     /// The first of the operator's requests; the user's have lower numbers, or the highest.
@@ -76,7 +77,7 @@ struct OperatorClient: ProtocolClient, Sendable {
             random = SeededGenerator(seed: seed)
             pass(.start(seed: seed), at: now, &effects)
         case .invoke(let id, let operation):
-            // A cluster that serves no client comes to rest.
+            // Only client activity starts the timer, so that an idle cluster settles.
             if interval > 0, !isTimerSet {
                 isTimerSet = true
                 let pause = random.exponential(mean: interval * 1_000_000)
@@ -115,7 +116,7 @@ struct OperatorClient: ProtocolClient, Sendable {
         }
     }
 
-    /// A change, whether or not it makes sense at the moment: the leader refuses what doesn't.
+    /// A random change, which the leader rejects if it is invalid.
     private mutating func randomChange() -> RaftAdministration {
         let node = members[random.below(members.count)]
         switch random.below(10) {

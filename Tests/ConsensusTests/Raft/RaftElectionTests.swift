@@ -11,7 +11,7 @@ struct RaftElectionTests {
                 term: Term(term), lastLogIndex: LogIndex(last), lastLogTerm: Term(lastTerm), isPreVote: pre))
     }
 
-    @Test("a vote is given once a term, durably before it is told")
+    @Test("a server votes once per term and persists the vote before sending it")
     func oneVote() throws {
         var follower = SteppedServer()
         follower.receive(request(1), from: 1)
@@ -46,7 +46,7 @@ struct RaftElectionTests {
         #expect(follower.node.currentTerm == Term(5))
     }
 
-    @Test("within the election timeout of a leader's word neither vote nor term moves; a restart counts as such a word")
+    @Test("vote requests are ignored for an election timeout after leader contact or a restart")
     func stickiness() {
         var follower = SteppedServer()
         follower.receive(.appendEntries(AppendEntries(term: 1, after: 0, of: 0, [])), from: 1)
@@ -69,7 +69,7 @@ struct RaftElectionTests {
         #expect(restarted.vote(to: 2)?.isGranted == true)
     }
 
-    @Test("a pre-vote changes nothing, neither for who asks nor for who answers")
+    @Test("a pre-vote changes neither the candidate's nor the voter's durable state")
     func preVote() {
         var candidate = SteppedServer(term: 3)
         candidate.wait(2 * SteppedServer.election)
@@ -87,7 +87,7 @@ struct RaftElectionTests {
         #expect(voter.vote(to: 1) == VoteResponse(term: Term(3), isGranted: false, isPreVote: true))
     }
 
-    @Test("the own vote counts once it is durable")
+    @Test("a candidate's own vote counts once it is durable")
     func ownVote() {
         var single = SteppedServer(of: 1)
         single.wait(2 * SteppedServer.election)
@@ -100,7 +100,7 @@ struct RaftElectionTests {
         #expect(single.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("a leader without a quorum's word for an election timeout steps down, and sends its readers away")
+    @Test("a leader that loses its quorum for an election timeout steps down and refuses its reads")
     func checkQuorum() {
         var leader = SteppedServer()
         leader.elect()

@@ -36,7 +36,7 @@ struct RaftHandoverTests {
         #expect(leader.replies == [.done])
     }
 
-    @Test("the operator learns that another was elected")
+    @Test("a transfer fails if a different server is elected")
     func another() {
         var leader = leader()
         leader.ask(.transfer(NodeID(2)))
@@ -45,7 +45,7 @@ struct RaftHandoverTests {
         #expect(leader.replies == [.refused(.rejected("node 1 was elected instead of 2"))])
     }
 
-    @Test("it is given up after an election timeout, and commands are served again")
+    @Test("a transfer is aborted after an election timeout, and commands are served again")
     func abort() {
         var leader = leader()
         leader.ask(.transfer(NodeID(2)))
@@ -59,7 +59,7 @@ struct RaftHandoverTests {
     }
 
     @Test(
-        "no lease outlives the question, not even if nothing comes of it: it may be heeded late",
+        "a transfer disables leases even if it fails, since TimeoutNow may arrive late",
         arguments: [nil, RaftMutation.transferKeepsLease])
     func lease(mutation: RaftMutation?) {
         var leader = leader(reads: .lease, mutation: mutation)
@@ -76,7 +76,7 @@ struct RaftHandoverTests {
     }
 
     @Test(
-        "who is asked by its leader campaigns at once, and is voted for by those who have just heard from that leader")
+        "TimeoutNow from the leader starts an election that overrides vote stickiness")
     func takeOver() {
         var target = SteppedServer(2)
         var voter = SteppedServer(1)

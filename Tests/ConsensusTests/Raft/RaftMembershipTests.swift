@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Raft's membership")
 struct RaftMembershipTests {
-    /// A leader of voters 0, 1 and 2 among five nodes; its entry without content, at 1, is committed.
+    /// A leader of voters 0, 1 and 2 among five nodes, with its no-op at index 1 committed.
     private func leader() -> SteppedServer {
         var options = RaftOptions()
         options.voters = 3
@@ -17,7 +17,7 @@ struct RaftMembershipTests {
         return server
     }
 
-    /// The same with learner 3, by entry 2, which has caught up.
+    /// The same leader after entry 2 has added learner 3, which has caught up.
     private func leaderWithLearner() -> SteppedServer {
         var server = leader()
         server.ask(.addLearner(NodeID(3)))
@@ -37,7 +37,7 @@ struct RaftMembershipTests {
     }
 
     @Test(
-        "a node that isn't in the cluster is sent nothing, a learner is sent the log, and its word counts for nothing")
+        "a non-member receives nothing, and a learner receives the log but doesn't count")
     func learner() {
         var leader = leader()
         #expect(leader.sent(to: 3).isEmpty)
@@ -52,13 +52,13 @@ struct RaftMembershipTests {
         #expect(leader.node.configurations.latest.learners == [NodeID(3)])
     }
 
-    @Test("while two configurations overlap, a majority of each must hold what is committed")
+    @Test("a joint configuration commits only with both majorities")
     func joint() {
         var leader = leaderWithLearner()
         leader.ask(.setVoters([NodeID(0), NodeID(3)]))
         #expect(leader.node.configurations.latest.isJoint)
         leader.persist()
-        // 0 and 1 are a majority of the old voters, but 0 alone is none of the new.
+        // Servers 0 and 1 are a majority of the old voters but not of the new ones.
         leader.match(3, from: 1)
         #expect(leader.node.replica.commitIndex == LogIndex(2))
         leader.match(3, from: 3)
@@ -71,7 +71,7 @@ struct RaftMembershipTests {
         #expect(leader.replies == [.done])
     }
 
-    @Test("whoever has left is told so by the log, and then no more")
+    @Test("a removed server receives its removal and nothing afterwards")
     func departing() {
         var leader = leaderWithLearner()
         leader.ask(.remove(NodeID(2)))
@@ -88,7 +88,7 @@ struct RaftMembershipTests {
     }
 
     @Test(
-        "a leader that is removed leads until the new configuration is committed, and then lets another begin at once")
+        "a removed leader hands over once the new configuration is committed")
     func removedLeader() {
         var leader = leader()
         leader.ask(.remove(NodeID(0)))
@@ -110,7 +110,7 @@ struct RaftMembershipTests {
         #expect(leader.node.role == .follower)
     }
 
-    @Test("one change at a time, and none before an entry of the own term is committed")
+    @Test("one change at a time, and none before an entry of the current term is committed")
     func oneAtATime() {
         var options = RaftOptions()
         options.voters = 3
@@ -126,7 +126,7 @@ struct RaftMembershipTests {
     }
 
     @Test(
-        "what makes no sense is refused with the reason",
+        "an invalid change is rejected with a reason",
         arguments: [
             (RaftAdministration.addLearner(NodeID(9)), "there is no node 9"),
             (.addLearner(NodeID(1)), "node 1 is in the cluster already"),
@@ -154,7 +154,7 @@ struct RaftMembershipTests {
         #expect(voters(leader) == [0, 1, 2, 3])
     }
 
-    @Test("a configuration that is truncated away gives way to the one before it")
+    @Test("truncating a configuration restores the previous one")
     func truncation() {
         var follower = SteppedServer(1, of: 5, options: leader().node.options)
         let changed = RaftConfiguration(voters: [Voter(NodeID(0)), Voter(NodeID(1))], learners: [NodeID(3)])
@@ -179,7 +179,7 @@ struct RaftMembershipTests {
         #expect(restarted.node.configurations.latest == leader.node.configurations.latest)
     }
 
-    @Test("a server without a vote doesn't campaign, and sends nobody to a leader that has fallen silent")
+    @Test("a non-voter doesn't campaign or redirect clients to a silent leader")
     func silent() {
         var outsider = SteppedServer(4, of: 5, options: leader().node.options)
         outsider.receive(.appendEntries(AppendEntries(term: 1, after: 0, of: 0, [])), from: 0)
@@ -199,7 +199,7 @@ struct RaftMembershipTests {
         leader.match(2, from: 2)
         leader.persist()
         #expect(voters(leader) == [1, 2])
-        // Nobody else has the entry that ends the overlap when it starts again.
+        // When it restarts, no other server has the C_new entry.
         let log = leader.node.replica.log
         var server = SteppedServer(
             0, of: 5, options: leader.node.options, term: 1, records: Array(log.records[log.head...]), incarnation: 2)
@@ -230,7 +230,7 @@ struct RaftMembershipTests {
         }
     }
 
-    @Test("a learner that hears nothing asks everyone, and a leader in whose configuration it isn't tells it so")
+    @Test("an isolated learner contacts all servers, and the leader informs it of its removal")
     func forgottenLearner() {
         var leader = leaderWithLearner()
         let log = leader.node.replica.log
@@ -243,7 +243,7 @@ struct RaftMembershipTests {
         leader.ask(.remove(NodeID(3)))
         leader.persist()
         leader.match(3, from: 1)
-        // Its farewell was lost, and so is what a leader without memory of it knows.
+        // The leader has stopped replicating to the learner, which missed its removal.
         leader.match(3, from: 3)
         leader.heartbeat(answeredBy: [1, 2], match: 3)
         #expect(leader.appends(to: 3).isEmpty)
@@ -252,7 +252,7 @@ struct RaftMembershipTests {
         #expect(!leader.appends(to: 3).isEmpty)
     }
 
-    @Test("whom the voters that a server knows don't answer, it asks everyone: they may have left")
+    @Test("a candidate whose voters don't answer retries with all servers")
     func oldConfiguration() {
         var voter = SteppedServer(0, of: 5, options: leader().node.options)
         voter.wait(2 * SteppedServer.election)
@@ -270,7 +270,7 @@ struct RaftReplacementTests {
         .voteResponse(VoteResponse(term: Term(1), isGranted: true, isPreVote: false, disk: DiskNumber(disk)))
     }
 
-    @Test("its vote doesn't count")
+    @Test("a wiped server's vote doesn't count")
     func vote() {
         var options = RaftOptions()
         options.hasPreVote = false
@@ -286,7 +286,7 @@ struct RaftReplacementTests {
         #expect(candidate.node.role == .leader)
     }
 
-    @Test("it keeps in mind that it is another, and neither campaigns nor knows who votes")
+    @Test("a wiped server persists its new disk number and knows no voters")
     func disk() throws {
         let server = SteppedServer(1, incarnation: 4, isReplacement: true)
         #expect(server.node.configurations.latest.voters.isEmpty)
@@ -300,7 +300,7 @@ struct RaftReplacementTests {
         #expect(restarted.configurations.latest.voters.isEmpty)
     }
 
-    @Test("what it acknowledges counts once its new disk is admitted, by both majorities, which it is by itself")
+    @Test("a wiped server counts again after it is automatically readmitted by joint consensus")
     func admission() {
         var leader = SteppedServer()
         leader.elect()

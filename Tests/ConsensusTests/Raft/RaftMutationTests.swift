@@ -102,7 +102,7 @@ struct RaftMutationTests {
         old.nanoseconds = sentAt + SteppedServer.election * 8 / 10
         old.match(1, from: 1)
 
-        // Its promise over, it elects server 2, which commits a write with it.
+        // Its lease promise has expired, so it elects server 2, which commits a write with it.
         follower.nanoseconds = sentAt + SteppedServer.election
         let term = old.node.currentTerm.rawValue
         follower.receive(ask(term + 1, last: 1, of: 1), from: 2)
@@ -139,7 +139,7 @@ struct RaftMutationTests {
     }
 
     @Test(
-        "a vote against a promise elects a second leader while the first one's lease runs: a stale read",
+        "without vote stickiness, a second leader can be elected during the first one's lease",
         arguments: [nil, RaftMutation.voteWithoutStickiness])
     func stickiness(mutation: RaftMutation?) throws {
         var options = options(mutation)
@@ -164,7 +164,7 @@ struct RaftMutationTests {
     }
 
     @Test(
-        "while configurations overlap, a majority of one of them commits what the other can lose",
+        "a joint configuration with only one majority commits entries that can be lost",
         arguments: [nil, RaftMutation.jointOneMajority])
     func joint(mutation: RaftMutation?) {
         var options = options(mutation)

@@ -154,7 +154,7 @@ struct RaftReadTests {
         #expect(leader.replies.isEmpty)
     }
 
-    @Test("a deposed leader sends away reads that wait for a write, and still answers the write")
+    @Test("a deposed leader refuses reads that wait for a write, but still answers the write")
     func deposedWithOwnWrite() {
         var leader = leader(.readIndex)
         leader.match(1, from: 1)
@@ -167,7 +167,7 @@ struct RaftReadTests {
         #expect(leader.replies == [.done])
     }
 
-    @Test("a deposed leader sends waiting reads to its successor")
+    @Test("a deposed leader refuses waiting reads and redirects new ones")
     func deposed() {
         var leader = leader(.readIndex)
         leader.match(1, from: 1)

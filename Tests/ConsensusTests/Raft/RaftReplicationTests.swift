@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Raft replication")
 struct RaftReplicationTests {
-    @Test("a turn's requests leave in one AppendEntries for each follower, and a turn's entries get one answer")
+    @Test("each pass sends one AppendEntries per follower and one acknowledgement")
     func batching() throws {
         var leader = SteppedServer()
         leader.elect()
@@ -33,7 +33,7 @@ struct RaftReplicationTests {
         #expect(acknowledgements.first?.after == follower.effects.lastTicket)
     }
 
-    @Test("up to a window of AppendEntries are under way, each continuing the last")
+    @Test("up to a window of AppendEntries are in flight, each continuing the last")
     func pipelining() {
         var options = RaftOptions()
         options.window = 3
@@ -63,7 +63,7 @@ struct RaftReplicationTests {
         #expect(leader.replies == [.done])
     }
 
-    @Test("with parallel=off nothing leaves before it is durable here")
+    @Test("with parallel=off the leader sends only durable entries")
     func serialWrite() {
         var options = RaftOptions()
         options.isParallel = false
@@ -109,7 +109,7 @@ struct RaftReplicationTests {
         #expect(leader.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("a follower refuses entries that its log doesn't lead up to, and says by whole terms where to look")
+    @Test("a follower rejects mismatched entries with a hint for backtracking by term")
     func conflictHints() throws {
         var follower = SteppedServer(1, term: 3, log: [1, 1, 2, 2, 2])
         follower.receive(.appendEntries(AppendEntries(term: 4, after: 9, of: 4, [4])), from: 0)
@@ -192,7 +192,7 @@ struct RaftReplicationTests {
     }
 
     @Test(
-        "a deposed leader answers a command that its successor commits, and refuses one only once another has its place"
+        "a deposed leader answers commands that its successor commits and redirects overwritten ones"
     )
     func uncertainOutcome() {
         var leader = SteppedServer()
@@ -211,7 +211,7 @@ struct RaftReplicationTests {
         #expect(leader.replies == [.refused(.redirect(NodeID(2)))])
     }
 
-    @Test("an overwritten command that comes back by a later leader gets its answer")
+    @Test("an overwritten command is answered if a later leader restores it")
     func resurrected() {
         var leader = SteppedServer()
         leader.elect()
@@ -227,7 +227,7 @@ struct RaftReplicationTests {
         #expect(leader.replies == [.integer(1)])
     }
 
-    @Test("who isn't leader says who is; who has too much under way refuses")
+    @Test("a follower redirects to the leader, and an overloaded leader refuses requests")
     func refusals() {
         var follower = SteppedServer(1)
         follower.request(.put(key: "k", value: "v"))

@@ -20,7 +20,7 @@ struct RaftRequestTests {
     }
 
     @Test(
-        "every administrative command is read, in either case, and written as it is read",
+        "administrative commands are parsed case-insensitively and encoded again",
         arguments: [
             (["RAFT.ADD-LEARNER", "3"], RaftAdministration.addLearner(NodeID(3))),
             (["raft.promote", "3"], .promote(NodeID(3))), (["Raft.Remove", "0"], .remove(NodeID(0))),
@@ -49,7 +49,7 @@ struct RaftRequestTests {
     }
 
     @Test(
-        "nonsense is refused with what would be right",
+        "a malformed command is rejected with a helpful error",
         arguments: [
             (["RAFT.REMOVE"], "wrong number of arguments: RAFT.REMOVE node"),
             (["RAFT.VOTERS"], "wrong number of arguments: RAFT.VOTERS node ..."),

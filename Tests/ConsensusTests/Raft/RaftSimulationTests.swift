@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Raft in the simulator")
 struct RaftSimulationTests {
-    @Test("it is safe and lives while an operator changes voters, learners and leaders all the time")
+    @Test("Raft is safe and live under constant membership changes and leadership transfers")
     func operated() throws {
         var options = SimulationOptions.chaos(for: OperatedRaft.self)
         options.variant = try Variant(parsing: "raft[voters=3,operator-ms=20]").options

@@ -14,8 +14,10 @@ struct RaftSnapshotTests {
         return options
     }
 
-    /// A leader of three that has applied `count` commands and taken a snapshot on the way, with the most pieces of it that
-    /// it has written in a turn. Server 2 answers nothing, or once at the beginning.
+    /// Returns a leader that has applied `count` commands and taken a snapshot, and its maximum snapshot writes per
+    /// pass.
+    ///
+    /// Server 2 never answers, or only once at the start.
     private func compactedLeader(_ count: UInt64, hasHeardOfBoth: Bool = false) -> (SteppedServer, chunks: Int) {
         var leader = SteppedServer(options: options)
         var chunks = 0
@@ -41,7 +43,7 @@ struct RaftSnapshotTests {
         return (mark, Bytes(data))
     }
 
-    @Test("a snapshot is written a chunk at a time and the log before it is given up, but for a tail")
+    @Test("a snapshot is written in chunks, and all but a tail of the covered log is discarded")
     func compaction() throws {
         let (leader, chunks) = compactedLeader(200)
         let (mark, data) = try snapshot(of: leader)
@@ -54,7 +56,7 @@ struct RaftSnapshotTests {
     }
 
     @Test(
-        "a follower to which everything under way is lost is told of the snapshot once its next entry is compacted away"
+        "a follower whose pipeline was lost is offered the snapshot once its next entry is compacted"
     )
     func lostPipeline() {
         var (leader, _) = compactedLeader(200, hasHeardOfBoth: true)
@@ -86,7 +88,7 @@ struct RaftSnapshotTests {
         #expect(restarted.replica.machine.digest == leader.node.replica.machine.digest)
     }
 
-    @Test("a log that a snapshot has overtaken is removed at the start", arguments: [false, true])
+    @Test("a log superseded by a snapshot is removed on start", arguments: [false, true])
     func overtakenLog(isConflicting: Bool) throws {
         let (mark, data) = try snapshot(of: compactedLeader(200).0)
         let last = isConflicting ? mark.index.rawValue + 3 : mark.index.rawValue - 3
@@ -119,7 +121,7 @@ struct RaftSnapshotTests {
         let mark = try snapshot(of: leader).mark
         var follower = SteppedServer(2, options: options, term: 1, log: [1, 1])
         var parts = 0
-        /// What the leader sends in its step, its snapshot being read for it.
+        /// The leader's messages to server 2, including those that follow its snapshot reads.
         func sending(_ leader: inout SteppedServer) -> [RaftMessage] {
             var messages = leader.sent(to: 2).map(\.message)
             while !leader.reads.isEmpty {
@@ -171,7 +173,7 @@ struct RaftSnapshotTests {
     }
 
     @Test(
-        "a part that makes no sense, or has no configuration, is dropped without harm",
+        "a snapshot part that is malformed or lacks a configuration is dropped",
         arguments: [[1, 0, 0, 0, 99, 1], [0, 0, 0, 0]] as [[UInt8]])
     func senselessPart(data: [UInt8]) {
         var follower = SteppedServer(1)

@@ -38,13 +38,13 @@ enum RaftSubject {
         (.leaseFromReply, lateAcknowledgements, ["linearizable"]),
     ]
 
-    /// These take a coincidence so rare that only a schedule written out by hand shows them (``RaftMutationTests``), or
-    /// clients that pipeline (``PipelineSimulationTests``).
+    /// Faults that need a hand-written schedule
+    /// (``RaftMutationTests``) or pipelining clients (``PipelineSimulationTests``).
     private static let byHand: [RaftMutation] = [.voteWithoutStickiness, .jointOneMajority, .readOvertakesWrite]
 
     private static let harsh = Ordeal.harsh(OperatedRaft.self, "raft", seeds: 1...2) { $0.variesBySeed = false }
 
-    /// The paper's elections, one upon the other, and voters that crash for a moment between two candidates of a term.
+    /// Back-to-back elections without pre-vote, with voters that crash briefly between two candidates of a term.
     private static let duels = Ordeal(
         "duels", OperatedRaft.self, "raft[check-quorum=off,pre-vote=off,election-ms=20]", seeds: 1...2
     ) { options, rates in
@@ -86,7 +86,7 @@ enum RaftSubject {
         rates[.partition] = .every(40, lasting: 5...60)
     }
 
-    /// The leadership passes on all the time, and one server after the other hears everything late.
+    /// Constant leadership transfers, while each server in turn receives all messages late.
     private static let handovers = Ordeal(
         "handovers", OperatedRaft.self, "raft[reads=lease,operator-ms=20,election-ms=100]", seeds: 1...2
     ) { options, _ in
@@ -94,7 +94,7 @@ enum RaftSubject {
         options.faults = .script(.everythingLate)
     }
 
-    /// One leader after the other hears its acknowledgements late, and is then heard no more.
+    /// Each leader in turn receives its acknowledgements late and is then cut off.
     private static let lateAcknowledgements = Ordeal(
         "late acknowledgements", OperatedRaft.self, "raft[reads=lease,check-quorum=off,election-ms=100]", seeds: 3...4
     ) { options, _ in
@@ -104,7 +104,7 @@ enum RaftSubject {
 }
 
 extension [ScheduledFault] {
-    /// One of three servers after the other hears everything late.
+    /// Delays the incoming messages of each of three servers in turn.
     fileprivate static var everythingLate: [ScheduledFault] {
         (0..<9).flatMap { round in
             let (begin, late) = (UInt64.milliseconds(150) * UInt64(round), UInt32(round % 3))
@@ -116,8 +116,9 @@ extension [ScheduledFault] {
         }
     }
 
-    /// One of three servers after the other hears the others late, and is then heard no more: by the time a leader knows
-    /// that it has lost its followers they have another.
+    /// Delays each server's incoming messages in turn, then drops its outgoing ones.
+    ///
+    /// The followers elect a new leader before the old one notices.
     fileprivate static var lateAcknowledgements: [ScheduledFault] {
         (0..<3).flatMap { (leader: UInt32) in
             let begin = UInt64.milliseconds(600) * UInt64(leader)

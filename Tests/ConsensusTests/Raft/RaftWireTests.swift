@@ -39,7 +39,7 @@ struct RaftWireTests {
         voters: [Voter(NodeID(0)), Voter(NodeID(2), DiskNumber(7))], outgoing: [Voter(NodeID(0)), Voter(NodeID(2))],
         learners: [NodeID(4)])
 
-    @Test("numbers near the end of their type, lengths without their bytes and falling terms are refused")
+    @Test("out-of-range numbers, oversized counts and decreasing terms are rejected")
     func oversized() {
         var counts = RaftWireTests.messages[2].encoded().array
         counts.replaceSubrange(41..<45, with: [255, 255, 255, 255])
@@ -54,7 +54,7 @@ struct RaftWireTests {
         #expect(throws: WireError.self) { try NoPeerMessage(decoding: Bytes([1])) }
     }
 
-    @Test("an entry that should be a configuration and isn't is refused, on the wire and on the disk")
+    @Test("a malformed configuration entry is rejected on the wire and on disk")
     func notAConfiguration() {
         let record = LogRecord(
             index: LogIndex(1), tag: 1, kind: EntryKind.configuration.rawValue, payload: Bytes([1, 2, 3]))
@@ -66,7 +66,7 @@ struct RaftWireTests {
         #expect(SteppedServer(1, term: 1, records: [record]).node.replica.isHalted)
     }
 
-    @Test("random and damaged bytes are refused or understood, and a server survives what is understood")
+    @Test("random and corrupted messages are rejected or handled without a crash")
     func random() {
         var server = SteppedServer(1, term: 3, log: [1, 2, 3])
         var leader = SteppedServer(term: 3, log: [1, 2, 3])

@@ -13,7 +13,7 @@ typealias SteppedServer = Stepped<Server>
 extension Stepped<Server> {
     static var election: UInt64 { RaftOptions().electionTimeout }
 
-    /// A started server with this on its disk.
+    /// A started server with the given durable state.
     init(
         _ id: UInt32 = 0, of count: UInt32 = 3, options: RaftOptions = RaftOptions(), term: UInt64 = 0,
         vote: UInt32? = nil, log: [UInt64] = [], records: [LogRecord]? = nil, incarnation: UInt64 = 1,
@@ -34,7 +34,7 @@ extension Stepped<Server> {
             payload: KeyValueRequest(.put(key: key, value: value)).payload)
     }
 
-    /// Leads its next term with the vote of server 1, pre-vote included; the entry without content is durable.
+    /// Wins the next term with server 1's pre-vote and vote, and persists the no-op.
     mutating func elect() {
         wait(2 * Self.election)
         turn(.timer(RaftTimer.election))

@@ -49,7 +49,7 @@ struct ABDReplicaTests {
     }
 
     @Test(
-        "agreement in memory isn't agreement: a read in one phase writes back what isn't durable",
+        "a one-phase read writes back a value that isn't durable on a quorum",
         arguments: [true, false])
     func onePhase(isDurable: Bool) throws {
         var replica = SteppedReplica(reads: .writeBackUnlessAgreed)
@@ -82,7 +82,7 @@ struct ABDReplicaTests {
         }
     }
 
-    @Test("what isn't answered is sent again, to those who haven't")
+    @Test("a round is resent only to replicas that haven't answered")
     func resends() throws {
         var replica = SteppedReplica()
         replica.request(.put(key: "k", value: "v"))
@@ -158,7 +158,7 @@ struct ABDReplacementTests {
     }
 
     @Test(
-        "what a replica acknowledged before it lost its disk no longer counts",
+        "a replica's acknowledgements no longer count after it loses its disk",
         arguments: [nil, RegisterFault.forgetReplacement])
     func forgets(mutation: RegisterFault?) throws {
         var replica = SteppedReplica(fault: mutation)

@@ -21,12 +21,12 @@ extension Stepped where Node == RegisterReplica {
         }
     }
 
-    /// The round of the query sent to replica 1 in the last turn.
+    /// The round of the query sent to replica 1 in the last pass.
     var query: UInt64? {
         sent(to: 1).lazy.compactMap { if case .query(let round, _) = $0.message { round } else { nil } }.first
     }
 
-    /// The entries, and their round, sent to replica 1 in the last turn.
+    /// The entries, and their round, sent to replica 1 in the last pass.
     var storing: (round: UInt64, items: RegisterItems)? {
         sent(to: 1).lazy.compactMap {
             if case .store(let round, let items) = $0.message { (round, items) } else { nil }
@@ -34,7 +34,7 @@ extension Stepped where Node == RegisterReplica {
         .first
     }
 
-    /// What replica 0 was told of lost disks with the answers to its queries in the last turn.
+    /// The crash vectors in the last pass's replies to replica 0.
     var answers: [Replacements] {
         sent(to: 0).compactMap { if case .answer(_, let replacements, _) = $0.message { replacements } else { nil } }
     }

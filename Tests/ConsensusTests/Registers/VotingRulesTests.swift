@@ -7,7 +7,7 @@ import Testing
 @Suite("Votes and tags")
 struct VotingRulesTests {
     @Test(
-        "as many representatives may be lost as leave the votes to read and to write, whichever they are",
+        "the tolerated number of failures always leaves a read and a write quorum",
         arguments: [
             ("voting", 3, 1), ("voting", 5, 2), ("voting", 1, 0), ("voting[weights=3/1/1]", 3, 0),
             ("voting[weights=2/2/1/1/1,r=4,w=4]", 5, 1), ("voting[r=1,w=3]", 3, 0),
@@ -26,7 +26,7 @@ struct VotingRulesTests {
         #expect(writeFour.read == 2)
     }
 
-    @Test("quorums that need not meet are refused with the rule that they break")
+    @Test("quorums that needn't intersect are rejected with the violated rule")
     func rules() {
         #expect(throws: VoteAssignment.Misfit.readMissesWrite(read: 1, write: 2, total: 3)) {
             try VoteAssignment(votes: [1, 1, 1], read: 1, write: 2)
@@ -64,7 +64,7 @@ struct VotingRulesTests {
         #expect(tags[3].incarnation == 3 && tags[3].counter == 1)
     }
 
-    @Test("messages that are cut short or altered are refused, not believed")
+    @Test("truncated messages and unknown tags are rejected")
     func wire() throws {
         var replica = SteppedReplica()
         replica.request(.put(key: "key", value: "value"))

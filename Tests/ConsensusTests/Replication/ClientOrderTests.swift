@@ -15,7 +15,7 @@ struct ClientOrderTests {
         return reads
     }
 
-    @Test("a read is taken out behind the write that it waits for, though a later read was kept before it")
+    @Test("a read is released after its write, even if a later read was queued first")
     func late() {
         var order = ClientOrder<String>()
         order.note(write: 10, of: connection)
@@ -42,7 +42,7 @@ struct ClientOrderTests {
         #expect(taken == ["a"])
     }
 
-    @Test("one operation on a key is under way for a connection; the others follow in order, or not at all")
+    @Test("a connection's operations on a key run one at a time, in order, unless abandoned")
     func keys() {
         var order = KeyOrder<Int>()
         let key = KeyLane(connection: connection, keyHash: 5)

@@ -54,7 +54,7 @@ struct LeaseLock: StateMachine {
         return notices
     }
 
-    /// Who holds it.
+    /// Returns the current holder.
     func query(_ payload: Bytes) -> LeaseLockAnswer { holder == .none ? .queued : .held(by: holder) }
 
     struct Snapshot: StateSnapshot {

@@ -5,7 +5,7 @@ import Verification
 
 @testable import Consensus
 
-/// Raft under the lock: each user waits until it has held the lock once.
+/// The lease lock replicated by Raft; each user waits until it has held the lock once.
 struct LeaseLockSystem: ClusterSystem {
     typealias Node = Raft<LeaseLock>
     typealias ProvidedService = LeaseLockService
@@ -72,7 +72,7 @@ enum LeaseLockService: Service {
     }
 }
 
-/// Asks for the lock, in a session of its own for each turn, and then who holds it until it is that session.
+/// Requests the lock in a new session per turn, then polls until that session holds it.
 struct LeaseLockClient: ProtocolClient, Sendable {
     typealias Node = Raft<LeaseLock>
     typealias Operation = LeaseLockService.Turn
@@ -139,7 +139,7 @@ struct LeaseLockClient: ProtocolClient, Sendable {
         effects.complete(turns.remove(at: place).operation, .answered(session))
     }
 
-    /// The next server is asked from the beginning: it may be that the lock never heard of a session that waits.
+    /// Switches servers and requests the lock again, since the earlier requests may have been lost.
     private mutating func leave(_ lost: NodeID) {
         for place in turns.indices { turns[place].isQueued = false }
         guard server == lost, let place = members.firstIndex(of: lost) else { return }

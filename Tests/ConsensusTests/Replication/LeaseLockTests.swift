@@ -29,7 +29,7 @@ struct LeaseLockTests {
         cluster.settle(0, 1, 2)
     }
 
-    /// Lets time pass at a leader that serves nobody.
+    /// Advances time at an idle leader.
     private func wait(_ milliseconds: UInt64, at node: Int, in cluster: inout Cluster) {
         for _ in 0..<milliseconds / 5 {
             cluster[node].wait(.milliseconds(5))
@@ -41,7 +41,7 @@ struct LeaseLockTests {
     private func notices(_ cluster: Cluster) -> [[ConnectionID]] { cluster.nodes.map { $0.notices.map(\.connection) } }
 
     @Test(
-        "a lease ends though the cluster is idle, not before its time, and the next in line is told where it is connected"
+        "a lease expires on time in an idle cluster, and the next waiter is notified by its node"
     )
     func deadline() {
         var cluster = cluster()
@@ -63,7 +63,7 @@ struct LeaseLockTests {
         #expect(cluster[0].node.replica.log.lastIndex == last, "without a deadline an idle cluster stays silent")
     }
 
-    @Test("a session is told by the node that its last request came to, whichever leads, and by none once it is gone")
+    @Test("a session is notified by the node of its last request, and not after it disconnects")
     func connections() {
         var cluster = cluster()
         for session in 1...4 as ClosedRange<UInt64> { lock(session, at: 0, in: &cluster) }

@@ -14,7 +14,7 @@ struct ReplicaSnapshotsTests {
         ReplicaSnapshots(dueBytes: 4_096, chunkBytes: 1 << 20, patience: .seconds(1))
     }
 
-    @Test("a peer's snapshot that becomes durable together with the own one takes its place")
+    @Test("a fetched snapshot supersedes a local one that becomes durable with it")
     func both() {
         var machine = KeyValueStore()
         _ = machine.apply(KeyValueRequest(.put(key: "k", value: "v")).payload, at: LogIndex(1))

@@ -84,7 +84,7 @@ struct SessionAgeTests {
         #expect(server.ask(increment, in: session) == .refused(.sessionExpired))
     }
 
-    @Test("is counted once where several nodes propose")
+    @Test("is counted once if several nodes propose")
     func shared() {
         var (one, other) = (SharedTick(), SharedTick())
         func now(_ seconds: UInt64) -> Now { Now(monotonic: .seconds(seconds), wall: 0) }

@@ -14,11 +14,11 @@ struct Stepped<Node: ProtocolNode> {
     }
 
     var node: Node
-    /// What the last turn wanted done.
+    /// The effects of the last pass.
     var effects = Effects<Node>()
-    /// Every message since they were last taken away.
+    /// The messages that haven't been delivered or dropped yet.
     var outbox: [Outgoing] = []
-    /// Everything that it has told clients unasked.
+    /// All notices sent to clients.
     var notices: [(notice: Node.Response, connection: ConnectionID)] = []
     /// Parts of its snapshot that the node wants to read.
     var reads: [(transfer: UInt64, offset: UInt64, maximumBytes: Int)] = []
@@ -30,7 +30,7 @@ struct Stepped<Node: ProtocolNode> {
     let incarnation: UInt64
     private let make: () -> Node
 
-    /// A node, started with this on its disk.
+    /// Starts a node from the given disk.
     init(
         incarnation: UInt64 = 1, disk: SteppedDisk = SteppedDisk(), isReplacement: Bool = false,
         at nanoseconds: UInt64 = .seconds(1), skew: Int64 = 0, make: @escaping () -> Node
@@ -44,7 +44,7 @@ struct Stepped<Node: ProtocolNode> {
         turn(.start(disk.recovery(incarnation: incarnation, isReplacement: isReplacement)))
     }
 
-    /// The node after a crash, which takes what wasn't synced or the whole disk, and a restart.
+    /// The node restarted after a crash that loses its unsynced writes or its whole disk.
     func restarted(losingDisk: Bool = false) -> Stepped {
         var node = Stepped(
             incarnation: incarnation + 1, disk: losingDisk ? SteppedDisk() : disk.afterCrash,
@@ -55,7 +55,7 @@ struct Stepped<Node: ProtocolNode> {
 
     var now: Now { Now(monotonic: nanoseconds, wall: UInt64(Int64(nanoseconds) + skew)) }
 
-    /// Handles inputs as one turn, keeping all their effects and dropping those of the turn before.
+    /// Handles inputs as one pass, keeping all their effects and dropping those of the previous pass.
     mutating func turn(_ inputs: Input<Node>...) { turn(inputs) }
 
     mutating func turn(_ inputs: [Input<Node>]) {
@@ -82,10 +82,10 @@ struct Stepped<Node: ProtocolNode> {
         turn(.persisted(through: durable))
     }
 
-    /// Whether it has written what isn't durable.
+    /// Whether it has unsynced writes.
     var isUnsynced: Bool { durable < effects.lastTicket }
 
-    /// Gives the node the next part of its snapshot that it wants to read; false where it has none.
+    /// Serves the node's next snapshot read, or returns false if no snapshot is stored.
     @discardableResult
     mutating func readSnapshot() -> Bool {
         let read = reads.removeFirst()
@@ -101,7 +101,7 @@ struct Stepped<Node: ProtocolNode> {
 
     mutating func wait(_ duration: UInt64) { nanoseconds += duration }
 
-    /// What the last turn sent to a node, and after which ticket it leaves.
+    /// The last pass's messages to a node, with the tickets that they wait for.
     func sent(to peer: UInt32) -> [(message: Node.Message, after: Ticket)] {
         effects.list.compactMap { effect in
             guard case .send(let message, NodeID(peer), let ticket) = effect else { return nil }
@@ -109,25 +109,25 @@ struct Stepped<Node: ProtocolNode> {
         }
     }
 
-    /// The last message of the last turn to a node.
+    /// The last message of the last pass to a node.
     func said(to peer: UInt32) -> Node.Message? { sent(to: peer).last?.message }
 
-    /// The records that the last turn wrote.
+    /// The records that the last pass wrote.
     var appended: [LogRecord] {
         effects.list.compactMap { if case .append(let record) = $0 { record } else { nil } }
     }
 
-    /// The hard states that the last turn wrote.
+    /// The hard states that the last pass wrote.
     var hardStates: [Bytes] {
         effects.list.compactMap { if case .writeHardState(let state) = $0 { state } else { nil } }
     }
 
-    /// The connections that the last turn ended.
+    /// The connections that the last pass ended.
     var disconnected: [ConnectionID] {
         effects.list.compactMap { if case .disconnect(let connection) = $0 { connection } else { nil } }
     }
 
-    /// Why the last turn halted the node.
+    /// Why the last pass halted the node.
     var halts: [String] {
         effects.list.compactMap { if case .halt(let reason) = $0 { reason } else { nil } }
     }
@@ -144,7 +144,7 @@ extension Stepped where Node.Request == KeyValueRequest {
 }
 
 extension Stepped where Node.Response == KeyValueResponse {
-    /// The last turn's answers to clients.
+    /// The last pass's answers to clients.
     var replies: [KeyValueResponse] {
         effects.list.compactMap { if case .reply(let response, _, _) = $0 { response } else { nil } }
     }

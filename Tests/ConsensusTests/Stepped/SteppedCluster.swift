@@ -2,7 +2,7 @@ import ProtocolKit
 
 @testable import Consensus
 
-/// Several nodes driven by hand: what is under way between them arrives when a test says so.
+/// Several nodes driven by hand, with message delivery controlled by the test.
 struct SteppedCluster<Node: ProtocolNode> {
     var nodes: [Stepped<Node>]
 
@@ -13,7 +13,7 @@ struct SteppedCluster<Node: ProtocolNode> {
         set { nodes[node] = newValue }
     }
 
-    /// Lets everything become durable at some nodes, and everything between them arrive, until they are quiet.
+    /// Syncs the given nodes and delivers their messages until they are idle.
     mutating func settle(_ among: Int...) {
         var isQuiet = false
         while !isQuiet {
@@ -38,13 +38,13 @@ struct SteppedCluster<Node: ProtocolNode> {
         nodes[peer].receive(message, from: UInt32(node))
     }
 
-    /// Loses all that is under way from a node, and to it.
+    /// Drops all messages in flight from and to a node.
     mutating func lose(_ node: Int) {
         nodes[node].outbox.removeAll()
         for other in nodes.indices { nodes[other].outbox.removeAll { $0.peer == NodeID(UInt32(node)) } }
     }
 
-    /// Crashes and restarts a node: what it hadn't synced and what was under way from and to it is lost.
+    /// Crashes and restarts a node, losing its unsynced writes and its messages in flight.
     mutating func crash(_ node: Int, losingDisk: Bool = false) {
         lose(node)
         nodes[node] = nodes[node].restarted(losingDisk: losingDisk)
@@ -58,7 +58,7 @@ struct SteppedCluster<Node: ProtocolNode> {
         return nodes[node].outbox.remove(at: place).message
     }
 
-    /// What is wrong after one of the nodes took a step.
+    /// Checks an invariant after a node's step.
     func check<Property: Invariant>(_ property: inout Property, changed: Int) -> String?
     where Property.Node == Node {
         property.check(nodes.map { $0.node }, changed: changed)

@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-/// What a node driven by hand has written, and how much of it was synced.
+/// The disk of a node driven by hand, with separate written and synced contents.
 struct SteppedDisk {
     struct Content {
         var hardState: Bytes?
@@ -9,12 +9,11 @@ struct SteppedDisk {
         var snapshot: (mark: SnapshotMark, data: [UInt8])?
     }
 
-    /// What is written, and what of it is durable.
     private(set) var written = Content()
     private(set) var synced = Content()
     private var begun: (mark: SnapshotMark, data: [UInt8])?
 
-    /// A disk with this on it, durably.
+    /// Creates a disk with the given durable contents.
     init(log: [LogRecord] = [], hardState: Bytes? = nil, snapshot: (mark: SnapshotMark, data: Bytes)? = nil) {
         written = Content(hardState: hardState, log: log, snapshot: snapshot.map { ($0.mark, $0.data.array) })
         sync()
@@ -23,7 +22,7 @@ struct SteppedDisk {
     /// Everything written so far is durable.
     mutating func sync() { synced = written }
 
-    /// What a crash leaves.
+    /// The disk without its unsynced writes.
     var afterCrash: SteppedDisk {
         var disk = SteppedDisk()
         disk.written = synced

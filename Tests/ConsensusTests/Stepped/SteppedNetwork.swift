@@ -2,8 +2,10 @@ import ProtocolKit
 
 @testable import Consensus
 
-/// Several nodes driven by hand, with time, disks and a network. Messages wait until a test delivers or loses them. What a
-/// node writes is durable at the end of its turn, unless its disk is slow.
+/// Several nodes driven by hand, with time, disks and a network.
+///
+/// Messages wait until a test delivers or drops them. Writes become durable at the end of each pass, unless the disk is
+/// slow.
 final class SteppedNetwork<Node: ProtocolNode> {
     /// A message on its way.
     struct Envelope {
@@ -13,7 +15,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
     }
 
     private var members: [Stepped<Node>?]
-    /// What each node finds on its disk when it starts.
+    /// The disk that each node starts from.
     var disks: [SteppedDisk]
     /// The messages on their way.
     var network: [Envelope] = []
@@ -38,9 +40,9 @@ final class SteppedNetwork<Node: ProtocolNode> {
     /// Creates a node that hasn't started yet.
     let make: (NodeID) -> Node
 
-    /// So many nodes, all of them down.
+    /// Creates `count` nodes that are all down.
     ///
-    /// - Parameter tellsLinks: whether nodes are told which others they can reach; what is sent to others is lost then.
+    /// - Parameter tellsLinks: whether to report link changes to nodes and drop messages on links that are down.
     init(_ count: Int, tellsLinks: Bool = false, make: @escaping (_ id: NodeID, _ members: [NodeID]) -> Node) {
         let ids = (0..<UInt32(count)).map(NodeID.init)
         self.make = { make($0, ids) }
@@ -76,7 +78,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
         for other in members.indices where tellsLinks && isLinked(id, other) { tellLink(id, other) }
     }
 
-    /// Stops a node. What isn't synced is lost, and so is what is on its way from and to it.
+    /// Stops a node, losing its unsynced writes and its messages in flight.
     func kill(_ id: Int) {
         guard let member = members[id] else { return }
         disks[id] = member.disk.afterCrash
@@ -97,7 +99,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
         }
     }
 
-    /// Handles inputs as one turn.
+    /// Handles inputs as one pass.
     func step(_ id: Int, _ inputs: Input<Node>...) {
         guard members[id] != nil else { return }
         setClock(id)
@@ -118,7 +120,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
         members[id]!.skew = skew[id]
     }
 
-    /// Does what a turn has asked for.
+    /// Executes the effects of a pass.
     private func endPass(_ id: Int) {
         for effect in members[id]!.effects.list {
             switch effect {
@@ -137,7 +139,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
         if !slowDisks.contains(id) { sync(id) }
     }
 
-    /// Sends what needn't wait for the disk any more.
+    /// Sends the replies and messages whose tickets are durable.
     private func sendDurable(_ id: Int) {
         let durable = members[id]!.durable
         for reply in unsentReplies[id] where reply.ticket <= durable { replies.append((reply.token, reply.response)) }
@@ -171,7 +173,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
         }
     }
 
-    /// Delivers everything on its way, and what comes of it, but for what is lost.
+    /// Delivers messages until none are left, dropping those that match `isLost`.
     func settle(losing isLost: (Envelope) -> Bool = { _ in false }) {
         var deliveries = 0
         while !network.isEmpty {
@@ -195,7 +197,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
         return network
     }
 
-    /// Lets time pass, firing what comes due, and delivers what comes of it.
+    /// Advances time, firing timers and delivering the resulting messages.
     func wait(_ duration: UInt64, losing isLost: (Envelope) -> Bool = { _ in false }) {
         let end = nanoseconds + duration
         while let due = nextTimer, due.time <= end {
@@ -228,7 +230,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
     /// A connection to a node.
     private func connection(_ number: UInt64, to id: Int) -> ConnectionID { ConnectionID(UInt64(id) << 32 | number) }
 
-    /// Sends a request on a connection to a node, a new one where none is named; the answer comes with the messages.
+    /// Sends a request on the given or a new connection, without delivering any messages.
     @discardableResult
     func ask(_ request: Node.Request, at id: Int, on number: UInt64? = nil) -> RequestToken {
         let connection = connection(number ?? 1_000_000 + UInt64(sequences.count), to: id)

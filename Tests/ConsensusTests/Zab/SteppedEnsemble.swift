@@ -16,7 +16,7 @@ extension SteppedNetwork<ZabServer> {
 
     var options: ZabOptions { make(NodeID(0)).options }
 
-    /// Puts this on a server's disk before it starts.
+    /// Sets a server's durable state before it starts.
     func prepare(_ id: Int, accepted: UInt32, current: UInt32, history: [Zxid]) {
         let state = ZabHardState(
             acceptedEpoch: Epoch(accepted), acceptedFrom: nil, currentEpoch: Epoch(current), isReplacement: false)
@@ -48,7 +48,7 @@ extension SteppedNetwork<ZabServer> {
         return log.records[log.head...].map { Zxid($0.tag) }
     }
 
-    /// A request on a connection of a server; it waits for the turn's end only.
+    /// Sends a request to a server without delivering any messages.
     func request(_ command: KeyValueCommand, at id: Int, on connection: UInt64 = 1, after zxid: Zxid? = .zero) {
         ask(OrderedRequest(KeyValueRequest(command), after: zxid), at: id, on: connection)
     }

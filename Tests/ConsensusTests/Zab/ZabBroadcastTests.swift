@@ -47,7 +47,7 @@ struct ZabBroadcastTests {
         #expect(ensemble.answers(at: 2) == [.ordered(.done, .z(1, 1))])
     }
 
-    @Test("transactions of clients everywhere are delivered everywhere in one order, and each client has its own")
+    @Test("all servers deliver transactions in one order that respects each client's order")
     func order() {
         let ensemble = established()
         for number in 0..<20 {
@@ -98,7 +98,7 @@ struct ZabBroadcastTests {
         #expect(ensemble.nodes[0]?.replica.lastApplied == LogIndex(2))
     }
 
-    @Test("what a leader proposed and no quorum has is gone when another leads without it")
+    @Test("a proposal without a quorum is dropped when a leader without it takes over")
     func overruled() {
         let ensemble = established()
         ensemble.request(.put(key: "a", value: "old"), at: 2)
@@ -114,7 +114,7 @@ struct ZabBroadcastTests {
         #expect(ensemble.isEnded(at: 2) && ensemble.answers(at: 2).isEmpty)
     }
 
-    @Test("with batch=1 each request leaves at once, otherwise those of a turn leave together")
+    @Test("batch=1 sends each request at once, and larger batches combine a pass's requests")
     func batches() {
         for (batch, messages) in [(1, 3), (1_024, 1)] {
             let ensemble = established { $0.batchEntries = batch }

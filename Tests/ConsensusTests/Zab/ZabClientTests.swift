@@ -36,7 +36,7 @@ struct ZabClientTests {
         #expect(ensemble.answers(at: 0) == [.plain(.done), .plain(.value("1"))])
     }
 
-    @Test("a server refuses a client that has seen a later state, reads and writes, and says how far it is")
+    @Test("a server rejects a client that has seen a later state and reports its own zxid")
     func ahead() {
         let ensemble = established()
         ensemble.request(.put(key: "a", value: "1"), at: 2)
@@ -53,7 +53,7 @@ struct ZabClientTests {
         #expect(ensemble.answers(at: 0, on: 3) == [.ordered(.value("1"), .z(1, 1))])
     }
 
-    @Test("a local read asks nobody")
+    @Test("a local read sends no messages")
     func localRead() {
         let ensemble = established()
         let count = ensemble.sent.count
@@ -98,7 +98,7 @@ struct ZabClientTests {
         #expect(ensemble.answers(at: server).contains(.ordered(.value("1"), .z(1, 1))))
     }
 
-    @Test("a leader that was overtaken can't answer a read with sync, though a local one it still would")
+    @Test("a superseded leader still answers local reads but not reads with sync")
     func overtaken() {
         for reads in ZabReads.allCases {
             let ensemble = established { $0.reads = reads }
@@ -137,7 +137,7 @@ struct ZabClientTests {
         #expect(ensemble.answers(at: 0) == [.ordered(.absent, .zero)])
     }
 
-    @Test("writes whose fate isn't known end their connection, and nothing more comes on it")
+    @Test("a write with an unknown outcome closes its connection, whose later requests are ignored")
     func unknownFate() {
         let ensemble = established()
         ensemble.request(.put(key: "a", value: "1"), at: 0, on: 1)

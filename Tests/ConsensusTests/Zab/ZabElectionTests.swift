@@ -21,7 +21,7 @@ struct ZabElectionTests {
         #expect(ensemble.nodes.allSatisfy { $0?.phase == .broadcast && $0?.currentEpoch == Epoch(1) })
     }
 
-    @Test("the later epoch of the history wins over more transactions, and these over the number")
+    @Test("elections compare history epoch, then last zxid, then process number")
     func latest() {
         #expect(established([(2, 2, .run(2, 1...1)), (2, 1, .run(1, 1...9)), (2, 1, .run(1, 1...9))]).leader == 0)
         #expect(established([(1, 1, .run(1, 1...2)), (1, 1, .run(1, 1...3)), (1, 1, .run(1, 1...2))]).leader == 1)
@@ -37,7 +37,7 @@ struct ZabElectionTests {
         #expect(ensemble.history(0) == .run(1, 1...2))
     }
 
-    @Test("a process that comes late follows the leader that there is")
+    @Test("a process that starts late follows the existing leader")
     func late() {
         let ensemble = SteppedEnsemble()
         ensemble.establish([0, 1])
@@ -49,7 +49,7 @@ struct ZabElectionTests {
         #expect(ensemble.isServing(2) && ensemble.nodes[2]?.currentEpoch == Epoch(1))
     }
 
-    @Test("a leader without a quorum gives up, and what it couldn't commit it doesn't answer")
+    @Test("a leader without a quorum steps down and doesn't answer uncommitted writes")
     func alone() {
         let ensemble = SteppedEnsemble()
         ensemble.establish()
@@ -87,7 +87,7 @@ struct ZabElectionTests {
         #expect(ensemble.leader == 1)
     }
 
-    @Test("notifications that are lost are told again")
+    @Test("lost notifications are resent")
     func lossy() {
         let ensemble = SteppedEnsemble()
         ensemble.start(0, 1, 2)
@@ -121,7 +121,7 @@ struct ZabElectionTests {
         #expect(accepted())
     }
 
-    @Test("no process accepts an epoch behind one that it has accepted, and its leader gives way")
+    @Test("a follower with a later accepted epoch forces the leader to start a new one")
     func noEarlierEpoch() {
         let ensemble = SteppedEnsemble()
         ensemble.establish([0, 2])
@@ -195,7 +195,7 @@ struct ZabElectionTests {
         #expect(ensemble.answers(at: 2, on: 9) == [.ordered(.done, .z(1, 2))])
     }
 
-    @Test("until then it makes no quorum")
+    @Test("a process whose disk was replaced doesn't count towards a quorum until it is readmitted")
     func replacedUncounted() {
         let ensemble = SteppedEnsemble()
         ensemble.establish()

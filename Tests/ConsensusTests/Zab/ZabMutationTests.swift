@@ -77,7 +77,7 @@ struct ZabMutationTests {
     }
 
     @Test(
-        "a client that comes to a server which is behind what it has seen goes back in time",
+        "a client sees an older state if a lagging server serves it",
         arguments: [nil, ZabMutation.serveClientAhead])
     func serveClientAhead(mutation: ZabMutation?) {
         let ensemble = ensemble(mutation)

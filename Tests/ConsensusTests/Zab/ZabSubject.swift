@@ -34,7 +34,7 @@ enum ZabSubject {
         (.syncWithoutQuorum, lateAcknowledgements, ["linearizable"]),
     ]
 
-    /// Elections that follow one upon the other, and proposals one by one, so that a leader can fail between any two.
+    /// Back-to-back elections and single proposals, so that a leader can fail between any two.
     private static let interrupted = Ordeal(
         "interrupted", ZabSystem.self, "zab[election-ms=20,batch=1,pipeline=1]", seeds: 2...3
     ) { options, rates in
@@ -53,7 +53,7 @@ enum ZabSubject {
         options.disk.maximumSyncNanoseconds = .milliseconds(40)
     }
 
-    /// Crashes that leave nothing of what isn't synced, often in the middle of a synchronisation.
+    /// Crashes that lose all unsynced writes, often during synchronisation.
     private static let unsynced = Ordeal("unsynced", ZabSystem.self, "zab[election-ms=20]", seeds: 3...4) {
         options, rates in
         options.operations = 100
@@ -74,7 +74,7 @@ enum ZabSubject {
         options.thinkNanoseconds = .milliseconds(5)
     }
 
-    /// One leader after the other hears its acknowledgements late, and is then heard no more.
+    /// Each leader in turn receives its acknowledgements late and is then cut off.
     private static let lateAcknowledgements = Ordeal(
         "late acknowledgements", ZabSystem.self, "zab[reads=sync]", seeds: 1...2
     ) { options, _ in
@@ -84,8 +84,9 @@ enum ZabSubject {
 }
 
 extension [ScheduledFault] {
-    /// One leader after the other hears the others late, and is then heard later still, its connections whole: by the time
-    /// it knows that it has lost its followers they have another.
+    /// Delays each leader's incoming messages in turn, then its outgoing ones, without breaking connections.
+    ///
+    /// The followers elect a new leader before the old one notices.
     fileprivate static var lateAcknowledgements: [ScheduledFault] {
         ([2, 1, 2] as [UInt32]).enumerated().flatMap { round, leader in
             let others = (0..<3).filter { $0 != leader }.map(NodeID.init)

@@ -20,7 +20,7 @@ struct ZabSynchronisationTests {
         }
     }
 
-    @Test("DIFF: a follower that lacks the end of the leader's history is told what it lacks")
+    @Test("DIFF: a lagging follower receives its missing transactions")
     func diff() {
         let ensemble = SteppedEnsemble()
         ensemble.prepare(0, accepted: 1, current: 1, history: .run(1, 1...3))
@@ -41,7 +41,7 @@ struct ZabSynchronisationTests {
         #expect(ensemble.nodes.allSatisfy { $0?.replica.lastApplied == LogIndex(5) })
     }
 
-    @Test("TRUNC: what the leader's history doesn't have goes, from the disk too")
+    @Test("TRUNC: transactions that the leader lacks are removed from memory and disk")
     func truncation() {
         let ensemble = SteppedEnsemble()
         ensemble.prepare(0, accepted: 1, current: 1, history: .run(1, 1...6))
@@ -59,7 +59,7 @@ struct ZabSynchronisationTests {
     }
 
     @Test(
-        "a follower in line whose late word made the leader begin again says where its history ends, and removes nothing"
+        "a synchronised follower answers a repeated TRUNC with its history's end and removes nothing"
     )
     func lateWord() throws {
         let ensemble = SteppedEnsemble()
@@ -77,7 +77,7 @@ struct ZabSynchronisationTests {
         #expect(ensemble.history(0) == before)
     }
 
-    /// Server 0 is away while so much is written that the others give up the history before their snapshots.
+    /// An ensemble that has compacted its history while server 0 was down.
     private func snapshotted(writes: Int = 200) -> SteppedEnsemble {
         var options = ZabOptions()
         options.replica.snapshotBytes = 1_024
@@ -92,7 +92,7 @@ struct ZabSynchronisationTests {
         return ensemble
     }
 
-    @Test("SNAP: a follower whose next transaction is given up gets a snapshot in parts, and goes on from it")
+    @Test("SNAP: a follower whose next transaction is discarded fetches a snapshot and continues from it")
     func snapshot() throws {
         let ensemble = snapshotted()
         #expect(try #require(ensemble.nodes[2]).replica.log.baseIndex > .zero)
@@ -112,7 +112,7 @@ struct ZabSynchronisationTests {
         #expect(ensemble.answers(at: 0).last == .ordered(.value("another"), .z(1, 201)))
     }
 
-    @Test("a process recovers from its snapshot and the history behind it, and has the same state when it follows")
+    @Test("a process recovers the same state from its snapshot and the later history")
     func recovery() throws {
         let ensemble = snapshotted(writes: 150)
         let before = try #require(ensemble.nodes[1])
@@ -128,7 +128,7 @@ struct ZabSynchronisationTests {
         #expect(ensemble.nodes[1]?.replica.machine.digest == before.replica.machine.digest)
     }
 
-    @Test("a snapshot that can't be read stops the process; so does a hard state")
+    @Test("a corrupt snapshot or hard state halts the process")
     func damaged() {
         let mark = SnapshotMark(index: LogIndex(3), tag: Zxid.z(1, 3).rawValue)
         for recovery in [
@@ -193,7 +193,7 @@ struct ZabSynchronisationTests {
         #expect(ensemble.history(0) == .run(1, 1...2) + .run(2, 1...2))
     }
 
-    @Test("what was committed survives a crash of all, and what wasn't durable anywhere doesn't")
+    @Test("committed writes survive a crash of all servers, and unsynced writes don't")
     func blackout() {
         let ensemble = SteppedEnsemble()
         ensemble.establish()

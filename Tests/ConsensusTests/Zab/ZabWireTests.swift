@@ -47,7 +47,7 @@ struct ZabWireTests {
                 transactions: ContiguousArray(transactions)))
     }
 
-    @Test("identifiers that fall, repeat or are of a later epoch than the message's are refused")
+    @Test("decreasing, repeated and future-epoch zxids are rejected")
     func order() {
         for zxids in [[Zxid.z(1, 2)], [.z(1, 3), .z(1, 3)], [.z(4, 2), .z(4, 1)], [.z(5, 1)]] {
             #expect(throws: WireError.invalid(what: "order of identifiers")) {
@@ -62,7 +62,7 @@ struct ZabWireTests {
         }
     }
 
-    @Test("epochs, indices and counts near the end of their type are refused before anything is made of them")
+    @Test("out-of-range epochs, indices and counts are rejected")
     func oversized() {
         let late = Bond(session: 1, epoch: Epoch(1 << 23))
         #expect(throws: WireError.self) { try ZabMessage(decoding: ZabMessage.newEpoch(late).encoded()) }
@@ -73,7 +73,7 @@ struct ZabWireTests {
         #expect(throws: WireError.self) { try ZabMessage(decoding: Bytes(bytes)) }
     }
 
-    @Test("random and damaged bytes are refused or understood, and processes survive what is understood")
+    @Test("random and corrupted messages are rejected or handled without a crash")
     func random() {
         func established() -> SteppedEnsemble {
             let ensemble = SteppedEnsemble()
@@ -83,7 +83,7 @@ struct ZabWireTests {
             return ensemble
         }
         var ensemble = established()
-        // Messages of the ensemble's own bonds reach further than those of others.
+        // Messages with the ensemble's real bonds exercise more code.
         forEachDamaged(Self.messages + ensemble.sent.map(\.message)) { message, random in
             if random.below(64) == 0 { ensemble = established() }
             ensemble.step(random.below(3), .message(message, from: NodeID(UInt32(random.below(4)))))
@@ -103,7 +103,7 @@ struct ZabWireTests {
         return try OrderedRequest(command)
     }
 
-    @Test("AFTER is read in either case and written as it is read; a command without it is plain")
+    @Test("AFTER is optional, case-insensitive and round-trips")
     func after() throws {
         for (words, zxid) in [
             (["AFTER", "0", "GET", "k"], Zxid.zero), (["after", "12", "SET", "k", "v"], Zxid(12)),
@@ -123,7 +123,7 @@ struct ZabWireTests {
         #expect(try parse(["GET", "k"]).lastSeen == nil)
     }
 
-    @Test("nonsense behind AFTER is refused with what would be right")
+    @Test("malformed arguments to AFTER are rejected with a helpful error")
     func nonsense() throws {
         #expect(throws: CommandError.wrongArguments(usage: "AFTER zxid command ...")) { try parse(["AFTER", "1"]) }
         for number in ["-1", "x", "9223372036854775808"] {

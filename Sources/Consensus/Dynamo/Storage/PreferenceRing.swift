@@ -36,7 +36,7 @@ struct PreferenceRing: Sendable {
     }
 
     init(members: [NodeID], replicas wanted: Int) {
-        precondition(!members.isEmpty && members.count <= 63, "between 1 and 63 nodes are told apart in 64 bits")
+        precondition(!members.isEmpty && members.count <= 63, "a ring supports 1 to 63 nodes")
         nodes = members.count
         replicas = min(max(1, wanted), members.count)
         // The lowest bits of a token are its node's position: 56 bits are enough to put them in order.

@@ -38,7 +38,7 @@ extension PValue: WireCodable {
 struct AcceptedSlots: ReplicaLog {
     /// The values; no-ops where nothing was accepted.
     @usableFromInline var values = EntryLog()
-    /// The ballot in which each was accepted last; zero where nothing was.
+    /// The ballot in which each was accepted last; zero if nothing was.
     @usableFromInline var ballots = Fifo<Ballot>()
     /// Counts writes to existing slots, so that observers can detect changes before the end.
     @usableFromInline var rewrites = UInt64(0)
@@ -60,7 +60,7 @@ struct AcceptedSlots: ReplicaLog {
     @inlinable
     subscript(slot: LogIndex) -> LogRecord { values[slot] }
 
-    /// The ballot in which a slot's value was accepted; zero where there is none or it is discarded.
+    /// The ballot in which a slot's value was accepted; zero if there is none or it is discarded.
     @inlinable
     func ballot(at slot: LogIndex) -> Ballot {
         guard slot > baseIndex, slot <= lastIndex else { return .zero }

@@ -113,7 +113,7 @@ where Node.Request == OrderedRequest<KeyValueRequest>, Node.Response == OrderedR
 
     private static var patience: Int { 10 }
 
-    /// The operations under way.
+    /// The operations in progress.
     public var requests: RequestTable<KeyValueRequest>
     /// Consecutive refusals by the current server; a few are tolerated so that the client stays through an election.
     private var refusals = 0

@@ -13,7 +13,7 @@ public enum OrderedResponse<Content: ClientResponse>: ClientResponse {
     /// The client should try another node.
     case behind(Zxid)
 
-    /// An answer with its identifier where one was asked for; a refusal has none.
+    /// An answer with its identifier if one was asked for; a refusal has none.
     @inlinable
     public init(_ content: Content, at zxid: Zxid?) {
         if let zxid, content.refusal == nil { self = .ordered(content, zxid) } else { self = .plain(content) }
