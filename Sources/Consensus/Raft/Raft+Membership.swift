@@ -18,11 +18,6 @@ struct Peer: Sendable {
     @usableFromInline var isDeparting = false
     var catchUp = CatchUp()
 
-    init(id: NodeID, progress: Progress) {
-        self.id = id
-        self.progress = progress
-    }
-
     /// Whether the leader replicates to it.
     @inlinable
     var isFollowing: Bool { isMember || isDeparting }

@@ -18,12 +18,10 @@ struct DynamoClientTests {
             number: Int = 0, nodes: Int = 5, _ conflicts: DynamoConflicts = .lastWriterWins,
             routing: DynamoRouting = .client
         ) {
-            var options = DynamoOptions()
-            options.conflicts = conflicts
             let members = (0..<UInt32(nodes)).map(NodeID.init)
             client = DynamoClient(
                 number: number, members: members, preferred: members[number % nodes], timeoutNanoseconds: Self.timeout,
-                options: options, routing: routing)
+                options: DynamoOptions.with { $0.conflicts = conflicts }, routing: routing)
             ring = PreferenceRing(members: members, replicas: 3)
         }
 

@@ -13,9 +13,7 @@ struct DynamoMutationTests {
         "without per-key ordering, a read sees a later write of its connection",
         arguments: [nil, DynamoFault.readOvertakesWrite])
     func readOvertakesWrite(mutation: DynamoFault?) {
-        var options = DynamoOptions()
-        options.fault = mutation
-        let cluster = DynamoCluster(options: options)
+        let cluster = DynamoCluster(options: DynamoOptions.with { $0.fault = mutation })
         let tokens = (0..<2 as Range<UInt64>).map { RequestToken(connection: ConnectionID(99), sequence: $0) }
         cluster.step(0, .request(.read("k"), tokens[0]))
         cluster.step(0, .request(.set("k", "v"), tokens[1]))

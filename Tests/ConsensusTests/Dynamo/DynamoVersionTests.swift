@@ -148,18 +148,10 @@ struct DynamoVersionTests {
         let ordered = [
             version(1, 9, 9, 9), version(2, 0, 9, 9), version(2, 1, 1, 9), version(2, 1, 2, 1), version(2, 1, 2, 2),
         ]
-        #expect(ordered.shuffled(seed: 5).sorted() == ordered)
+        #expect(ordered.reversed().sorted() == ordered)
         var cell = Cell.register(ordered[2], "a")
         #expect(cell.merge(.register(ordered[1], "b")) == Cell.Merge(tookOver: false, otherIsStale: true))
         #expect(cell.merge(.register(ordered[3], nil)) == Cell.Merge(tookOver: true, otherIsStale: false))
         #expect(cell.isTombstone)
-    }
-}
-
-extension Array {
-    fileprivate func shuffled(seed: UInt64) -> [Element] {
-        var (random, copy) = (SeededGenerator(seed: seed), self)
-        random.shuffle(&copy)
-        return copy
     }
 }

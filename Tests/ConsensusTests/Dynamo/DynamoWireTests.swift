@@ -51,9 +51,7 @@ struct DynamoWireTests {
     @Test("random and corrupted messages are rejected or handled without a crash")
     func random() {
         for conflicts in DynamoConflicts.allCases {
-            var options = DynamoOptions()
-            options.conflicts = conflicts
-            let cluster = DynamoCluster(5, options: options)
+            let cluster = DynamoCluster(5, options: DynamoOptions.with { $0.conflicts = conflicts })
             forEachDamaged(Self.messages) { message, random in
                 cluster.step(random.below(5), .message(message, from: NodeID(UInt32(random.below(7)))))
                 if cluster.network.count > 50 { cluster.network.removeAll() }
@@ -83,9 +81,7 @@ struct DynamoWireTests {
 
     @Test("a forged context is refused and changes nothing")
     func foreignContext() {
-        var options = DynamoOptions()
-        options.conflicts = .versionVectors
-        let cluster = DynamoCluster(3, options: options)
+        let cluster = DynamoCluster(3, options: DynamoOptions.with { $0.conflicts = .versionVectors })
         let forged = DynamoRequest(.put, key: "k", value: "v", context: "not a context")
         #expect(cluster.call(forged, at: 0)?.refusal != nil)
         var vector = VersionVector()

@@ -1,4 +1,6 @@
 import ByteCoding
+import ProtocolKit
+import RESP
 import Testing
 import Workload
 
@@ -35,4 +37,21 @@ func forEachDamaged<Message: WireCodable>(
         take(message, &random)
     }
     #expect(understood > rounds / 12)
+}
+
+/// Checks that decoding rejects the named part of a message.
+func expectInvalid<Message: WireCodable>(_ message: Message, what: StaticString) {
+    #expect(throws: WireError.invalid(what: what)) { try Message(decoding: message.encoded()) }
+}
+
+/// Parses a request from the words of a RESP command.
+func parseRequest<Request: ClientRequest>(_ words: [String]) throws -> Request {
+    var writer = ByteWriter()
+    writer.writeArrayHeader(words.count)
+    for word in words { writer.writeBulk(Bytes(word)) }
+    let parser = RESPCommandParser()
+    guard case .command(let command, _) = try parser.parse(writer.readable) else {
+        throw CommandError.unknownCommand("nothing")
+    }
+    return try Request(command)
 }

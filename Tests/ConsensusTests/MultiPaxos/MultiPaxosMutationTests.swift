@@ -8,11 +8,7 @@ import Testing
 /// Exposes planted faults with hand-written schedules, which the correct protocol passes.
 @Suite("Multi-Paxos's planted faults")
 struct MultiPaxosMutationTests {
-    private func options(_ mutation: MultiPaxosMutation?) -> MultiPaxosOptions {
-        var options = MultiPaxosOptions()
-        options.mutation = mutation
-        return options
-    }
+    private func options(_ mutation: MultiPaxosMutation?) -> MultiPaxosOptions { .with { $0.mutation = mutation } }
 
     @Test(
         "counting an acceptance from an earlier ballot lets two values be chosen",
@@ -112,11 +108,7 @@ struct MultiPaxosMutationTests {
         cluster.elect(0, by: 1)
         #expect(cluster[0].node.role == .leader)
         cluster[0].request(.put(key: "k", value: "new"))
-        for _ in 0..<20 {
-            cluster.settle(0, 1)
-            cluster.wait(cluster[0].node.options.heartbeatInterval)
-            cluster[0].turn(.timer(MultiPaxosTimer.heartbeat))
-        }
+        cluster.runHeartbeats(20, among: [0, 1])
         #expect(cluster[0].node.replica.commitIndex == LogIndex(mutation == nil ? 3 : 0))
     }
 }

@@ -150,8 +150,7 @@ struct MultiPaxosPromiseTests {
 
     @Test("splits a large promise into parts")
     func tellsInParts() throws {
-        var options = MultiPaxosOptions()
-        options.batchValues = 1
+        let options = MultiPaxosOptions.with { $0.batchValues = 1 }
         var acceptor = Stepped(node: 0, options: options)
         for slot in 1...40 as ClosedRange<UInt64> {
             acceptor.receive(.accept(low, .command(slot, born: low)), from: 1)

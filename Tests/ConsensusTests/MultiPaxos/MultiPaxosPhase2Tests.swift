@@ -91,9 +91,7 @@ struct MultiPaxosLeaderTests {
 
     @Test("waits for its own disk first with parallel=off")
     func sequential() {
-        var options = MultiPaxosOptions()
-        options.isParallel = false
-        var leader = Stepped(leader: 0, by: 1, options: options)
+        var leader = Stepped(leader: 0, by: 1, options: MultiPaxosOptions.with { $0.isParallel = false })
         leader.request(put())
         #expect(leader.accepts(to: 1).isEmpty)
         leader.persist()
@@ -129,11 +127,7 @@ struct MultiPaxosLeaderTests {
         #expect(cluster[0].node.replica.commitIndex == LogIndex(5))
         cluster.crash(1, losingDisk: true)
         cluster[0].turn(.linkUp(NodeID(1)))
-        for _ in 0..<3 {
-            cluster.settle(0, 1, 2)
-            cluster.wait(options.heartbeatInterval)
-            cluster[0].turn(.timer(MultiPaxosTimer.heartbeat))
-        }
+        cluster.runHeartbeats(3, among: [0, 1, 2])
         cluster.settle(0, 1, 2)
         #expect(cluster[1].node.replica.lastApplied == LogIndex(5))
         #expect(cluster[1].node.replica.machine.digest == cluster[0].node.replica.machine.digest)
@@ -155,11 +149,7 @@ struct MultiPaxosLeaderTests {
         cluster.lose(2)
         cluster[2] = cluster[2].restarted()
         cluster[0].turn(.linkUp(NodeID(2)))
-        for _ in 0..<6 {
-            cluster.settle(0, 1, 2)
-            cluster.wait(options.heartbeatInterval)
-            cluster[0].turn(.timer(MultiPaxosTimer.heartbeat))
-        }
+        cluster.runHeartbeats(6, among: [0, 1, 2])
         cluster.settle(0, 1, 2)
         #expect(cluster[2].node.replica.lastApplied == cluster[0].node.replica.lastApplied)
         #expect(cluster[2].node.replica.machine.digest == cluster[0].node.replica.machine.digest)

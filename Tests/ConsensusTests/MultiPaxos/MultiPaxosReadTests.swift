@@ -8,11 +8,7 @@ import Testing
 struct MultiPaxosReadTests {
     private let ballot = Ballot.round(1, of: 0)
 
-    private func options(_ reads: LogReads) -> MultiPaxosOptions {
-        var options = MultiPaxosOptions()
-        options.reads = reads
-        return options
-    }
+    private func options(_ reads: LogReads) -> MultiPaxosOptions { .with { $0.reads = reads } }
 
     /// The latest round sent to node 1 in the last pass.
     private func round(_ leader: Stepped<MultiPaxosServer>) throws -> UInt64 {

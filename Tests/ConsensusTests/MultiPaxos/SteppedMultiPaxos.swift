@@ -57,6 +57,15 @@ extension SteppedCluster where Node == MultiPaxosServer {
         for node in nodes.indices { nodes[node].wait(duration) }
     }
 
+    /// Repeatedly settles the given nodes and then fires node 0's heartbeat timer.
+    mutating func runHeartbeats(_ count: Int, among members: [Int]) {
+        for _ in 0..<count {
+            settle(among: members)
+            wait(nodes[0].node.options.heartbeatInterval)
+            nodes[0].turn(.timer(MultiPaxosTimer.heartbeat))
+        }
+    }
+
     /// Lets a candidate's election timeout expire and collects the voters' promises.
     mutating func elect(_ candidate: Int, by voters: Int...) {
         let timeout = nodes[candidate].node.options.electionTimeout

@@ -93,12 +93,9 @@ struct BurstClient<Node: ProtocolNode>: ProtocolClient, Sendable {
     }
 
     private static func request(_ words: [String]) -> Node.Request {
-        var writer = ByteWriter()
-        writer.writeArrayHeader(words.count)
-        for word in words { writer.writeBulk(Bytes(word)) }
-        guard case .command(let command, _)? = try? RESPCommandParser().parse(writer.readable),
-            let request = try? Node.Request(command)
-        else { preconditionFailure("\(words) is no command of \(Node.self)") }
+        guard let request: Node.Request = try? parseRequest(words) else {
+            preconditionFailure("\(words) is not a command of \(Node.self)")
+        }
         return request
     }
 

@@ -12,9 +12,7 @@ struct PaxosMutationTests {
         "counting an acceptance from an earlier ballot lets two values be chosen",
         arguments: [nil, PaxosFault.countOtherBallot])
     func countOtherBallot(mutation: PaxosFault?) {
-        var options = PaxosOptions()
-        options.fault = mutation
-        var cluster = SteppedCluster<PaxosServer>(5, options: options)
+        var cluster = SteppedCluster<PaxosServer>(5, options: PaxosOptions.with { $0.fault = mutation })
 
         // Ballot 1.0 has "A" accepted by nodes 0 and 1; node 1's answer is on its way.
         cluster[0].request(.put(key: "k", value: "A"))

@@ -29,13 +29,9 @@ struct PaxosWireTests {
             bytes.replaceSubrange(1..<9, with: Array(repeating: 255, count: 8))
             #expect(throws: WireError.self) { try PaxosMessage(decoding: Bytes(bytes)) }
         }
-        #expect(throws: WireError.invalid(what: "slot of a promise")) {
-            try PaxosMessage(decoding: PaxosMessage.promise(4, Ballot(4, 0), Self.value).encoded())
-        }
+        expectInvalid(PaxosMessage.promise(4, Ballot(4, 0), Self.value), what: "slot of a promise")
         let gap = PaxosMessage.decisions(after: .zero, .nothing, [Self.value, Self.value])
-        #expect(throws: WireError.invalid(what: "order of decisions")) {
-            try PaxosMessage(decoding: gap.encoded())
-        }
+        expectInvalid(gap, what: "order of decisions")
     }
 
     @Test("a malformed decree is rejected")

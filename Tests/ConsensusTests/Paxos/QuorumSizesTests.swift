@@ -41,9 +41,7 @@ struct QuorumSizesTests {
 
     @Test("a value is chosen by a phase-2 quorum of two of five, after a phase 1 of four")
     func flexiblePaxos() {
-        var options = PaxosOptions()
-        options.quorums.phase2 = 2
-        var proposer = Stepped(0, of: 5, options: options)
+        var proposer = Stepped(0, of: 5, options: PaxosOptions.with { $0.quorums.phase2 = 2 })
         proposer.request(.put(key: "k", value: "v"))
         proposer.persist()
         for peer in [UInt32(1), 2] { proposer.receive(.promise(1, Ballot(1, 0)), from: peer) }

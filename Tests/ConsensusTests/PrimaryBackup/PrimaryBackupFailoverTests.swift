@@ -125,10 +125,7 @@ struct PrimaryBackupFailoverTests {
     @Test("a view isn't smaller than a majority: a node outside the last one is brought up to date first")
     func catchesUpFirst() {
         var node = Stepped(1, promised: 3, view: Stepped.view(3, 2, 0, 1), log: [3, 3])
-        node.loseHope()
-        node.promise(from: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1), promised: 3)
-        node.persist()
-        node.promise(from: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1))
+        node.elect(by: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1), promised: 3)
         #expect(node.node.role == .primary)
         #expect(node.node.proposed == nil)
         node.match(2, from: 2)
@@ -139,13 +136,9 @@ struct PrimaryBackupFailoverTests {
 
     @Test("with copies=one the primary goes on alone at once")
     func alone() {
-        var options = PrimaryBackupOptions()
-        options.copies = .one
+        let options = PrimaryBackupOptions.with { $0.copies = .one }
         var node = Stepped(1, options: options, promised: 3, view: Stepped.view(3, 2, 0, 1), log: [3, 3])
-        node.loseHope()
-        node.promise(from: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1), promised: 3)
-        node.persist()
-        node.promise(from: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1))
+        node.elect(by: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1), promised: 3)
         #expect(node.proposals(to: 2) == [Stepped.view(4, 1, 1)])
     }
 

@@ -33,39 +33,25 @@ struct PrimaryBackupMutationTests {
         #expect(outcome.description.hasPrefix("violated: linearizable"), "\(outcome)")
     }
 
-    private func options(_ mutation: PrimaryBackupMutation?) -> PrimaryBackupOptions {
-        var options = PrimaryBackupOptions()
-        options.mutation = mutation
-        return options
-    }
+    private func options(_ mutation: PrimaryBackupMutation?) -> PrimaryBackupOptions { .with { $0.mutation = mutation } }
 
     @Test(
         "a backup that accepts updates from an old epoch loses committed entries",
         arguments: [nil, PrimaryBackupMutation.noViewCheck])
     func noViewCheck(mutation: PrimaryBackupMutation?) {
         // Node 0 was primary of epoch 3 with all; node 1 has become primary of epoch 4, with node 2's promise.
-        var old = SteppedBackup(options: options(mutation))
-        old.takeOffice()
-        old.match(1, from: 1)
-        old.request(.put(key: "k", value: "old"))
-        old.persist()
         let view = SteppedBackup.view(4, 1, 1, 2)
         var backup = SteppedBackup(2, options: options(mutation), promised: 4, view: view, log: [3, 4])
         var committed = CommittedIsHeldByMembers()
         var later = SteppedBackup(1, options: options(mutation), promised: 3, log: [3])
-        later.loseHope()
-        later.promise(from: 2, end: (3, 1), promised: 3)
-        later.persist()
-        later.promise(from: 2, end: (3, 1))
+        later.elect(by: 2, end: (3, 1), promised: 3)
         later.persist()
         later.receive(.viewAcceptance(later.node.accepted.number), from: 2)
         later.match(2, from: 2)
         #expect(later.node.replica.commitIndex == LogIndex(2))
         #expect(committed.check([nil, later.node, backup.node], changed: 1) == nil)
 
-        for update in old.node.replica.log.records.isEmpty ? [] : [Update(epoch: 3, after: 1, of: 3, [3])] {
-            backup.receive(.update(update), from: 0)
-        }
+        backup.receive(.update(Update(epoch: 3, after: 1, of: 3, [3])), from: 0)
         let wrong = committed.check([nil, later.node, backup.node], changed: 2)
         #expect((wrong != nil) == (mutation != nil))
     }
@@ -76,9 +62,7 @@ struct PrimaryBackupMutationTests {
     func lease(mutation: PrimaryBackupMutation?) throws {
         var options = options(mutation)
         options.reads = .lease
-        var old = SteppedBackup(options: options)
-        old.takeOffice()
-        old.match(1, from: 1)
+        var old = SteppedBackup.established(options: options)
         old.heartbeat()
         let sentAt = old.nanoseconds
         let heartbeat = try #require(old.updates(to: 1).last)

@@ -10,9 +10,7 @@ struct PrimaryBackupReadTests {
 
     @Test("a read waits for a round that began after it came and that a majority has answered")
     func round() {
-        var node = Stepped()
-        node.takeOffice()
-        node.match(1, from: 1)
+        var node = SteppedBackup.established()
         let former = node.node.replica.reads.round
         node.request(.get(key: "k"))
         #expect(node.replies.isEmpty)
@@ -27,10 +25,7 @@ struct PrimaryBackupReadTests {
     @Test("a new primary serves no reads until it has applied its predecessors' writes")
     func caughtUp() {
         var node = Stepped(log: [1, 1])
-        node.loseHope()
-        node.promise(from: 1, end: (1, 2))
-        node.persist()
-        node.promise(from: 1, end: (1, 2))
+        node.elect(by: 1, end: (1, 2))
         node.persist()
         node.receive(.viewAcceptance(node.node.accepted.number), from: 1)
         node.request(.get(key: "k"))
@@ -43,11 +38,8 @@ struct PrimaryBackupReadTests {
 
     @Test("under a lease a read is answered at once; the lease ends a tenth before the shortest timeout")
     func lease() {
-        var options = PrimaryBackupOptions()
-        options.reads = .lease
-        var node = Stepped(options: options)
-        node.takeOffice()
-        node.match(1, from: 1)
+        let options = PrimaryBackupOptions.with { $0.reads = .lease }
+        var node = SteppedBackup.established(options: options)
         node.heartbeat()
         let sentAt = node.nanoseconds
         node.wait(.milliseconds(20))
@@ -64,16 +56,10 @@ struct PrimaryBackupReadTests {
         "an asynchronous primary applies a write before the read ahead of it is confirmed, and the read doesn't show it"
     )
     func beforeLaterWrite() {
-        var options = PrimaryBackupOptions()
-        options.mode = .asynchronous
-        var node = Stepped(options: options)
-        node.takeOffice()
-        node.match(1, from: 1)
-        func request(_ command: KeyValueCommand, _ sequence: UInt64) -> Input<BackupNode> {
-            .request(KeyValueRequest(command), RequestToken(connection: ConnectionID(1), sequence: sequence))
-        }
+        var node = SteppedBackup.established(options: PrimaryBackupOptions.with { $0.mode = .asynchronous })
         node.turn(
-            request(.put(key: "k", value: "1"), 0), request(.get(key: "k"), 1), request(.put(key: "k", value: "2"), 2))
+            Stepped.request(.put(key: "k", value: "1"), 0), Stepped.request(.get(key: "k"), 1),
+            Stepped.request(.put(key: "k", value: "2"), 2))
         node.persist()
         #expect(node.replies == [.done, .done])
         node.match(1, from: 1)
@@ -82,9 +68,7 @@ struct PrimaryBackupReadTests {
 
     @Test("the rounds and matches of a node that lost its disk don't confirm a read")
     func replaced() {
-        var node = Stepped()
-        node.takeOffice()
-        node.match(1, from: 1)
+        var node = SteppedBackup.established()
         node.request(.get(key: "k"))
         node.match(1, from: 2, isEligible: false)
         #expect(node.replies.isEmpty)

@@ -19,9 +19,7 @@ struct PrimaryBackupRollbackTests {
 
     /// An active primary that has acknowledged and applied `count` unreplicated writes.
     private func primary(_ count: UInt64) -> Stepped {
-        var node = Stepped(options: options)
-        node.takeOffice()
-        node.match(1, from: 1)
+        var node = SteppedBackup.established(options: options)
         for sequence in 0..<count {
             node.request(.put(key: "k", value: Bytes("\(sequence)")), sequence)
             #expect(node.updates(to: 1).isEmpty, "what isn't durable isn't shipped")

@@ -8,12 +8,8 @@ struct PrimaryBackupViewTests {
     typealias Stepped = SteppedBackup
 
     /// An active primary whose view contains all three nodes.
-    private func primary(
-        _ options: PrimaryBackupOptions = PrimaryBackupOptions()
-    ) -> Stepped {
-        var node = Stepped(options: options)
-        node.takeOffice()
-        node.match(1, from: 1)
+    private func primary() -> Stepped {
+        var node = SteppedBackup.established()
         node.match(1, from: 2)
         node.heartbeat()
         node.receive(.viewAcceptance(node.node.accepted.number), from: 2)
@@ -63,9 +59,7 @@ struct PrimaryBackupViewTests {
 
     @Test("a node joins the view once it has caught up, and writes wait for it from the proposal on")
     func admits() {
-        var node = Stepped()
-        node.takeOffice()
-        node.match(1, from: 1)
+        var node = SteppedBackup.established()
         node.request(.put(key: "k", value: "v"))
         node.persist()
         node.match(2, from: 1)

@@ -35,9 +35,7 @@ struct PrimaryBackupWireTests {
     @Test("decreasing epochs, unknown kinds and out-of-range numbers are rejected")
     func refused() {
         let falling = PrimaryBackupMessage.update(Update(epoch: 7, after: 4, of: 2, [3, 2]))
-        #expect(throws: WireError.invalid(what: "order of epochs")) {
-            try PrimaryBackupMessage(decoding: falling.encoded())
-        }
+        expectInvalid(falling, what: "order of epochs")
         var large = Self.messages[0].encoded().array
         large.replaceSubrange(1..<9, with: Array(repeating: 255, count: 8))
         #expect(throws: WireError.self) { try PrimaryBackupMessage(decoding: Bytes(large)) }

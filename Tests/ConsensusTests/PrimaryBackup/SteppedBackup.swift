@@ -64,12 +64,27 @@ extension Stepped<BackupNode> {
                     end: LogEnd(epoch: ViewEpoch(end.epoch), index: LogIndex(end.index)))), from: from)
     }
 
+    /// A new primary whose no-op node 1 has acknowledged.
+    static func established(options: PrimaryBackupOptions = PrimaryBackupOptions()) -> SteppedBackup {
+        var primary = SteppedBackup(options: options)
+        primary.takeOffice()
+        primary.match(1, from: 1)
+        return primary
+    }
+
+    /// Times out, then receives a peer's replies to the probe and to the promise request.
+    mutating func elect(
+        by peer: UInt32, view: View? = nil, end: (epoch: UInt64, index: UInt64) = (0, 0), promised: UInt64? = nil
+    ) {
+        loseHope()
+        promise(from: peer, view: view, end: end, promised: promised)
+        persist()
+        promise(from: peer, view: view, end: end)
+    }
+
     /// Becomes primary of a durable view with node 1.
     mutating func takeOffice() {
-        loseHope()
-        promise(from: 1)
-        persist()
-        promise(from: 1)
+        elect(by: 1)
         persist()
         receive(.viewAcceptance(node.accepted.number), from: 1)
     }

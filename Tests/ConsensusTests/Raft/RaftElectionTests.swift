@@ -5,24 +5,18 @@ import Testing
 
 @Suite("Raft elections")
 struct RaftElectionTests {
-    private func request(_ term: UInt64, last: UInt64 = 0, of lastTerm: UInt64 = 0, pre: Bool = false) -> RaftMessage {
-        .requestVote(
-            RequestVote(
-                term: Term(term), lastLogIndex: LogIndex(last), lastLogTerm: Term(lastTerm), isPreVote: pre))
-    }
-
     @Test("a server votes once per term and persists the vote before sending it")
     func oneVote() throws {
         var follower = SteppedServer()
-        follower.receive(request(1), from: 1)
+        follower.receive(.voteRequest(1), from: 1)
         #expect(follower.vote(to: 1)?.isGranted == true)
         #expect(try #require(follower.sent(to: 1).first).after == follower.effects.lastTicket)
         #expect(
             try RaftHardState(decoding: #require(follower.hardStates.last))
                 == RaftHardState(term: Term(1), vote: NodeID(1)))
-        follower.receive(request(1), from: 2)
+        follower.receive(.voteRequest(1), from: 2)
         #expect(follower.vote(to: 2)?.isGranted == false)
-        follower.receive(request(1), from: 1)
+        follower.receive(.voteRequest(1), from: 1)
         #expect(follower.vote(to: 1)?.isGranted == true)
     }
 
@@ -30,9 +24,9 @@ struct RaftElectionTests {
     func votePersists() {
         var follower = SteppedServer(term: 4, vote: 2, incarnation: 2)
         follower.wait(SteppedServer.election)
-        follower.receive(request(4), from: 1)
+        follower.receive(.voteRequest(4), from: 1)
         #expect(follower.vote(to: 1)?.isGranted == false)
-        follower.receive(request(4), from: 2)
+        follower.receive(.voteRequest(4), from: 2)
         #expect(follower.vote(to: 2)?.isGranted == true)
     }
 
@@ -41,7 +35,7 @@ struct RaftElectionTests {
         arguments: [(3, 2, false), (2, 3, false), (3, 3, true), (1, 4, true), (4, 3, true)])
     func upToDate(last: UInt64, lastTerm: UInt64, isGranted: Bool) {
         var follower = SteppedServer(term: 4, log: [1, 1, 3])
-        follower.receive(request(5, last: last, of: lastTerm), from: 1)
+        follower.receive(.voteRequest(5, last: last, of: lastTerm), from: 1)
         #expect(follower.vote(to: 1)?.isGranted == isGranted)
         #expect(follower.node.currentTerm == Term(5))
     }
@@ -52,46 +46,44 @@ struct RaftElectionTests {
         follower.receive(.appendEntries(AppendEntries(term: 1, after: 0, of: 0, [])), from: 1)
         follower.wait(SteppedServer.election - 1)
         for pre in [true, false] {
-            follower.receive(request(9, pre: pre), from: 2)
+            follower.receive(.voteRequest(9, pre: pre), from: 2)
             #expect(follower.vote(to: 2) == nil)
             #expect(follower.node.currentTerm == Term(1))
         }
         follower.wait(1)
-        follower.receive(request(9), from: 2)
+        follower.receive(.voteRequest(9), from: 2)
         #expect(follower.vote(to: 2)?.isGranted == true)
 
         var restarted = SteppedServer(term: 1, incarnation: 2)
         restarted.wait(SteppedServer.election - 1)
-        restarted.receive(request(2), from: 2)
+        restarted.receive(.voteRequest(2), from: 2)
         #expect(restarted.vote(to: 2) == nil)
         restarted.wait(1)
-        restarted.receive(request(2), from: 2)
+        restarted.receive(.voteRequest(2), from: 2)
         #expect(restarted.vote(to: 2)?.isGranted == true)
     }
 
     @Test("a pre-vote changes neither the candidate's nor the voter's durable state")
     func preVote() {
         var candidate = SteppedServer(term: 3)
-        candidate.wait(2 * SteppedServer.election)
-        candidate.turn(.timer(RaftTimer.election))
+        candidate.timeOut()
         #expect(candidate.node.role == .preCandidate)
         #expect(candidate.node.currentTerm == Term(3))
         #expect(candidate.hardStates.isEmpty)
 
         var voter = SteppedServer(term: 3)
-        voter.receive(request(4, pre: true), from: 1)
+        voter.receive(.voteRequest(4, pre: true), from: 1)
         #expect(voter.vote(to: 1) == VoteResponse(term: Term(4), isGranted: true, isPreVote: true))
         #expect(voter.node.currentTerm == Term(3))
         #expect(voter.hardStates.isEmpty)
-        voter.receive(request(3, pre: true), from: 1)
+        voter.receive(.voteRequest(3, pre: true), from: 1)
         #expect(voter.vote(to: 1) == VoteResponse(term: Term(3), isGranted: false, isPreVote: true))
     }
 
     @Test("a candidate's own vote counts once it is durable")
     func ownVote() {
         var single = SteppedServer(of: 1)
-        single.wait(2 * SteppedServer.election)
-        single.turn(.timer(RaftTimer.election))
+        single.timeOut()
         #expect(single.node.role == .candidate)
         single.persist()
         #expect(single.node.role == .leader)
@@ -102,9 +94,7 @@ struct RaftElectionTests {
 
     @Test("a leader that loses its quorum for an election timeout steps down and refuses its reads")
     func checkQuorum() {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.request(.get(key: "k"))
         leader.wait(SteppedServer.election - 1)
         leader.turn(.timer(RaftTimer.heartbeat))

@@ -10,9 +10,7 @@ struct RaftHandoverTests {
         var options = RaftOptions()
         options.reads = reads
         options.mutation = mutation
-        var server = SteppedServer(options: options)
-        server.elect()
-        server.match(1, from: 1)
+        var server = SteppedServer.established(options: options)
         server.heartbeat(answeredBy: [1, 2], match: 1)
         return server
     }

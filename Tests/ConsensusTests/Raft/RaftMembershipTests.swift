@@ -9,12 +9,7 @@ import Testing
 struct RaftMembershipTests {
     /// A leader of voters 0, 1 and 2 among five nodes, with its no-op at index 1 committed.
     private func leader() -> SteppedServer {
-        var options = RaftOptions()
-        options.voters = 3
-        var server = SteppedServer(of: 5, options: options)
-        server.elect()
-        server.match(1, from: 1)
-        return server
+        SteppedServer.established(of: 5, options: RaftOptions.with { $0.voters = 3 })
     }
 
     /// The same leader after entry 2 has added learner 3, which has caught up.
@@ -81,8 +76,7 @@ struct RaftMembershipTests {
         leader.persist()
         leader.match(4, from: 1)
         leader.match(4, from: 2)
-        leader.wait(leader.node.options.heartbeatInterval)
-        leader.turn(.timer(RaftTimer.heartbeat))
+        leader.heartbeat()
         #expect(leader.appends(to: 2).isEmpty)
         #expect(!leader.appends(to: 1).isEmpty)
     }
@@ -105,16 +99,13 @@ struct RaftMembershipTests {
         #expect(leader.node.role == .follower)
         #expect(leader.sent(to: 1).contains { if case .timeoutNow = $0.message { true } else { false } })
         #expect(leader.disconnected == [ConnectionID(1)], "what becomes of the entry after it won't be known here")
-        leader.wait(10 * SteppedServer.election)
-        leader.turn(.timer(RaftTimer.election))
+        leader.timeOut(periods: 10)
         #expect(leader.node.role == .follower)
     }
 
     @Test("one change at a time, and none before an entry of the current term is committed")
     func oneAtATime() {
-        var options = RaftOptions()
-        options.voters = 3
-        var leader = SteppedServer(of: 5, options: options)
+        var leader = SteppedServer(of: 5, options: RaftOptions.with { $0.voters = 3 })
         leader.elect()
         leader.ask(.addLearner(NodeID(3)))
         #expect(refusal(leader)?.contains("under way") == true)
@@ -183,8 +174,7 @@ struct RaftMembershipTests {
     func silent() {
         var outsider = SteppedServer(4, of: 5, options: leader().node.options)
         outsider.receive(.appendEntries(AppendEntries(term: 1, after: 0, of: 0, [])), from: 0)
-        outsider.wait(3 * SteppedServer.election)
-        outsider.turn(.timer(RaftTimer.election))
+        outsider.timeOut(periods: 3)
         #expect(outsider.node.currentTerm == Term(1))
         outsider.request(.get(key: "k"))
         #expect(outsider.replies == [.refused(.noLeader)])
@@ -203,24 +193,19 @@ struct RaftMembershipTests {
         let log = leader.node.replica.log
         var server = SteppedServer(
             0, of: 5, options: leader.node.options, term: 1, records: Array(log.records[log.head...]), incarnation: 2)
-        server.wait(2 * SteppedServer.election)
-        server.turn(.timer(RaftTimer.election))
+        server.timeOut()
         #expect(server.node.role == .preCandidate)
-        for voter in [1, 2] as [UInt32] {
-            server.receive(
-                .voteResponse(VoteResponse(term: Term(2), isGranted: true, isPreVote: true)), from: voter)
-        }
+        for voter in [1, 2] as [UInt32] { server.receiveVote(in: Term(2), from: voter, isPreVote: true) }
         server.persist()
-        server.receive(.voteResponse(VoteResponse(term: Term(2), isGranted: true, isPreVote: false)), from: 1)
+        server.receiveVote(in: Term(2), from: 1)
         #expect(server.node.role == .candidate, "its own vote counts for nothing")
-        server.receive(.voteResponse(VoteResponse(term: Term(2), isGranted: true, isPreVote: false)), from: 2)
+        server.receiveVote(in: Term(2), from: 2)
         #expect(server.node.role == .leader)
         server.persist()
         server.match(4, from: 1)
         server.match(4, from: 2)
         #expect(server.node.role == .follower, "it leaves once its successors have it all")
-        server.wait(4 * SteppedServer.election)
-        server.turn(.timer(RaftTimer.election))
+        server.timeOut(periods: 4)
         #expect(server.node.role == .follower)
     }
 
@@ -236,8 +221,7 @@ struct RaftMembershipTests {
         let log = leader.node.replica.log
         var learner = SteppedServer(
             3, of: 5, options: leader.node.options, term: 1, records: Array(log.records[log.head...]))
-        learner.wait(3 * SteppedServer.election)
-        learner.turn(.timer(RaftTimer.election))
+        learner.timeOut(periods: 3)
         #expect(asked(learner) == [0, 1, 2, 4])
         #expect(learner.node.role == .follower)
         leader.ask(.remove(NodeID(3)))
@@ -255,11 +239,9 @@ struct RaftMembershipTests {
     @Test("a candidate whose voters don't answer retries with all servers")
     func oldConfiguration() {
         var voter = SteppedServer(0, of: 5, options: leader().node.options)
-        voter.wait(2 * SteppedServer.election)
-        voter.turn(.timer(RaftTimer.election))
+        voter.timeOut()
         #expect(asked(voter) == [1, 2])
-        voter.wait(2 * SteppedServer.election)
-        voter.turn(.timer(RaftTimer.election))
+        voter.timeOut()
         #expect(asked(voter) == [1, 2, 3, 4])
     }
 }
@@ -272,11 +254,8 @@ struct RaftReplacementTests {
 
     @Test("a wiped server's vote doesn't count")
     func vote() {
-        var options = RaftOptions()
-        options.hasPreVote = false
-        var candidate = SteppedServer(options: options)
-        candidate.wait(2 * SteppedServer.election)
-        candidate.turn(.timer(RaftTimer.election))
+        var candidate = SteppedServer(options: RaftOptions.with { $0.hasPreVote = false })
+        candidate.timeOut()
         candidate.persist()
         candidate.receive(vote(3), from: 1)
         #expect(candidate.node.role == .candidate)
@@ -302,9 +281,7 @@ struct RaftReplacementTests {
 
     @Test("a wiped server counts again after it is automatically readmitted by joint consensus")
     func admission() {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.match(1, from: 2)
         func answer(_ index: UInt64) {
             leader.receive(

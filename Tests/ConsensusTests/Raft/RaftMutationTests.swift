@@ -16,19 +16,13 @@ struct RaftMutationTests {
         return options
     }
 
-    private func ask(_ term: UInt64, last: UInt64 = 0, of lastTerm: UInt64 = 0) -> RaftMessage {
-        .requestVote(
-            RequestVote(term: Term(term), lastLogIndex: LogIndex(last), lastLogTerm: Term(lastTerm), isPreVote: false))
-    }
-
     /// A server that has begun an election, its own vote durable.
     private func candidate(
         _ id: UInt32, of count: UInt32 = 3, term: UInt64 = 0, log: [UInt64] = [],
         mutation: RaftMutation?
     ) -> SteppedServer {
         var server = SteppedServer(id, of: count, options: options(mutation), term: term, log: log)
-        server.wait(2 * SteppedServer.election)
-        server.turn(.timer(RaftTimer.election))
+        server.timeOut()
         server.persist()
         return server
     }
@@ -38,7 +32,7 @@ struct RaftMutationTests {
         var first = candidate(0, mutation: mutation)
         var second = candidate(1, mutation: mutation)
         var voter = SteppedServer(2, options: options(mutation))
-        voter.receive(ask(1), from: 0)
+        voter.receive(.voteRequest(1), from: 0)
         first.receive(.voteResponse(try #require(voter.vote(to: 0))), from: 2)
         #expect(first.node.role == .leader)
 
@@ -46,7 +40,7 @@ struct RaftMutationTests {
         voter = SteppedServer(
             2, options: options(mutation), term: stored.term.rawValue, vote: stored.vote?.rawValue, incarnation: 2)
         voter.wait(SteppedServer.election)
-        voter.receive(ask(1), from: 1)
+        voter.receive(.voteRequest(1), from: 1)
         second.receive(.voteResponse(try #require(voter.vote(to: 1))), from: 2)
 
         var safety = ElectionSafety<KeyValueStore>()
@@ -61,16 +55,14 @@ struct RaftMutationTests {
     func figure8(mutation: RaftMutation?) {
         // (c) S1 leads term 4 and has brought its entry of term 2 to a majority; (d) S5 leads term 5 without it.
         var s1 = candidate(0, of: 5, term: 3, log: [1, 2], mutation: mutation)
-        for peer in [1, 2] as [UInt32] {
-            s1.receive(.voteResponse(VoteResponse(term: Term(4), isGranted: true, isPreVote: false)), from: peer)
-        }
+        for peer in [1, 2] as [UInt32] { s1.receiveVote(in: Term(4), from: peer) }
         s1.persist()
         s1.match(2, from: 1)
         s1.match(2, from: 2)
         var s5 = candidate(4, of: 5, term: 4, log: [1, 3], mutation: mutation)
         for peer in [1, 2] as [UInt32] {
             var voter = SteppedServer(peer, of: 5, options: options(mutation), term: 4, log: [1, 2])
-            voter.receive(ask(5, last: 2, of: 3), from: 4)
+            voter.receive(.voteRequest(5, last: 2, of: 3), from: 4)
             if let vote = voter.vote(to: 4) { s5.receive(.voteResponse(vote), from: peer) }
         }
         #expect(s5.node.role == .leader)
@@ -87,11 +79,8 @@ struct RaftMutationTests {
     func lease(mutation: RaftMutation?) throws {
         var options = options(mutation)
         options.reads = .lease
-        var old = SteppedServer(options: options)
-        old.elect()
-        old.match(1, from: 1)
-        old.wait(options.heartbeatInterval)
-        old.turn(.timer(RaftTimer.heartbeat))
+        var old = SteppedServer.established(options: options)
+        old.heartbeat()
         let sentAt = old.nanoseconds
         let heartbeat = try #require(old.appends(to: 1).last)
 
@@ -105,7 +94,7 @@ struct RaftMutationTests {
         // Its lease promise has expired, so it elects server 2, which commits a write with it.
         follower.nanoseconds = sentAt + SteppedServer.election
         let term = old.node.currentTerm.rawValue
-        follower.receive(ask(term + 1, last: 1, of: 1), from: 2)
+        follower.receive(.voteRequest(term + 1, last: 1, of: 1), from: 2)
         #expect(follower.vote(to: 2)?.isGranted == true)
         follower.receive(
             .appendEntries(AppendEntries(term: term + 1, after: 1, of: 1, [term + 1], commit: 2)), from: 2)
@@ -121,14 +110,12 @@ struct RaftMutationTests {
         arguments: [nil, RaftMutation.wipedVoterVotes])
     func wipedVoter(mutation: RaftMutation?) throws {
         // Servers 0 and 1 have committed an entry of term 1; server 1 then loses its disk, and server 2 has nothing.
-        var old = SteppedServer(options: options(mutation))
-        old.elect()
-        old.match(1, from: 1)
+        let old = SteppedServer.established(options: options(mutation))
         #expect(old.node.replica.commitIndex == LogIndex(1))
         var candidate = candidate(2, term: 1, mutation: mutation)
         var wiped = SteppedServer(1, options: options(mutation), incarnation: 2, isReplacement: true)
         wiped.wait(SteppedServer.election)
-        wiped.receive(ask(2), from: 2)
+        wiped.receive(.voteRequest(2), from: 2)
         candidate.receive(.voteResponse(try #require(wiped.vote(to: 2))), from: 1)
         #expect((candidate.node.role == .leader) == (mutation != nil))
 
@@ -144,11 +131,8 @@ struct RaftMutationTests {
     func stickiness(mutation: RaftMutation?) throws {
         var options = options(mutation)
         options.reads = .lease
-        var old = SteppedServer(options: options)
-        old.elect()
-        old.match(1, from: 1)
-        old.wait(options.heartbeatInterval)
-        old.turn(.timer(RaftTimer.heartbeat))
+        var old = SteppedServer.established(options: options)
+        old.heartbeat()
         let heartbeat = try #require(old.appends(to: 1).last)
         var follower = SteppedServer(1, options: options, term: 1, log: [1])
         follower.nanoseconds = old.nanoseconds
@@ -157,7 +141,7 @@ struct RaftMutationTests {
 
         // Server 2, which hears nothing from the leader, asks for a vote that server 1 has promised not to give.
         let term = old.node.currentTerm.rawValue
-        follower.receive(ask(term + 1, last: 1, of: 1), from: 2)
+        follower.receive(.voteRequest(term + 1, last: 1, of: 1), from: 2)
         #expect((follower.vote(to: 2)?.isGranted == true) == (mutation != nil))
         old.request(.get(key: "k"))
         #expect(old.replies == [.absent], "the lease runs, whatever server 2 may have committed")
@@ -174,14 +158,13 @@ struct RaftMutationTests {
         let record = LogRecord(
             index: LogIndex(1), tag: 1, kind: EntryKind.configuration.rawValue, payload: new.encoded())
         var leader = SteppedServer(2, of: 5, options: options, term: 1, records: [record])
-        leader.wait(2 * SteppedServer.election)
-        leader.turn(.timer(RaftTimer.election))
+        leader.timeOut()
         leader.persist()
-        leader.receive(.voteResponse(VoteResponse(term: Term(2), isGranted: true, isPreVote: false)), from: 3)
+        leader.receiveVote(in: Term(2), from: 3)
         // Servers 2 and 3 are a majority of the new voters only: 0 and 1 may have elected another.
         #expect((leader.node.role == .leader) == (mutation != nil))
         if mutation == nil {
-            leader.receive(.voteResponse(VoteResponse(term: Term(2), isGranted: true, isPreVote: false)), from: 0)
+            leader.receiveVote(in: Term(2), from: 0)
             #expect(leader.node.role == .leader)
         }
         leader.persist()

@@ -6,10 +6,12 @@ import Testing
 
 @Suite("Raft reads")
 struct RaftReadTests {
+    private func established(_ reads: LogReads) -> SteppedServer {
+        SteppedServer.established(options: RaftOptions.with { $0.reads = reads })
+    }
+
     private func leader(_ reads: LogReads) -> SteppedServer {
-        var options = RaftOptions()
-        options.reads = reads
-        var leader = SteppedServer(options: options)
+        var leader = SteppedServer(options: RaftOptions.with { $0.reads = reads })
         leader.elect()
         return leader
     }
@@ -29,8 +31,7 @@ struct RaftReadTests {
 
     @Test("one round confirms all reads that wait for it, and a round begun before a read doesn't")
     func readIndex() {
-        var leader = leader(.readIndex)
-        leader.match(1, from: 1)
+        var leader = established(.readIndex)
         let before = leader.node.replica.reads.round
         leader.request(.get(key: "a"), 0)
         #expect(leader.appends(to: 1).count == 1)
@@ -40,10 +41,7 @@ struct RaftReadTests {
         leader.match(1, from: 2, round: before + 1)
         #expect(leader.replies == [.absent])
 
-        let get = KeyValueRequest(.get(key: "k"))
-        leader.turn(
-            .request(.content(get), RequestToken(connection: ConnectionID(1), sequence: 1)),
-            .request(.content(get), RequestToken(connection: ConnectionID(1), sequence: 2)))
+        leader.turn(command(.get(key: "k"), 1), command(.get(key: "k"), 2))
         #expect(leader.appends(to: 1).count == 1)
         leader.match(1, from: 1)
         #expect(leader.replies == [.absent, .absent])
@@ -51,8 +49,7 @@ struct RaftReadTests {
 
     @Test("a read through the log waits for its entry")
     func log() {
-        var leader = leader(.log)
-        leader.match(1, from: 1)
+        var leader = established(.log)
         leader.request(.get(key: "k"))
         #expect(leader.node.replica.log.lastIndex == LogIndex(2))
         leader.persist()
@@ -87,8 +84,7 @@ struct RaftReadTests {
 
     @Test("a confirmed read waits for the write that its connection sent before it; others' reads don't")
     func behindOwnWrite() {
-        var leader = leader(.readIndex)
-        leader.match(1, from: 1)
+        var leader = established(.readIndex)
         leader.turn(
             command(.put(key: "k", value: "1"), 0), command(.get(key: "k"), 1), command(.get(key: "k"), 0, on: 2))
         leader.persist()
@@ -101,8 +97,7 @@ struct RaftReadTests {
 
     @Test("a write that is committed doesn't confirm the read behind it")
     func notConfirmedByOwnWrite() {
-        var leader = leader(.readIndex)
-        leader.match(1, from: 1)
+        var leader = established(.readIndex)
         leader.turn(command(.put(key: "k", value: "1"), 0))
         leader.persist()
         let round = leader.node.replica.reads.round
@@ -115,8 +110,7 @@ struct RaftReadTests {
 
     @Test("a read shows no later write, though that is applied before the read is confirmed")
     func beforeLaterWrite() {
-        var leader = leader(.readIndex)
-        leader.match(1, from: 1)
+        var leader = established(.readIndex)
         leader.turn(
             command(.put(key: "k", value: "1"), 0), command(.get(key: "k"), 1), command(.put(key: "k", value: "2"), 2),
             command(.get(key: "k"), 3))
@@ -130,8 +124,7 @@ struct RaftReadTests {
 
     @Test("under a lease a read waits for the write that its connection sent before it, and for nothing else")
     func leaseBehindOwnWrite() {
-        var leader = leader(.lease)
-        leader.match(1, from: 1)
+        var leader = established(.lease)
         leader.heartbeat(answeredBy: [1], match: 1)
         leader.turn(
             command(.get(key: "k"), 0), command(.put(key: "k", value: "1"), 1), command(.get(key: "k"), 2),
@@ -156,8 +149,7 @@ struct RaftReadTests {
 
     @Test("a deposed leader refuses reads that wait for a write, but still answers the write")
     func deposedWithOwnWrite() {
-        var leader = leader(.readIndex)
-        leader.match(1, from: 1)
+        var leader = established(.readIndex)
         leader.turn(command(.put(key: "k", value: "1"), 0), command(.get(key: "k"), 1))
         leader.match(1, from: 1)
         #expect(leader.replies.isEmpty)
@@ -169,8 +161,7 @@ struct RaftReadTests {
 
     @Test("a deposed leader refuses waiting reads and redirects new ones")
     func deposed() {
-        var leader = leader(.readIndex)
-        leader.match(1, from: 1)
+        var leader = established(.readIndex)
         leader.request(.get(key: "k"))
         leader.receive(.appendEntries(AppendEntries(term: 2, after: 1, of: 1, [])), from: 2)
         #expect(leader.replies == [.refused(.noLeader)])

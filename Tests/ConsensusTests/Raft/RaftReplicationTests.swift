@@ -9,16 +9,14 @@ import Testing
 struct RaftReplicationTests {
     @Test("each pass sends one AppendEntries per follower and one acknowledgement")
     func batching() throws {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.match(1, from: 2)
         let requests = (0..<5).map {
             Input<Server>.request(
                 .content(KeyValueRequest(.put(key: "k", value: "v"))),
                 RequestToken(connection: ConnectionID(1), sequence: $0))
         }
-        leader.turn(requests[0], requests[1], requests[2], requests[3], requests[4])
+        leader.turn(requests)
         for peer in [1, 2] as [UInt32] {
             #expect(leader.appends(to: peer).map(\.entries.count) == [5])
         }
@@ -35,11 +33,7 @@ struct RaftReplicationTests {
 
     @Test("up to a window of AppendEntries are in flight, each continuing the last")
     func pipelining() {
-        var options = RaftOptions()
-        options.window = 3
-        var leader = SteppedServer(options: options)
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established(options: RaftOptions.with { $0.window = 3 })
         var sent: [AppendEntries] = []
         for sequence in 0..<5 {
             leader.request(.put(key: "k", value: "v"), UInt64(sequence))
@@ -52,9 +46,7 @@ struct RaftReplicationTests {
 
     @Test("the leader counts its own copy only when it is durable; followers may be first")
     func parallelWrite() {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.request(.put(key: "k", value: "v"))
         #expect(leader.appends(to: 2).isEmpty == false || leader.appends(to: 1).isEmpty == false)
         leader.match(2, from: 1)
@@ -65,11 +57,7 @@ struct RaftReplicationTests {
 
     @Test("with parallel=off the leader sends only durable entries")
     func serialWrite() {
-        var options = RaftOptions()
-        options.isParallel = false
-        var leader = SteppedServer(options: options)
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established(options: RaftOptions.with { $0.isParallel = false })
         leader.request(.put(key: "k", value: "v"))
         #expect(leader.appends(to: 1).isEmpty)
         leader.persist()
@@ -89,17 +77,14 @@ struct RaftReplicationTests {
     @Test("a quorum of five is three, and stale answers don't take a match back")
     func quorum() {
         var leader = SteppedServer(of: 5)
-        leader.wait(2 * SteppedServer.election)
-        leader.turn(.timer(RaftTimer.election))
-        for peer in [1, 2] as [UInt32] {
-            leader.receive(.voteResponse(VoteResponse(term: Term(1), isGranted: true, isPreVote: true)), from: peer)
-        }
+        leader.timeOut()
+        for peer in [1, 2] as [UInt32] { leader.receiveVote(in: Term(1), from: peer, isPreVote: true) }
         leader.persist()
-        leader.receive(.voteResponse(VoteResponse(term: Term(1), isGranted: true, isPreVote: false)), from: 1)
+        leader.receiveVote(in: Term(1), from: 1)
         #expect(leader.node.role == .candidate)
-        leader.receive(.voteResponse(VoteResponse(term: Term(1), isGranted: true, isPreVote: false)), from: 1)
+        leader.receiveVote(in: Term(1), from: 1)
         #expect(leader.node.role == .candidate)
-        leader.receive(.voteResponse(VoteResponse(term: Term(1), isGranted: true, isPreVote: false)), from: 2)
+        leader.receiveVote(in: Term(1), from: 2)
         #expect(leader.node.role == .leader)
         leader.persist()
         leader.match(1, from: 1)
@@ -137,10 +122,8 @@ struct RaftReplicationTests {
         var follower = SteppedServer(1, term: 7, log: followerTerms)
         leader.elect()
         var previous: [UInt64] = []
+        leader.heartbeat()
         var messages = leader.appends(to: 1)
-        leader.wait(leader.node.options.heartbeatInterval)
-        leader.turn(.timer(RaftTimer.heartbeat))
-        messages = leader.appends(to: 1)
         for _ in 0..<20 where !messages.isEmpty {
             previous.append(messages[0].previousIndex.rawValue)
             follower.receive(.appendEntries(messages[0]), from: 0)
@@ -195,9 +178,7 @@ struct RaftReplicationTests {
         "a deposed leader answers commands that its successor commits and redirects overwritten ones"
     )
     func uncertainOutcome() {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.request(.increment(key: "n", by: 1), 0)
         leader.request(.increment(key: "n", by: 1), 1)
         let kept = leader.node.replica.log[LogIndex(2)]
@@ -213,9 +194,7 @@ struct RaftReplicationTests {
 
     @Test("an overwritten command is answered if a later leader restores it")
     func resurrected() {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.request(.increment(key: "n", by: 1), 0)
         let command = leader.node.replica.log[LogIndex(2)]
         leader.receive(.appendEntries(AppendEntries(term: 2, after: 1, of: 1, [2])), from: 2)
@@ -236,20 +215,14 @@ struct RaftReplicationTests {
         follower.request(.put(key: "k", value: "v"))
         #expect(follower.replies == [.refused(.redirect(NodeID(2)))])
 
-        var options = RaftOptions()
-        options.replica.maximumUncommittedEntries = 2
-        var leader = SteppedServer(options: options)
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established(options: RaftOptions.with { $0.replica.maximumUncommittedEntries = 2 })
         for sequence in 0..<UInt64(3) { leader.request(.put(key: "k", value: "v"), sequence) }
         #expect(leader.replies == [.refused(.overloaded)])
     }
 
     @Test("a link that went down is probed again from what is known to match")
     func linkDown() {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.request(.put(key: "k", value: "v"))
         leader.turn(.linkDown(NodeID(1)))
         leader.request(.put(key: "k", value: "v"), 1)

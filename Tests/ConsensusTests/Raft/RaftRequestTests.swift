@@ -8,16 +8,7 @@ import Testing
 
 @Suite("Raft's requests")
 struct RaftRequestTests {
-    private func parse(_ words: [String]) throws -> RaftRequest<KeyValueRequest> {
-        var writer = ByteWriter()
-        writer.writeArrayHeader(words.count)
-        for word in words { writer.writeBulk(Bytes(word)) }
-        let parser = RESPCommandParser()
-        guard case .command(let command, _) = try parser.parse(writer.readable) else {
-            throw CommandError.unknownCommand("nothing")
-        }
-        return try RaftRequest(command)
-    }
+    private func parse(_ words: [String]) throws -> RaftRequest<KeyValueRequest> { try parseRequest(words) }
 
     @Test(
         "administrative commands are parsed case-insensitively and encoded again",

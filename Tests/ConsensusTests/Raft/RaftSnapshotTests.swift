@@ -72,14 +72,9 @@ struct RaftSnapshotTests {
         let (leader, _) = compactedLeader(200)
         let (mark, data) = try snapshot(of: leader)
         let records = Array(leader.node.replica.log.records[leader.node.replica.log.head...])
-        var restarted = Server(id: NodeID(0), members: (0..<3).map(NodeID.init), options: options)
-        var effects = Effects<Server>()
-        restarted.step(
-            .start(
-                Recovery(
-                    incarnation: 2, seed: 1, hardState: RaftHardState(term: Term(1), vote: NodeID(0)).encoded(),
-                    snapshot: (mark, data), log: records)),
-            at: Now(monotonic: 0, wall: 0), effects: &effects)
+        let server = SteppedServer(
+            options: options, term: 1, vote: 0, records: records, incarnation: 2, snapshot: (mark, data))
+        var (restarted, effects) = (server.node, server.effects)
         #expect(!restarted.replica.isHalted)
         #expect(restarted.currentTerm == Term(1))
         #expect(restarted.replica.lastApplied == mark.index)
@@ -129,8 +124,7 @@ struct RaftSnapshotTests {
             }
             return messages
         }
-        leader.wait(leader.node.options.heartbeatInterval)
-        leader.turn(.timer(RaftTimer.heartbeat))
+        leader.heartbeat()
         var messages = sending(&leader)
         for _ in 0..<200 where follower.node.replica.lastApplied < mark.index {
             var answers: [RaftMessage] = []

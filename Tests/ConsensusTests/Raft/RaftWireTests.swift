@@ -48,9 +48,7 @@ struct RaftWireTests {
         terms.replaceSubrange(1..<9, with: Array(repeating: 255, count: 8))
         #expect(throws: WireError.self) { try RaftMessage(decoding: Bytes(terms)) }
         let falling = RaftMessage.appendEntries(AppendEntries(term: 7, after: 4, of: 2, [3, 2]))
-        #expect(throws: WireError.invalid(what: "order of terms")) {
-            try RaftMessage(decoding: falling.encoded())
-        }
+        expectInvalid(falling, what: "order of terms")
         #expect(throws: WireError.self) { try NoPeerMessage(decoding: Bytes([1])) }
     }
 

@@ -34,16 +34,30 @@ extension Stepped<Server> {
             payload: KeyValueRequest(.put(key: key, value: value)).payload)
     }
 
+    /// A new leader whose no-op server 1 has acknowledged.
+    static func established(of count: UInt32 = 3, options: RaftOptions = RaftOptions()) -> SteppedServer {
+        var server = SteppedServer(of: count, options: options)
+        server.elect()
+        server.match(1, from: 1)
+        return server
+    }
+
+    /// Fires the election timer after a multiple of the shortest election timeout.
+    mutating func timeOut(periods: UInt64 = 2) {
+        wait(periods * Self.election)
+        turn(.timer(RaftTimer.election))
+    }
+
+    mutating func receiveVote(in term: Term, from voter: UInt32, isPreVote: Bool = false) {
+        receive(.voteResponse(VoteResponse(term: term, isGranted: true, isPreVote: isPreVote)), from: voter)
+    }
+
     /// Wins the next term with server 1's pre-vote and vote, and persists the no-op.
     mutating func elect() {
-        wait(2 * Self.election)
-        turn(.timer(RaftTimer.election))
-        if node.role == .preCandidate {
-            receive(
-                .voteResponse(VoteResponse(term: node.currentTerm.next, isGranted: true, isPreVote: true)), from: 1)
-        }
+        timeOut()
+        if node.role == .preCandidate { receiveVote(in: node.currentTerm.next, from: 1, isPreVote: true) }
         persist()
-        receive(.voteResponse(VoteResponse(term: node.currentTerm, isGranted: true, isPreVote: false)), from: 1)
+        receiveVote(in: node.currentTerm, from: 1)
         persist()
     }
 
@@ -65,7 +79,7 @@ extension Stepped<Server> {
     }
 
     /// A heartbeat that every follower answers: its log agrees through `index`.
-    mutating func heartbeat(answeredBy followers: [UInt32], match index: UInt64) {
+    mutating func heartbeat(answeredBy followers: [UInt32] = [], match index: UInt64 = 0) {
         wait(node.options.heartbeatInterval)
         turn(.timer(RaftTimer.heartbeat))
         for follower in followers { match(index, from: follower) }
@@ -104,5 +118,12 @@ extension AppendEntries {
         self.init(
             term: Term(term), previousIndex: LogIndex(index), previousTerm: Term(previousTerm),
             commitIndex: LogIndex(commit), round: round, entries: ContiguousArray(entries))
+    }
+}
+
+extension RaftMessage {
+    static func voteRequest(_ term: UInt64, last: UInt64 = 0, of lastTerm: UInt64 = 0, pre: Bool = false) -> Self {
+        .requestVote(
+            RequestVote(term: Term(term), lastLogIndex: LogIndex(last), lastLogTerm: Term(lastTerm), isPreVote: pre))
     }
 }

@@ -71,13 +71,7 @@ struct VotingRulesTests {
         let query = try #require(replica.said(to: 1))
         replica.receive(.nothing(try #require(replica.query)), from: 1)
         let store = try #require(replica.said(to: 1))
-        for message in [query, store, .nothing(1), .acknowledge(7)] {
-            let bytes = message.encoded()
-            #expect(try RegisterMessage(decoding: bytes) == message)
-            for count in 0..<bytes.count {
-                #expect(throws: WireError.self) { try RegisterMessage(decoding: bytes[0..<count]) }
-            }
-        }
+        try expectCoding(of: [query, store, .nothing(1), .acknowledge(7)])
         #expect(throws: WireError.self) { try RegisterMessage(decoding: Bytes([9])) }
     }
 }

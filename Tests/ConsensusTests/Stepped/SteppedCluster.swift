@@ -14,7 +14,9 @@ struct SteppedCluster<Node: ProtocolNode> {
     }
 
     /// Syncs the given nodes and delivers their messages until they are idle.
-    mutating func settle(_ among: Int...) {
+    mutating func settle(_ among: Int...) { settle(among: among) }
+
+    mutating func settle(among: [Int]) {
         var isQuiet = false
         while !isQuiet {
             isQuiet = true

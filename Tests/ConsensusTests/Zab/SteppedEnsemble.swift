@@ -31,6 +31,13 @@ extension SteppedNetwork<ZabServer> {
         }
     }
 
+    /// An ensemble with an established leader.
+    static func established(_ count: Int = 3, _ change: (inout ZabOptions) -> Void = { _ in }) -> SteppedEnsemble {
+        let ensemble = SteppedEnsemble(count, options: ZabOptions.with(change))
+        ensemble.establish()
+        return ensemble
+    }
+
     /// Starts all and waits until one leads and the others follow.
     func establish(_ ids: [Int]? = nil) {
         for id in ids ?? Array(nodes.indices) where nodes[id] == nil { start(id) }
@@ -51,6 +58,12 @@ extension SteppedNetwork<ZabServer> {
     /// Sends a request to a server without delivering any messages.
     func request(_ command: KeyValueCommand, at id: Int, on connection: UInt64 = 1, after zxid: Zxid? = .zero) {
         ask(OrderedRequest(KeyValueRequest(command), after: zxid), at: id, on: connection)
+    }
+
+    /// Sends a request to a server and delivers all messages.
+    func submit(_ command: KeyValueCommand, at id: Int, on connection: UInt64 = 1, after zxid: Zxid? = .zero) {
+        request(command, at: id, on: connection, after: zxid)
+        settle()
     }
 }
 

@@ -8,24 +8,15 @@ import Workload
 
 @Suite("Zab: broadcast")
 struct ZabBroadcastTests {
-    private func established(_ count: Int = 3, _ change: (inout ZabOptions) -> Void = { _ in }) -> SteppedEnsemble {
-        var options = ZabOptions()
-        change(&options)
-        let ensemble = SteppedEnsemble(count, options: options)
-        ensemble.establish()
-        return ensemble
-    }
-
     private func value(_ key: Bytes, _ ensemble: SteppedEnsemble, at id: Int) -> KeyValueResponse? {
         ensemble.nodes[id]?.replica.machine.query(KeyValueRequest(.get(key: key)).payload)
     }
 
     @Test("a transaction is committed, and its client answered, once a quorum has it durable")
     func quorum() {
-        let ensemble = established(5)
+        let ensemble = SteppedEnsemble.established(5)
         for id in 0...3 { ensemble.slowDisk(id) }
-        ensemble.request(.put(key: "a", value: "1"), at: 4)
-        ensemble.settle()
+        ensemble.submit(.put(key: "a", value: "1"), at: 4)
         ensemble.sync(0)
         ensemble.settle()
         #expect(ensemble.answers(at: 4).isEmpty && ensemble.nodes[4]?.replica.commitIndex == .zero)
@@ -37,11 +28,10 @@ struct ZabBroadcastTests {
 
     @Test("the leader's own disk counts as any other")
     func leaderDisk() {
-        let ensemble = established()
+        let ensemble = SteppedEnsemble.established()
         ensemble.slowDisk(2)
         ensemble.kill(0)
-        ensemble.request(.put(key: "a", value: "1"), at: 2)
-        ensemble.settle()
+        ensemble.submit(.put(key: "a", value: "1"), at: 2)
         #expect(ensemble.answers(at: 2).isEmpty)
         ensemble.sync(2)
         #expect(ensemble.answers(at: 2) == [.ordered(.done, .z(1, 1))])
@@ -49,7 +39,7 @@ struct ZabBroadcastTests {
 
     @Test("all servers deliver transactions in one order that respects each client's order")
     func order() {
-        let ensemble = established()
+        let ensemble = SteppedEnsemble.established()
         for number in 0..<20 {
             for id in 0..<3 { ensemble.request(.append(key: "log", value: Bytes("\(id)")), at: id) }
             if number % 3 == 0 { ensemble.settle() }
@@ -66,7 +56,7 @@ struct ZabBroadcastTests {
     @Test("proposals that are lost, late or repeated leave histories as they should be", arguments: [1, 2, 3, 4])
     func disorder(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
-        let ensemble = established { $0.batchEntries = 2 }
+        let ensemble = SteppedEnsemble.established { $0.batchEntries = 2 }
         for number in 0..<60 {
             ensemble.request(.increment(key: "n", by: 1), at: number % 3, on: UInt64(number))
             var flight = ensemble.takeNetwork()
@@ -86,21 +76,20 @@ struct ZabBroadcastTests {
 
     @Test("one lost proposal is sent again as soon as the next has come, without a timer")
     func gap() {
-        let ensemble = established()
+        let ensemble = SteppedEnsemble.established()
         ensemble.request(.put(key: "a", value: "1"), at: 2)
         ensemble.settle {
             if case .propose = $0.message { $0.to == NodeID(0) } else { false }
         }
         #expect(ensemble.history(0).isEmpty)
-        ensemble.request(.put(key: "a", value: "2"), at: 2)
-        ensemble.settle()
+        ensemble.submit(.put(key: "a", value: "2"), at: 2)
         #expect(ensemble.history(0) == .run(1, 1...2))
         #expect(ensemble.nodes[0]?.replica.lastApplied == LogIndex(2))
     }
 
     @Test("a proposal without a quorum is dropped when a leader without it takes over")
     func overruled() {
-        let ensemble = established()
+        let ensemble = SteppedEnsemble.established()
         ensemble.request(.put(key: "a", value: "old"), at: 2)
         ensemble.settle { $0.from == NodeID(2) }
         #expect(ensemble.history(2) == .run(1, 1...1))
@@ -117,7 +106,7 @@ struct ZabBroadcastTests {
     @Test("batch=1 sends each request at once, and larger batches combine a pass's requests")
     func batches() {
         for (batch, messages) in [(1, 3), (1_024, 1)] {
-            let ensemble = established { $0.batchEntries = batch }
+            let ensemble = SteppedEnsemble.established { $0.batchEntries = batch }
             let request = OrderedRequest(KeyValueRequest(.put(key: "a", value: "1")))
             let tokens = (0..<3 as Range<UInt64>).map { RequestToken(connection: ConnectionID(9), sequence: $0) }
             ensemble.step(

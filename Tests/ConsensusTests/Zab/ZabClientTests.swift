@@ -6,17 +6,9 @@ import Testing
 
 @Suite("Zab: what clients see")
 struct ZabClientTests {
-    private func established(_ change: (inout ZabOptions) -> Void = { _ in }) -> SteppedEnsemble {
-        var options = ZabOptions()
-        change(&options)
-        let ensemble = SteppedEnsemble(options: options)
-        ensemble.establish()
-        return ensemble
-    }
-
     @Test("a read behind a write of its connection waits for it; one of another connection doesn't", arguments: 0..<3)
     func firstInFirstOut(server: Int) {
-        let ensemble = established()
+        let ensemble = SteppedEnsemble.established()
         ensemble.request(.put(key: "a", value: "1"), at: server, on: 1)
         ensemble.request(.get(key: "a"), at: server, on: 1)
         ensemble.request(.get(key: "a"), at: server, on: 2)
@@ -29,16 +21,15 @@ struct ZabClientTests {
 
     @Test("a plain command is answered plainly")
     func plain() {
-        let ensemble = established()
-        ensemble.request(.put(key: "a", value: "1"), at: 0, after: nil)
-        ensemble.settle()
+        let ensemble = SteppedEnsemble.established()
+        ensemble.submit(.put(key: "a", value: "1"), at: 0, after: nil)
         ensemble.request(.get(key: "a"), at: 0, after: nil)
         #expect(ensemble.answers(at: 0) == [.plain(.done), .plain(.value("1"))])
     }
 
     @Test("a server rejects a client that has seen a later state and reports its own zxid")
     func ahead() {
-        let ensemble = established()
+        let ensemble = SteppedEnsemble.established()
         ensemble.request(.put(key: "a", value: "1"), at: 2)
         // Server 0 hears nothing of it.
         ensemble.settle { $0.to == NodeID(0) }
@@ -55,7 +46,7 @@ struct ZabClientTests {
 
     @Test("a local read sends no messages")
     func localRead() {
-        let ensemble = established()
+        let ensemble = SteppedEnsemble.established()
         let count = ensemble.sent.count
         for id in 0..<3 {
             ensemble.request(.get(key: "a"), at: id)
@@ -66,12 +57,11 @@ struct ZabClientTests {
 
     @Test("a read with sync is answered when a quorum has confirmed the leader, with everything committed by then")
     func synchronisedRead() {
-        let ensemble = established { $0.reads = .sync }
+        let ensemble = SteppedEnsemble.established { $0.reads = .sync }
         ensemble.request(.get(key: "a"), at: 2, on: 1)
         ensemble.settle { if case .pong = $0.message { true } else { false } }
         #expect(ensemble.answers(at: 2).isEmpty)
-        ensemble.request(.get(key: "a"), at: 2, on: 2)
-        ensemble.settle()
+        ensemble.submit(.get(key: "a"), at: 2, on: 2)
         #expect(ensemble.answers(at: 2, on: 1).count == 1, "a later round confirms the earlier, too")
         #expect(ensemble.answers(at: 2, on: 2).count == 1)
 
@@ -87,7 +77,7 @@ struct ZabClientTests {
 
     @Test("a read with sync shows no later write of its connection, whichever comes first", arguments: 0..<3)
     func beforeLaterWrite(server: Int) {
-        let ensemble = established { $0.reads = .sync }
+        let ensemble = SteppedEnsemble.established { $0.reads = .sync }
         ensemble.request(.put(key: "a", value: "1"), at: server)
         ensemble.request(.get(key: "a"), at: server)
         ensemble.request(.put(key: "a", value: "2"), at: server)
@@ -101,7 +91,7 @@ struct ZabClientTests {
     @Test("a superseded leader still answers local reads but not reads with sync")
     func overtaken() {
         for reads in ZabReads.allCases {
-            let ensemble = established { $0.reads = reads }
+            let ensemble = SteppedEnsemble.established { $0.reads = reads }
             // The leader is cut off; it hasn't noticed when the others have committed something.
             let timers = ensemble.pauseTimers(2)
             ensemble.wait(3 * ensemble.options.electionTimeout) { $0.from == NodeID(2) || $0.to == NodeID(2) }
@@ -109,8 +99,7 @@ struct ZabClientTests {
             ensemble.request(.put(key: "a", value: "1"), at: 1)
             ensemble.settle { $0.from == NodeID(2) || $0.to == NodeID(2) }
             #expect(ensemble.answers(at: 1) == [.ordered(.done, .z(2, 1))])
-            ensemble.request(.get(key: "a"), at: 2)
-            ensemble.settle()
+            ensemble.submit(.get(key: "a"), at: 2)
             #expect(ensemble.answers(at: 2) == (reads == .local ? [.ordered(.absent, .zero)] : []))
             ensemble.resumeTimers(2, timers)
             ensemble.wait(4 * ensemble.options.electionTimeout)
@@ -121,12 +110,12 @@ struct ZabClientTests {
 
     @Test("with serves=leader followers name the leader, with serves=followers the leader names a follower")
     func serving() {
-        var ensemble = established { $0.serving = .leader }
+        var ensemble = SteppedEnsemble.established { $0.serving = .leader }
         ensemble.request(.get(key: "a"), at: 0)
         ensemble.request(.get(key: "a"), at: 2)
         #expect(ensemble.answers(at: 0) == [.refusal(.redirect(NodeID(2)))])
         #expect(ensemble.answers(at: 2) == [.ordered(.absent, .zero)])
-        ensemble = established { $0.serving = .followers }
+        ensemble = SteppedEnsemble.established { $0.serving = .followers }
         ensemble.request(.get(key: "a"), at: 2, on: 0)
         ensemble.request(.get(key: "a"), at: 2, on: 1)
         #expect(
@@ -139,7 +128,7 @@ struct ZabClientTests {
 
     @Test("a write with an unknown outcome closes its connection, whose later requests are ignored")
     func unknownFate() {
-        let ensemble = established()
+        let ensemble = SteppedEnsemble.established()
         ensemble.request(.put(key: "a", value: "1"), at: 0, on: 1)
         ensemble.request(.get(key: "a"), at: 0, on: 1)
         ensemble.kill(2)

@@ -51,8 +51,7 @@ struct ZabElectionTests {
 
     @Test("a leader without a quorum steps down and doesn't answer uncommitted writes")
     func alone() {
-        let ensemble = SteppedEnsemble()
-        ensemble.establish()
+        let ensemble = SteppedEnsemble.established()
         ensemble.kill(0)
         ensemble.kill(1)
         ensemble.request(.put(key: "a", value: "1"), at: 2)
@@ -65,10 +64,8 @@ struct ZabElectionTests {
 
     @Test("followers that don't hear from their leader elect another, in a later epoch")
     func succession() {
-        let ensemble = SteppedEnsemble()
-        ensemble.establish()
-        ensemble.request(.put(key: "a", value: "1"), at: 2)
-        ensemble.settle()
+        let ensemble = SteppedEnsemble.established()
+        ensemble.submit(.put(key: "a", value: "1"), at: 2)
         ensemble.kill(2)
         ensemble.wait(3 * ensemble.options.electionTimeout)
         #expect(ensemble.leader == 1)
@@ -78,8 +75,7 @@ struct ZabElectionTests {
 
     @Test("a broken connection to the leader shortens the wait")
     func connectionLost() {
-        let ensemble = SteppedEnsemble()
-        ensemble.establish()
+        let ensemble = SteppedEnsemble.established()
         ensemble.kill(2)
         ensemble.step(0, .linkDown(NodeID(2)))
         ensemble.step(1, .linkDown(NodeID(2)))
@@ -177,10 +173,8 @@ struct ZabElectionTests {
 
     @Test("a process whose disk was replaced gets the history, and counts once all others have forgotten the old one")
     func replaced() {
-        let ensemble = SteppedEnsemble()
-        ensemble.establish()
-        ensemble.request(.put(key: "a", value: "1"), at: 2)
-        ensemble.settle()
+        let ensemble = SteppedEnsemble.established()
+        ensemble.submit(.put(key: "a", value: "1"), at: 2)
         ensemble.kill(0)
         ensemble.disks[0] = SteppedDisk()
         ensemble.start(0, isReplacement: true)
@@ -190,17 +184,14 @@ struct ZabElectionTests {
         #expect(ensemble.isServing(0) && ensemble.history(0) == .run(1, 1...1))
         #expect(ensemble.nodes[0]?.isReplacement == false)
         ensemble.kill(1)
-        ensemble.request(.put(key: "a", value: "2"), at: 2, on: 9)
-        ensemble.settle()
+        ensemble.submit(.put(key: "a", value: "2"), at: 2, on: 9)
         #expect(ensemble.answers(at: 2, on: 9) == [.ordered(.done, .z(1, 2))])
     }
 
     @Test("a process whose disk was replaced doesn't count towards a quorum until it is readmitted")
     func replacedUncounted() {
-        let ensemble = SteppedEnsemble()
-        ensemble.establish()
-        ensemble.request(.put(key: "a", value: "1"), at: 2)
-        ensemble.settle()
+        let ensemble = SteppedEnsemble.established()
+        ensemble.submit(.put(key: "a", value: "1"), at: 2)
         // The write may be on servers 1 and 2 only, had 0 been slow; 0 loses its disk, and 2 is gone.
         ensemble.kill(0)
         ensemble.kill(2)

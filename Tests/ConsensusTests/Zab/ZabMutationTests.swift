@@ -23,8 +23,7 @@ struct ZabMutationTests {
         let ensemble = ensemble(mutation)
         ensemble.establish()
         ensemble.request(.put(key: "a", value: "1"), at: server)
-        ensemble.request(.get(key: "a"), at: server)
-        ensemble.settle()
+        ensemble.submit(.get(key: "a"), at: server)
         let read: OrderedResponse<KeyValueResponse> =
             mutation == nil ? .ordered(.value("1"), .z(1, 1)) : .ordered(.absent, .zero)
         #expect(ensemble.answers(at: server).count == 2)
@@ -43,8 +42,7 @@ struct ZabMutationTests {
         ensemble.request(.put(key: "a", value: "1"), at: 1)
         ensemble.settle { $0.from == NodeID(2) || $0.to == NodeID(2) }
         #expect(ensemble.answers(at: 1) == [.ordered(.done, .z(2, 1))])
-        ensemble.request(.get(key: "a"), at: 2)
-        ensemble.settle()
+        ensemble.submit(.get(key: "a"), at: 2)
         #expect(ensemble.answers(at: 2) == (mutation == nil ? [] : [.ordered(.absent, .zero)]))
     }
 

@@ -6,7 +6,13 @@ import Testing
 
 @Suite("Zab: synchronisation and recovery")
 struct ZabSynchronisationTests {
-    private func isFrom(_ id: UInt32, _ envelope: SteppedEnsemble.Envelope) -> Bool { envelope.from == NodeID(id) }
+    /// Servers that haven't started; server 0 has transactions 1.3 to 1.`last`, which the others lack.
+    private func diverged(through last: UInt64) -> SteppedEnsemble {
+        let ensemble = SteppedEnsemble()
+        ensemble.prepare(0, accepted: 1, current: 1, history: .run(1, 1...last))
+        for id in 1...2 { ensemble.prepare(id, accepted: 2, current: 2, history: .run(1, 1...2) + .run(2, 1...2)) }
+        return ensemble
+    }
 
     private func synchronisations(
         _ ensemble: SteppedEnsemble, to id: UInt32
@@ -43,9 +49,7 @@ struct ZabSynchronisationTests {
 
     @Test("TRUNC: transactions that the leader lacks are removed from memory and disk")
     func truncation() {
-        let ensemble = SteppedEnsemble()
-        ensemble.prepare(0, accepted: 1, current: 1, history: .run(1, 1...6))
-        for id in 1...2 { ensemble.prepare(id, accepted: 2, current: 2, history: .run(1, 1...2) + .run(2, 1...2)) }
+        let ensemble = diverged(through: 6)
         ensemble.establish()
         #expect(ensemble.leader == 2)
         let points = synchronisations(ensemble, to: 0)
@@ -62,9 +66,7 @@ struct ZabSynchronisationTests {
         "a synchronised follower answers a repeated TRUNC with its history's end and removes nothing"
     )
     func lateWord() throws {
-        let ensemble = SteppedEnsemble()
-        ensemble.prepare(0, accepted: 1, current: 1, history: .run(1, 1...6))
-        for id in 1...2 { ensemble.prepare(id, accepted: 2, current: 2, history: .run(1, 1...2) + .run(2, 1...2)) }
+        let ensemble = diverged(through: 6)
         ensemble.establish()
         let truncation = try #require(synchronisations(ensemble, to: 0).first { $0.kind == .truncate })
         let before = ensemble.history(0)
@@ -79,15 +81,13 @@ struct ZabSynchronisationTests {
 
     /// An ensemble that has compacted its history while server 0 was down.
     private func snapshotted(writes: Int = 200) -> SteppedEnsemble {
-        var options = ZabOptions()
-        options.replica.snapshotBytes = 1_024
-        options.replica.snapshotChunkBytes = 256
-        let ensemble = SteppedEnsemble(options: options)
-        ensemble.establish()
+        let ensemble = SteppedEnsemble.established {
+            $0.replica.snapshotBytes = 1_024
+            $0.replica.snapshotChunkBytes = 256
+        }
         ensemble.kill(0)
         for number in 0..<writes {
-            ensemble.request(.put(key: Bytes("key \(number % 50)"), value: "some value"), at: 2)
-            ensemble.settle()
+            ensemble.submit(.put(key: Bytes("key \(number % 50)"), value: "some value"), at: 2)
         }
         return ensemble
     }
@@ -106,8 +106,7 @@ struct ZabSynchronisationTests {
         #expect(ensemble.nodes[0]?.replica.lastApplied == leader.replica.lastApplied)
         #expect(ensemble.nodes[0]?.replica.machine.digest == leader.replica.machine.digest)
         // What follows comes as proposals.
-        ensemble.request(.put(key: "key 1", value: "another"), at: 0)
-        ensemble.settle()
+        ensemble.submit(.put(key: "key 1", value: "another"), at: 0)
         ensemble.request(.get(key: "key 1"), at: 0)
         #expect(ensemble.answers(at: 0).last == .ordered(.value("another"), .z(1, 201)))
     }
@@ -171,9 +170,7 @@ struct ZabSynchronisationTests {
 
     @Test("every message of phases 1 and 2 that is lost is sent again", arguments: 0..<8)
     func lossy(phase: Int) {
-        let ensemble = SteppedEnsemble()
-        ensemble.prepare(0, accepted: 1, current: 1, history: .run(1, 1...9))
-        for id in 1...2 { ensemble.prepare(id, accepted: 2, current: 2, history: .run(1, 1...2) + .run(2, 1...2)) }
+        let ensemble = diverged(through: 9)
         var isLost = false
         ensemble.start(0, 1, 2)
         let loses: (SteppedEnsemble.Envelope) -> Bool = { envelope in
@@ -195,14 +192,11 @@ struct ZabSynchronisationTests {
 
     @Test("committed writes survive a crash of all servers, and unsynced writes don't")
     func blackout() {
-        let ensemble = SteppedEnsemble()
-        ensemble.establish()
-        ensemble.request(.put(key: "a", value: "1"), at: 2)
-        ensemble.settle()
+        let ensemble = SteppedEnsemble.established()
+        ensemble.submit(.put(key: "a", value: "1"), at: 2)
         #expect(ensemble.answers(at: 2) == [.ordered(.done, .z(1, 1))])
         for id in 0...2 { ensemble.slowDisk(id) }
-        ensemble.request(.put(key: "a", value: "2"), at: 2)
-        ensemble.settle()
+        ensemble.submit(.put(key: "a", value: "2"), at: 2)
         #expect(ensemble.answers(at: 2).count == 1)
         for id in 0...2 { ensemble.kill(id) }
         for id in 0...2 { ensemble.slowDisk(id, false) }

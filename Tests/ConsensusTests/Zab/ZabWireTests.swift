@@ -50,16 +50,10 @@ struct ZabWireTests {
     @Test("decreasing, repeated and future-epoch zxids are rejected")
     func order() {
         for zxids in [[Zxid.z(1, 2)], [.z(1, 3), .z(1, 3)], [.z(4, 2), .z(4, 1)], [.z(5, 1)]] {
-            #expect(throws: WireError.invalid(what: "order of identifiers")) {
-                try ZabMessage(decoding: Self.proposal(zxids, places: []).encoded())
-            }
+            expectInvalid(Self.proposal(zxids, places: []), what: "order of identifiers")
         }
-        #expect(throws: WireError.invalid(what: "place of a request")) {
-            try ZabMessage(decoding: Self.proposal(places: [0, 3]).encoded())
-        }
-        #expect(throws: WireError.invalid(what: "order of places")) {
-            try ZabMessage(decoding: Self.proposal(places: [1, 1]).encoded())
-        }
+        expectInvalid(Self.proposal(places: [0, 3]), what: "place of a request")
+        expectInvalid(Self.proposal(places: [1, 1]), what: "order of places")
     }
 
     @Test("out-of-range epochs, indices and counts are rejected")
@@ -76,8 +70,7 @@ struct ZabWireTests {
     @Test("random and corrupted messages are rejected or handled without a crash")
     func random() {
         func established() -> SteppedEnsemble {
-            let ensemble = SteppedEnsemble()
-            ensemble.establish()
+            let ensemble = SteppedEnsemble.established()
             for _ in 0..<3 { ensemble.request(.put(key: "a", value: "1"), at: 2) }
             ensemble.settle()
             return ensemble
@@ -93,15 +86,7 @@ struct ZabWireTests {
 
     // MARK: Clients
 
-    private func parse(_ words: [String]) throws -> OrderedRequest<KeyValueRequest> {
-        var writer = ByteWriter()
-        writer.writeArrayHeader(words.count)
-        for word in words { writer.writeBulk(Bytes(word)) }
-        guard case .command(let command, _) = try RESPCommandParser().parse(writer.readable) else {
-            throw CommandError.unknownCommand("nothing")
-        }
-        return try OrderedRequest(command)
-    }
+    private func parse(_ words: [String]) throws -> OrderedRequest<KeyValueRequest> { try parseRequest(words) }
 
     @Test("AFTER is optional, case-insensitive and round-trips")
     func after() throws {
