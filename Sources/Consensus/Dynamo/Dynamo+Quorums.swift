@@ -42,7 +42,7 @@ extension Dynamo {
     ) -> Bool {
         let replicas = ring.replicas(of: PreferenceRing.partition(of: record.hash))
         if replicas.contains(me) {
-            takeOver(record, at: now, effects: &effects)
+            storeLocally(record, at: now, effects: &effects)
             return true
         }
         var missing = NodeSet()
@@ -191,7 +191,7 @@ extension Dynamo {
         } else if let theirs {
             let merge = operations[slot].cell?.merge(theirs)
             if merge == nil { operations[slot].cell = theirs }
-            if merge?.tookOver ?? true { operations[slot].stale.formUnion(operations[slot].answered) }
+            if merge?.didChange ?? true { operations[slot].stale.formUnion(operations[slot].answered) }
             if merge?.otherIsStale ?? false { operations[slot].stale.insert(node) }
         } else if operations[slot].cell != nil {
             operations[slot].stale.insert(node)
@@ -229,7 +229,7 @@ extension Dynamo {
             for replica in peers.indices where stale.contains(replica) {
                 effects.count(.readRepaired)
                 if replica == me {
-                    takeOver(record, at: now, effects: &effects)
+                    storeLocally(record, at: now, effects: &effects)
                 } else {
                     peers[replica].tell(.repair(record), bytes: record.payload.count)
                 }

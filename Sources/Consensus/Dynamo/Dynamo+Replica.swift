@@ -17,7 +17,7 @@ extension Dynamo {
             }
         } else {
             guard ring.isReplica(me, of: PreferenceRing.partition(of: record.hash)) else { return }
-            takeOver(record, at: now, effects: &effects)
+            storeLocally(record, at: now, effects: &effects)
         }
         peers[coordinator].tellOnceDurable(.written(name))
     }
@@ -33,7 +33,7 @@ extension Dynamo {
     }
 
     /// Merges a record into the store and logs any change.
-    mutating func takeOver(_ record: VersionedRecord, at now: Now, effects: inout Effects<Self>) {
+    mutating func storeLocally(_ record: VersionedRecord, at now: Now, effects: inout Effects<Self>) {
         guard ring.isReplica(me, of: PreferenceRing.partition(of: record.hash)) else { return }
         if record.cell.isTombstone, isPastGrace(record.cell.deletedAt, at: now),
             store.cell(record.key, hash: record.hash) == nil
@@ -46,7 +46,7 @@ extension Dynamo {
         journal.stored.append(changed.key)
         disk.append(DynamoState.Record.stored, changed.payload, effects: &effects)
         if case .siblings(let set) = changed.cell, set.siblings.count > 1 { effects.count(.siblingsKept) }
-        if changed.cell.isTombstone { bury(changed, at: now, effects: &effects) }
+        if changed.cell.isTombstone { trackTombstone(changed, at: now, effects: &effects) }
     }
 }
 
@@ -61,7 +61,7 @@ extension Dynamo {
     }
 
     /// Notes a tombstone, to be collected in time.
-    private mutating func bury(_ record: VersionedRecord, at now: Now, effects: inout Effects<Self>) {
+    private mutating func trackTombstone(_ record: VersionedRecord, at now: Now, effects: inout Effects<Self>) {
         tombstones.append(Tombstone(deletedAt: record.cell.deletedAt, key: record.key, hash: record.hash))
         setCollection(at: now, effects: &effects)
     }
@@ -93,7 +93,7 @@ extension Dynamo {
     }
 
     /// Notes the tombstones that were recovered.
-    mutating func buryRecovered(at now: Now, effects: inout Effects<Self>) {
+    mutating func trackRecoveredTombstones(at now: Now, effects: inout Effects<Self>) {
         var found: [Tombstone] = []
         for partition in store.partitions where store.tombstones > 0 {
             for item in partition.table.items where item.content.isTombstone {
@@ -117,7 +117,7 @@ extension Dynamo {
         effects: inout Effects<Self>
     ) -> Bool {
         if ring.isReplica(me, of: PreferenceRing.partition(of: record.hash)) {
-            takeOver(record, at: now, effects: &effects)
+            storeLocally(record, at: now, effects: &effects)
             owe(record, to: targets, at: now, effects: &effects)
             return true
         }

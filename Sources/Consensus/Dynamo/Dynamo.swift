@@ -14,7 +14,7 @@ import Replication
 ///       │        sync ├── write or read ── askReplicas ────────────────────▶│ store, answerRead (+Replica)
 ///       │             │◀─────────────────────────── written or readAnswer ──┤ sync
 ///       │◀────────────┤ noteWritten, noteRead: W or R of N have answered    │
-///       │      answer ├── repair ── endRead ───────────────────────────────▶│ takeOver: it had missed a write
+///       │      answer ├── repair ── endRead ───────────────────────────────▶│ storeLocally: it had missed a write
 ///
 /// The handling of unreachable and stale nodes, with the paper's sections:
 ///
@@ -175,9 +175,9 @@ public struct Dynamo: ProtocolNode, Sendable {
             let task = DynamoTask(request: request, hash: KeyHash.hash(request.key), origin: .peer(sender, name))
             begin(task, at: now, effects: &effects)
         case .forwardAnswer(let name, let response): noteForwardAnswer(name, response, effects: &effects)
-        case .repair(let record): takeOver(record, at: now, effects: &effects)
+        case .repair(let record): storeLocally(record, at: now, effects: &effects)
         case .handoff(let record, let revision):
-            takeOver(record, at: now, effects: &effects)
+            storeLocally(record, at: now, effects: &effects)
             peers[sender].tellOnceDurable(.handedOff(key: record.key, revision: revision))
         case .handedOff(let key, let revision):
             noteHandedOff(key, revision, by: sender, at: now, effects: &effects)
@@ -241,7 +241,7 @@ public struct Dynamo: ProtocolNode, Sendable {
             hints[position].revision = revisions
         }
         if disk.lastIndex > .zero { effects.count(.recovered) }
-        buryRecovered(at: now, effects: &effects)
+        trackRecoveredTombstones(at: now, effects: &effects)
         setHandoff(at: now, effects: &effects)
         guard options.antiEntropyInterval > 0, members.count > 1 else { return }
         // Stagger anti-entropy across nodes that start together.

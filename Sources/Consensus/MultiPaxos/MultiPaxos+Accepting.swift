@@ -73,7 +73,7 @@ extension MultiPaxos {
     mutating func acknowledge(effects: inout Effects<Self>) {
         acknowledgement.isOwed = false
         guard let leader = replica.leader, role == .follower else { return }
-        let (round, ticket) = (acknowledgement.round, toldAfter)
+        let (round, ticket) = (acknowledgement.round, acceptanceTicket)
         if options.reads != .log, round > acknowledgement.answeredRound, ticket > replica.durable.persistedThrough,
             !isLearner
         {

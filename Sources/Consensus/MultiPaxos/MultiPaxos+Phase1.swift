@@ -125,7 +125,7 @@ extension MultiPaxos {
         var slot = replica.commitIndex.next
         while slot <= inherited {
             let (own, found) = (replica.log.ballot(at: slot), scout.adopted.ballot(at: slot))
-            var value = AcceptedSlots.noOperation(slot, born: ballot)
+            var value = AcceptedSlots.noOperation(slot, proposedIn: ballot)
             if max(own, found) > .zero {
                 value = own >= found ? replica.log[slot] : scout.adopted[slot]
             } else if leavesGaps, proposalLimit > slot {

@@ -208,7 +208,7 @@ extension MultiPaxos {
 
     /// The ticket that must be durable before an acceptance is sent.
     @inlinable
-    var toldAfter: Ticket {
+    var acceptanceTicket: Ticket {
         leavesOut(.skipSync) ? promiseTicket : max(promiseTicket, replica.log.journal.ticket)
     }
 

@@ -47,7 +47,7 @@ extension Paxos {
         if replica.log.ballot(at: slot) != value.ballot {
             replica.accept(value.record, in: value.ballot, effects: &effects)
         }
-        effects.send(.accepted(slot, value.ballot), to: peers[place], after: toldAfter)
+        effects.send(.accepted(slot, value.ballot), to: peers[place], after: acceptanceTicket)
     }
 
     /// The value accepted for a slot, if any.

@@ -61,7 +61,7 @@ extension Paxos {
     }
     var writesPromises: Bool { options.fault != .forgetPromise }
     /// The ticket that must be durable before an acceptance is sent.
-    var toldAfter: Ticket { options.fault == .skipSync ? .none : replica.log.journal.ticket }
+    var acceptanceTicket: Ticket { options.fault == .skipSync ? .none : replica.log.journal.ticket }
     /// Whether phase 1 has found no value (P2c).
     func mayProposeOwn(_ current: Proposal) -> Bool { current.value == nil || options.fault == .proposeOwnValue }
     var ballotIncarnation: UInt64 { options.fault == .reuseBallot ? 0 : incarnation }

@@ -14,7 +14,7 @@ extension PrimaryBackup {
 
     /// Another candidate found that this node has the better log.
     mutating func nominated(at now: Now, effects: inout Effects<Self>) {
-        guard role == .backup, !isReplacement, !isLoyal(at: now) else { return }
+        guard role == .backup, !isReplacement, !hasLiveLeader(at: now) else { return }
         ask(at: now, effects: &effects)
     }
 
@@ -63,13 +63,13 @@ extension PrimaryBackup {
     /// Whether this node is the primary or has heard from it within the shortest timeout.
     ///
     /// A restart counts as contact, because the node may have granted a lease before it crashed.
-    private func isLoyal(at now: Now) -> Bool { role == .primary || election.hasHeardLately(at: now) }
+    private func hasLiveLeader(at now: Now) -> Bool { role == .primary || election.hasHeardLately(at: now) }
 
     /// A candidate's request.
     mutating func handle(_ message: PromiseRequest, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard !isReplacement, owner(of: message.epoch) == from else { return }
         // A lease relies on this. The primary itself may ask at any time.
-        guard !isLoyal(at: now) || role != .primary && replica.leader == from else { return }
+        guard !hasLiveLeader(at: now) || role != .primary && replica.leader == from else { return }
         if !message.isProbe, message.epoch > promised {
             follow(message.epoch, at: now, effects: &effects)
             election.restart(at: now, effects: &effects)
@@ -101,7 +101,7 @@ extension PrimaryBackup {
         guard promises[place] != nil, promises.count(where: { $0 != nil }) >= majority else { return }
         guard let best = bestCandidate() else { return }
         guard best != place else {
-            return role == .asking ? campaign(at: now, effects: &effects) : takeOffice(at: now, effects: &effects)
+            return role == .asking ? campaign(at: now, effects: &effects) : becomePrimary(at: now, effects: &effects)
         }
         guard !hasNominated else { return }
         hasNominated = true
@@ -128,7 +128,7 @@ extension PrimaryBackup {
     }
 
     /// Becomes the primary of the promised epoch and appends a no-op to reconcile the other logs.
-    private mutating func takeOffice(at now: Now, effects: inout Effects<Self>) {
+    private mutating func becomePrimary(at now: Now, effects: inout Effects<Self>) {
         let (former, last) = (newestView, replica.log.lastIndex)
         predecessor = former.number.epoch == .zero ? nil : owner(of: former.number.epoch)
         complete = NodeSet(place)

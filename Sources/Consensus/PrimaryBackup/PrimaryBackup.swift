@@ -41,7 +41,7 @@ public enum PrimaryBackupRole: UInt8, Sendable {
 /// Views correspond to PacificA's configurations (Lin et al. 2008) and Kafka's in-sync replica sets, but the nodes
 /// themselves act as the configuration manager, as in Viewstamped Replication (Oki & Liskov 1988):
 ///
-///     silence ─▶ ask ── PromiseRequest, ViewPromise ─▶ campaign ── PromiseRequest, ViewPromise ─▶ takeOffice
+///     silence ─▶ ask ── PromiseRequest, ViewPromise ─▶ campaign ── PromiseRequest, ViewPromise ─▶ becomePrimary
 ///             ─▶ propose ── View, ViewNumber ─▶ installView        (PrimaryBackup+Failover, PrimaryBackup+Views)
 ///
 /// **Why an acknowledged write isn't lost** (`sync`). Say that a node is *complete* when its log holds every write

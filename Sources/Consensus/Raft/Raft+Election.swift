@@ -73,7 +73,7 @@ extension Raft {
         // Ignore candidates for the shortest election timeout after hearing from a leader. Leases depend on this, and
         // it keeps a partitioned server from disrupting the others. A leader gives up its lease when it transfers
         // leadership.
-        guard message.isTakingOver || !isLoyal(at: now) else { return }
+        guard message.isTakingOver || !hasLiveLeader(at: now) else { return }
         let isUpToDate =
             (message.lastLogTerm, message.lastLogIndex) >= (replica.log.lastTerm, replica.log.lastIndex)
         if message.isPreVote {
@@ -104,7 +104,7 @@ extension Raft {
     ///
     /// Without check-quorum, stickiness is off, as in the paper, unless leases need it. Otherwise a leader that can
     /// send but not receive would never step down or be replaced.
-    private func isLoyal(at now: Now) -> Bool {
+    private func hasLiveLeader(at now: Now) -> Bool {
         guard options.checksQuorum || options.reads == .lease else { return false }
         return role == .leader || election.hasHeardLately(at: now) && !leavesOut(.voteWithoutStickiness)
     }

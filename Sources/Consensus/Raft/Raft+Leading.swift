@@ -89,7 +89,7 @@ extension Raft {
             if peers[position].progress.matched(match, base: replica.log.baseIndex) {
                 advanceCommitIndex(effects: &effects)
             }
-            if peers[position].isDeparting { bidFarewell(to: position, effects: &effects) }
+            if peers[position].isDeparting { confirmRemoval(to: position, effects: &effects) }
         case .conflict(let previous, let term, let index):
             peers[position].progress.backtrack(previous, term, index, in: replica.log)
         }
@@ -147,7 +147,7 @@ extension Raft {
                 installSnapshot(at: position, effects: &effects)
             }
         }
-        tendMembership(at: now, effects: &effects)
+        reviewMembership(at: now, effects: &effects)
         handover?.isAsked = false
         replicate(at: now, effects: &effects)
         effects.setTimer(RaftTimer.heartbeat, at: now.monotonic + options.heartbeatInterval)

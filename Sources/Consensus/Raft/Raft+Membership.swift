@@ -184,7 +184,7 @@ extension Raft {
 
     /// Sends a removed server a final heartbeat, so that it learns that its removal is committed.
     @usableFromInline
-    mutating func bidFarewell(to position: Int, effects: inout Effects<Self>) {
+    mutating func confirmRemoval(to position: Int, effects: inout Effects<Self>) {
         let last = configurations.latestIndex
         guard peers[position].progress.match >= last, replica.commitIndex >= last else { return }
         sendEntries([], to: position, effects: &effects)
@@ -192,7 +192,7 @@ extension Raft {
     }
 
     /// Tracks the non-voters' progress on every heartbeat, and readmits a wiped voter once it has caught up.
-    mutating func tendMembership(at now: Now, effects: inout Effects<Self>) {
+    mutating func reviewMembership(at now: Now, effects: inout Effects<Self>) {
         for position in peers.indices where peers[position].isMember && peers[position].voice.isEmpty {
             peers[position].catchUp.note(
                 peers[position].progress.match, last: replica.log.lastIndex, at: now.monotonic,

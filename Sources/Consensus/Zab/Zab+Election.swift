@@ -197,7 +197,7 @@ extension Zab {
     }
 
     /// Gives a disconnected leader two heartbeat intervals to reconnect.
-    mutating func losePatience(at now: Now, effects: inout Effects<Self>) {
+    mutating func leaderDisconnected(at now: Now, effects: inout Effects<Self>) {
         let due = now.monotonic + 2 * options.heartbeatInterval
         guard due < following.quietSince + options.electionTimeout else { return }
         following.quietSince = due - options.electionTimeout

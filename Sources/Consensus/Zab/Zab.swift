@@ -157,7 +157,7 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
                 learners[position].rewind()
             }
         case .linkDown(let peer):
-            if role == .following, peer == replica.leader { losePatience(at: now, effects: &effects) }
+            if role == .following, peer == replica.leader { leaderDisconnected(at: now, effects: &effects) }
         default:
             if case .clientGone(let connection) = input { endedConnections.remove(connection) }
             replica.step(input, at: now, effects: &effects)

@@ -91,9 +91,7 @@ struct DynamoConflictTests {
         #expect(read(cluster, at: 0).values == ["c"])
     }
 
-    @Test(
-        "a node that lost an unsynced write doesn't reuse its version, so both writes survive",
-        arguments: [1, 2])
+    @Test("a node that lost an unsynced write doesn't reuse its version, so both writes survive", arguments: [1, 2])
     func forgottenWrite(held: Int) throws {
         let cluster = DynamoCluster(3, options: options { $0.conflicts = .versionVectors })
         // The crash takes the coordinator's own copy; one replica has the write, or both.

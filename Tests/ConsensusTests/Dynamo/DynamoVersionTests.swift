@@ -150,8 +150,8 @@ struct DynamoVersionTests {
         ]
         #expect(ordered.reversed().sorted() == ordered)
         var cell = Cell.register(ordered[2], "a")
-        #expect(cell.merge(.register(ordered[1], "b")) == Cell.Merge(tookOver: false, otherIsStale: true))
-        #expect(cell.merge(.register(ordered[3], nil)) == Cell.Merge(tookOver: true, otherIsStale: false))
+        #expect(cell.merge(.register(ordered[1], "b")) == Cell.Merge(didChange: false, otherIsStale: true))
+        #expect(cell.merge(.register(ordered[3], nil)) == Cell.Merge(didChange: true, otherIsStale: false))
         #expect(cell.isTombstone)
     }
 }

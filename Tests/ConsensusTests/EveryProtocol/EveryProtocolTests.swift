@@ -41,8 +41,7 @@ struct EveryProtocolTests {
         for row in rows { #expect(row.isEqual, "\(row)") }
     }
 
-    @Test(
-        "round-trips its messages and rejects truncation and trailing bytes", arguments: Subject.all)
+    @Test("round-trips its messages and rejects truncation and trailing bytes", arguments: Subject.all)
     func messages(subject: Subject) throws {
         try subject.checkMessages()
     }

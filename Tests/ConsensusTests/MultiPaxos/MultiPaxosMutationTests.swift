@@ -101,7 +101,7 @@ struct MultiPaxosMutationTests {
         var cluster = SteppedCluster(multiPaxos: 3, options: options(mutation))
         // Node 2 proposed slots 1 and 2, but only slot 2 reached node 1.
         let old = Ballot.round(1, of: 2)
-        cluster[1].receive(.accept(old, .command(2, born: old)), from: 2)
+        cluster[1].receive(.accept(old, .command(2, proposedIn: old)), from: 2)
         cluster[1].persist()
         cluster.lose(1)
         cluster.elect(0, by: 1)

@@ -53,16 +53,17 @@ struct MultiPaxosPhase1Tests {
     func proposesAgain() throws {
         var candidate = Stepped(node: 0, of: 5)
         let (low, high) = (Ballot.round(2, of: 1), Ballot.round(3, of: 3))
-        candidate.receive(.accept(low, .command(1, born: low, "own")), from: 1)
+        candidate.receive(.accept(low, .command(1, proposedIn: low, "own")), from: 1)
         candidate.persist()
         candidate.campaign()
         let ballot = candidate.node.ballot
-        let newer = LogRecord.command(1, born: high, "newer")
-        let last = LogRecord.command(3, born: low, "last")
+        let newer = LogRecord.command(1, proposedIn: high, "newer")
+        let last = LogRecord.command(3, proposedIn: low, "last")
         candidate.receive(.promise(ballot, PValue(ballot: high, record: newer)), from: 1)
         candidate.receive(
             .promise(
-                ballot, PValue(ballot: low, record: .command(1, born: low, "own")), PValue(ballot: low, record: last)),
+                ballot, PValue(ballot: low, record: .command(1, proposedIn: low, "own")),
+                PValue(ballot: low, record: last)),
             from: 2)
         candidate.persist()
         let accept = try #require(candidate.accepts(to: 4).first)
@@ -77,7 +78,7 @@ struct MultiPaxosPhase1Tests {
         var candidate = Stepped(node: 0)
         candidate.campaign()
         let old = Ballot.round(1, of: 2)
-        let value = PValue(ballot: old, record: .command(1, born: old, "chosen"))
+        let value = PValue(ballot: old, record: .command(1, proposedIn: old, "chosen"))
         candidate.receive(.promise(first, decided: 1, value), from: 1)
         candidate.persist()
         #expect(candidate.node.replica.lastApplied == LogIndex(1))
@@ -95,7 +96,7 @@ struct MultiPaxosPhase1Tests {
         for part in 1...10 as ClosedRange<UInt64> {
             candidate.wait(candidate.node.options.electionTimeout / 2)
             candidate.receive(.promise(ballot, from: part, next: part + 1), from: 1)
-            candidate.turn(.timer(MultiPaxosTimer.election))
+            candidate.pass(.timer(MultiPaxosTimer.election))
             #expect(candidate.sent(to: 1).isEmpty)
         }
         candidate.campaign()
@@ -137,7 +138,7 @@ struct MultiPaxosPromiseTests {
     @Test("reports every accepted value from the requested slot onwards, including decided ones")
     func tellsAll() throws {
         var acceptor = Stepped(node: 0)
-        let values = (1...3).map { LogRecord.command($0, born: low, Bytes("\($0)")) }
+        let values = (1...3).map { LogRecord.command($0, proposedIn: low, Bytes("\($0)")) }
         acceptor.receive(.accept(low, decided: 2, values[0], values[1], values[2]), from: 1)
         acceptor.persist()
         acceptor.wait(2 * acceptor.node.options.electionTimeout)
@@ -153,7 +154,7 @@ struct MultiPaxosPromiseTests {
         let options = MultiPaxosOptions.with { $0.batchValues = 1 }
         var acceptor = Stepped(node: 0, options: options)
         for slot in 1...40 as ClosedRange<UInt64> {
-            acceptor.receive(.accept(low, .command(slot, born: low)), from: 1)
+            acceptor.receive(.accept(low, .command(slot, proposedIn: low)), from: 1)
         }
         acceptor.persist()
         acceptor.wait(2 * options.electionTimeout)
@@ -204,7 +205,7 @@ struct MultiPaxosPromiseTests {
             #expect(acceptor.node.role == .follower && acceptor.sent(to: 1).isEmpty)
             acceptor = acceptor.restarted()
         }
-        acceptor.receive(.accept(high, .command(1, born: high)), from: 2)
+        acceptor.receive(.accept(high, .command(1, proposedIn: high)), from: 2)
         #expect(acceptor.said(to: 2) == .accepted(high, through: 1, isVoter: false))
     }
 }

@@ -17,7 +17,7 @@ struct MultiPaxosLeaderTests {
         leader.request(put())
         for peer in 1...4 as ClosedRange<UInt32> {
             let accept = try #require(leader.accepts(to: peer).last)
-            #expect(accept.ballot == ballot && accept.values == [.command(1, born: ballot)])
+            #expect(accept.ballot == ballot && accept.values == [.command(1, proposedIn: ballot)])
         }
         leader.receive(.accepted(ballot, through: 1), from: 3)
         leader.receive(.accepted(ballot, through: 1), from: 3)
@@ -109,7 +109,7 @@ struct MultiPaxosLeaderTests {
             #expect(leader.node.role == .follower)
             #expect(leader.replies.isEmpty, "it may still be decided")
             let later = Ballot.round(2, of: 1)
-            let other = LogRecord.command(1, born: later, "other")
+            let other = LogRecord.command(1, proposedIn: later, "other")
             let value = isLost ? other : leader.node.replica.log[LogIndex(1)]
             leader.receive(.accept(later, decided: 1, value), from: 1)
             #expect(leader.replies == [isLost ? .refused(.redirect(NodeID(1))) : .done])
@@ -126,7 +126,7 @@ struct MultiPaxosLeaderTests {
         cluster.settle(0, 1, 2)
         #expect(cluster[0].node.replica.commitIndex == LogIndex(5))
         cluster.crash(1, losingDisk: true)
-        cluster[0].turn(.linkUp(NodeID(1)))
+        cluster[0].pass(.linkUp(NodeID(1)))
         cluster.runHeartbeats(3, among: [0, 1, 2])
         cluster.settle(0, 1, 2)
         #expect(cluster[1].node.replica.lastApplied == LogIndex(5))
@@ -148,7 +148,7 @@ struct MultiPaxosLeaderTests {
         #expect(cluster[0].node.replica.log.baseIndex > .zero)
         cluster.lose(2)
         cluster[2] = cluster[2].restarted()
-        cluster[0].turn(.linkUp(NodeID(2)))
+        cluster[0].pass(.linkUp(NodeID(2)))
         cluster.runHeartbeats(6, among: [0, 1, 2])
         cluster.settle(0, 1, 2)
         #expect(cluster[2].node.replica.lastApplied == cluster[0].node.replica.lastApplied)
@@ -165,24 +165,24 @@ struct MultiPaxosAcceptorTests {
     func promised() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.prepare(ballot), from: 1)
-        acceptor.receive(.accept(.round(1, of: 2), .command(1, born: .round(1, of: 2))), from: 2)
+        acceptor.receive(.accept(.round(1, of: 2), .command(1, proposedIn: .round(1, of: 2))), from: 2)
         #expect(acceptor.said(to: 2) == .preempted(ballot))
         #expect(acceptor.node.replica.log.lastIndex == .zero)
-        acceptor.receive(.accept(ballot, .command(1, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, .command(1, proposedIn: ballot)), from: 1)
         #expect(acceptor.said(to: 1) == .accepted(ballot, through: 1))
         #expect(
             acceptor.sent(to: 1).last?.after == acceptor.node.replica.log.journal.ticket, "not before it is durable")
         let higher = Ballot.round(2, of: 2)
-        acceptor.receive(.accept(higher, .command(1, born: ballot)), from: 2)
+        acceptor.receive(.accept(higher, .command(1, proposedIn: ballot)), from: 2)
         #expect(acceptor.node.promised == higher && acceptor.node.replica.log.ballot(at: LogIndex(1)) == higher)
     }
 
     @Test("accepts slots out of order and reports those beyond a gap")
     func gaps() {
         var acceptor = Stepped(node: 0)
-        acceptor.receive(.accept(ballot, .command(2, born: ballot), .command(3, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, .command(2, proposedIn: ballot), .command(3, proposedIn: ballot)), from: 1)
         #expect(acceptor.sent(to: 1).map(\.message).last == .accepted(ballot, through: 0, strays: 2...3))
-        acceptor.receive(.accept(ballot, decided: 3, .command(1, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, decided: 3, .command(1, proposedIn: ballot)), from: 1)
         #expect(acceptor.said(to: 1) == .accepted(ballot, through: 3))
         #expect(acceptor.node.replica.lastApplied == LogIndex(3))
     }
@@ -190,8 +190,8 @@ struct MultiPaxosAcceptorTests {
     @Test("answers all Accepts of a pass with one message and doesn't write duplicates")
     func batches() {
         var acceptor = Stepped(node: 0)
-        let values = (1...2).map { LogRecord.command($0, born: ballot) }
-        acceptor.turn(
+        let values = (1...2).map { LogRecord.command($0, proposedIn: ballot) }
+        acceptor.pass(
             .message(.accept(ballot, values[0]), from: NodeID(1)),
             .message(.accept(ballot, values[1]), from: NodeID(1)))
         #expect(acceptor.sent(to: 1).map(\.message) == [.accepted(ballot, through: 2)])
@@ -204,11 +204,11 @@ struct MultiPaxosAcceptorTests {
     func learning() {
         var acceptor = Stepped(node: 0)
         let old = Ballot.round(1, of: 2)
-        acceptor.receive(.accept(old, .command(1, born: old, "lost")), from: 2)
+        acceptor.receive(.accept(old, .command(1, proposedIn: old, "lost")), from: 2)
         acceptor.receive(.accept(ballot, decided: 1), from: 1)
         #expect(acceptor.node.replica.commitIndex == .zero)
         #expect(acceptor.said(to: 1) == .accepted(ballot, through: 0))
-        acceptor.receive(.accept(ballot, decided: 1, .command(1, born: ballot, "chosen")), from: 1)
+        acceptor.receive(.accept(ballot, decided: 1, .command(1, proposedIn: ballot, "chosen")), from: 1)
         #expect(acceptor.node.replica.lastApplied == LogIndex(1))
         #expect(acceptor.node.replica.machine.query(KeyValueRequest(.get(key: "k")).payload) == .value("chosen"))
     }
@@ -216,9 +216,9 @@ struct MultiPaxosAcceptorTests {
     @Test("keeps exactly its durable acceptances after a crash")
     func recovers() {
         var acceptor = Stepped(node: 0)
-        acceptor.receive(.accept(ballot, .command(1, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, .command(1, proposedIn: ballot)), from: 1)
         acceptor.persist()
-        acceptor.receive(.accept(ballot, .command(2, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, .command(2, proposedIn: ballot)), from: 1)
         acceptor = acceptor.restarted()
         #expect(acceptor.node.replica.log.lastIndex == LogIndex(1))
         #expect(acceptor.node.replica.log.ballot(at: LogIndex(1)) == ballot)
@@ -228,11 +228,11 @@ struct MultiPaxosAcceptorTests {
     @Test("ignores unknown nodes, ballots of other proposers, and slots out of reach")
     func strangers() {
         var acceptor = Stepped(node: 0)
-        acceptor.receive(.accept(.round(3, of: 7), .command(1, born: .round(3, of: 7))), from: 7)
-        acceptor.receive(.accept(ballot, .command(1, born: ballot)), from: 2)
+        acceptor.receive(.accept(.round(3, of: 7), .command(1, proposedIn: .round(3, of: 7))), from: 7)
+        acceptor.receive(.accept(ballot, .command(1, proposedIn: ballot)), from: 2)
         acceptor.receive(.prepare(ballot), from: 2)
         #expect(acceptor.effects.list.isEmpty)
-        acceptor.receive(.accept(ballot, .command(PaxosLimits.reach + 1, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, .command(PaxosLimits.reach + 1, proposedIn: ballot)), from: 1)
         #expect(acceptor.node.replica.log.lastIndex == .zero)
     }
 }

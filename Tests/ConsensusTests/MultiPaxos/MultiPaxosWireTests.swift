@@ -12,10 +12,10 @@ struct MultiPaxosWireTests {
     static let messages: [MultiPaxosMessage] = [
         .prepare(high, from: 5), .promise(high, from: 5, decided: 4),
         .promise(
-            high, from: 5, decided: 4, PValue(ballot: low, record: .command(5, born: .round(1, of: 0))),
-            PValue(ballot: low, record: .command(9, born: low, "")), next: 12),
+            high, from: 5, decided: 4, PValue(ballot: low, record: .command(5, proposedIn: .round(1, of: 0))),
+            PValue(ballot: low, record: .command(9, proposedIn: low, "")), next: 12),
         .accept(high, decided: 4, round: 17),
-        .accept(high, decided: 4, .command(5, born: low), .command(6, born: high)),
+        .accept(high, decided: 4, .command(5, proposedIn: low), .command(6, proposedIn: high)),
         .accepted(high, through: 6, round: 17), .accepted(high, through: 6, strays: 8...9, isVoter: false),
         .confirmed(high, round: 17), .preempted(high),
         .snapshotOffer(high, through: LogIndex(90)),
@@ -36,14 +36,14 @@ struct MultiPaxosWireTests {
                 #expect(throws: WireError.self) { try MultiPaxosMessage(decoding: Bytes(bytes)) }
             }
         }
-        let value = PValue(ballot: Self.low, record: .command(5, born: Self.low))
-        let young = PValue(ballot: Self.low, record: .command(5, born: Self.high))
+        let value = PValue(ballot: Self.low, record: .command(5, proposedIn: Self.low))
+        let young = PValue(ballot: Self.low, record: .command(5, proposedIn: Self.high))
         let unknown = LogRecord(index: LogIndex(5), tag: Self.low.rawValue, kind: 77, payload: "v")
         let wrong: [MultiPaxosMessage] = [
             .promise(Self.high, from: 5, value, value), .promise(Self.high, from: 6, value),
             .promise(Self.high, from: 5, young), .promise(Self.high, from: 5, value, next: 5),
             .promise(Self.high, from: 5, PValue(ballot: Self.low, record: unknown)),
-            .accept(Self.low, .command(1, born: Self.high)), .accept(Self.low, unknown),
+            .accept(Self.low, .command(1, proposedIn: Self.high)), .accept(Self.low, unknown),
             .accepted(Self.low, through: 1, strays: 1...1).reversed,
         ]
         for message in wrong {

@@ -26,12 +26,12 @@ extension Stepped where Node == MultiPaxosServer {
     /// Lets the election timeout expire.
     mutating func campaign() {
         wait(2 * node.options.electionTimeout)
-        turn(.timer(MultiPaxosTimer.election))
+        pass(.timer(MultiPaxosTimer.election))
     }
 
     mutating func heartbeat() {
         wait(node.options.heartbeatInterval)
-        turn(.timer(MultiPaxosTimer.heartbeat))
+        pass(.timer(MultiPaxosTimer.heartbeat))
     }
 
     /// The 2a that the last pass sent to a node.
@@ -62,7 +62,7 @@ extension SteppedCluster where Node == MultiPaxosServer {
         for _ in 0..<count {
             settle(among: members)
             wait(nodes[0].node.options.heartbeatInterval)
-            nodes[0].turn(.timer(MultiPaxosTimer.heartbeat))
+            nodes[0].pass(.timer(MultiPaxosTimer.heartbeat))
         }
     }
 
@@ -70,7 +70,7 @@ extension SteppedCluster where Node == MultiPaxosServer {
     mutating func elect(_ candidate: Int, by voters: Int...) {
         let timeout = nodes[candidate].node.options.electionTimeout
         wait(2 * timeout)
-        nodes[candidate].turn(.timer(MultiPaxosTimer.election))
+        nodes[candidate].pass(.timer(MultiPaxosTimer.election))
         for voter in voters {
             deliver(from: candidate, to: voter)
             nodes[voter].persist()
@@ -87,7 +87,7 @@ extension Ballot {
 
 extension LogRecord {
     /// A command that was first proposed in a ballot.
-    static func command(_ slot: UInt64, born ballot: Ballot, _ value: Bytes = "v") -> LogRecord {
+    static func command(_ slot: UInt64, proposedIn ballot: Ballot, _ value: Bytes = "v") -> LogRecord {
         LogRecord(
             index: LogIndex(slot), tag: ballot.rawValue, kind: EntryKind.command.rawValue,
             payload: KeyValueRequest(.put(key: "k", value: value)).payload)

@@ -82,8 +82,8 @@ struct PaxosLearnerTests {
         let digest = cluster[0].node.replica.machine.digest
         cluster.crash(0)
         #expect(cluster[0].node.replica.commitIndex >= LogIndex(199))
-        cluster[0].turn(.linkUp(NodeID(1)))
-        cluster[1].turn(.timer(PaxosTimer.tick))
+        cluster[0].pass(.linkUp(NodeID(1)))
+        cluster[1].pass(.timer(PaxosTimer.tick))
         cluster.settle(0, 1)
         cluster[0].request(.get(key: "key 1"), 300)
         cluster.settle(0, 1)
@@ -94,10 +94,10 @@ struct PaxosLearnerTests {
     @Test("a node that lags behind the others' logs fetches a snapshot, and the slots after it")
     func catchUp() {
         var cluster = compacted(200)
-        cluster[2].turn(.linkUp(NodeID(0)))
+        cluster[2].pass(.linkUp(NodeID(0)))
         cluster.settle(0, 2)
         #expect(cluster[2].node.replica.commitIndex > LogIndex(100), "what the snapshot stands for")
-        cluster[0].turn(.timer(PaxosTimer.tick))
+        cluster[0].pass(.timer(PaxosTimer.tick))
         cluster.settle(0, 2)
         #expect(cluster[2].node.replica.commitIndex == LogIndex(200))
         #expect(cluster[2].node.replica.log.baseIndex > .zero)
@@ -114,7 +114,7 @@ struct PaxosLearnerTests {
         cluster[2].receive(.promise(1, Ballot(1, 2)), from: 1)
         #expect(cluster[2].node.decree?.proposedFor == LogIndex(1))
         cluster.lose(2)
-        cluster[2].turn(.linkUp(NodeID(0)))
+        cluster[2].pass(.linkUp(NodeID(0)))
         var ended: [ConnectionID] = []
         for _ in 0..<200 where cluster[2].node.replica.commitIndex == .zero {
             cluster.deliver(from: 2, to: 0)

@@ -142,7 +142,7 @@ struct PaxosProposerTests {
         proposer.request(put())
         proposer.receive(.promise(1, Ballot(1, 0)), from: 1)
         proposer.wait(proposer.node.options.resendInterval)
-        proposer.turn(.timer(PaxosTimer.tick))
+        proposer.pass(.timer(PaxosTimer.tick))
         #expect(proposer.sent(to: 1).map(\.message) == [.notice(.nothing)])
         #expect(proposer.sent(to: 2).map(\.message) == [.notice(.nothing), .prepare(1, Ballot(1, 0))])
     }
@@ -166,7 +166,7 @@ struct PaxosProposerTests {
             cluster.settle(0, 1, 2)
             for node in 0..<2 where cluster[node].node.pausedUntil != nil { cluster[node].endPause() }
         }
-        for node in 0..<3 { cluster[node].turn(.timer(PaxosTimer.tick)) }
+        for node in 0..<3 { cluster[node].pass(.timer(PaxosTimer.tick)) }
         cluster.settle(0, 1, 2)
         #expect(cluster[0].node.decree == nil && cluster[1].node.decree == nil)
         for node in 0..<3 {

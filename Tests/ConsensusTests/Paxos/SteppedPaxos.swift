@@ -18,7 +18,7 @@ extension Stepped where Node == PaxosServer {
     /// The pause after a preemption ends.
     mutating func endPause() {
         nanoseconds = max(nanoseconds, node.pausedUntil ?? 0)
-        turn(.timer(PaxosTimer.pause))
+        pass(.timer(PaxosTimer.pause))
     }
 }
 

@@ -10,7 +10,7 @@ struct PrimaryBackupFailoverTests {
     @Test("a node probes before it campaigns, and serves once a majority has accepted its view")
     func takesOffice() {
         var node = Stepped()
-        node.loseHope()
+        node.expireFailoverTimer()
         #expect(node.node.role == .asking)
         #expect(node.node.promised == .zero)
         node.promise(from: 1)
@@ -36,7 +36,7 @@ struct PrimaryBackupFailoverTests {
         for id in 0..<UInt32(5) {
             for promised in 1...UInt64(12) {
                 var node = Stepped(id, of: 5, promised: promised)
-                node.loseHope()
+                node.expireFailoverTimer()
                 node.promise(from: (id + 1) % 5)
                 node.promise(from: (id + 2) % 5)
                 #expect(node.node.promised.rawValue > promised)
@@ -83,7 +83,7 @@ struct PrimaryBackupFailoverTests {
     @Test("a node outside the newest view nominates a member")
     func outsider() {
         var node = Stepped(2, promised: 3, view: Stepped.view(3, 1, 0, 1, 2), log: [3, 3, 3])
-        node.loseHope()
+        node.expireFailoverTimer()
         node.promise(from: 1, view: Stepped.view(3, 2, 0, 1), end: (3, 2), promised: 3)
         #expect(node.node.role == .asking)
         #expect(node.sent(to: 1).contains { $0.message == .nomination })
@@ -95,7 +95,7 @@ struct PrimaryBackupFailoverTests {
     @Test("no primary is elected unless a member of the newest view answers")
     func nobody() {
         var node = Stepped(1, of: 5, promised: 5, view: Stepped.view(5, 2, 0, 3), log: [5, 5])
-        node.loseHope()
+        node.expireFailoverTimer()
         node.promise(from: 2, view: Stepped.view(5, 2, 0, 3), end: (5, 9), promised: 5)
         node.promise(from: 4, view: Stepped.view(5, 1, 0, 1, 2, 3, 4), end: (5, 2), promised: 5)
         #expect(node.node.role == .asking)
@@ -105,7 +105,7 @@ struct PrimaryBackupFailoverTests {
     @Test("a member that hasn't heard of the view that it is in may become primary all the same")
     func unaware() {
         var node = Stepped(1, promised: 3, view: Stepped.view(3, 1, 0, 1, 2), log: [3, 3])
-        node.loseHope()
+        node.expireFailoverTimer()
         node.promise(from: 2, view: Stepped.view(3, 2, 0, 1), end: (3, 1), promised: 3)
         #expect(node.node.role == .candidate)
     }
@@ -116,7 +116,7 @@ struct PrimaryBackupFailoverTests {
             as [((UInt64, UInt64), Bool)]
         {
             var node = Stepped(1, promised: 3, view: Stepped.view(3, 1, 0, 1, 2), log: [1, 3, 3])
-            node.loseHope()
+            node.expireFailoverTimer()
             node.promise(from: 2, view: Stepped.view(3, 1, 0, 1, 2), end: end, promised: 3)
             #expect((node.node.role == .asking) == isBetter, "\(end)")
         }
@@ -145,7 +145,7 @@ struct PrimaryBackupFailoverTests {
     @Test("a primary that learns of a later epoch campaigns above it")
     func outbid() {
         var node = Stepped()
-        node.takeOffice()
+        node.becomePrimary()
         node.receive(.outbid(ViewEpoch(8)), from: 2)
         #expect(node.node.role == .asking)
         node.promise(from: 1, view: node.node.accepted, end: (3, 1), promised: 3)
@@ -155,10 +155,10 @@ struct PrimaryBackupFailoverTests {
     @Test("a primary that loses its majority for a timeout steps down and refuses its reads")
     func cutOff() {
         var node = Stepped()
-        node.takeOffice()
+        node.becomePrimary()
         node.request(.get(key: "k"))
         node.wait(Stepped.timeout)
-        node.turn(.timer(PrimaryBackupTimer.heartbeat))
+        node.pass(.timer(PrimaryBackupTimer.heartbeat))
         #expect(node.node.role == .backup)
         #expect(node.replies == [.refused(.noLeader)])
     }
@@ -167,7 +167,7 @@ struct PrimaryBackupFailoverTests {
     func replaced() throws {
         var node = Stepped(2, incarnation: 2, isReplacement: true)
         #expect(try PrimaryBackupHardState(decoding: #require(node.hardStates.first)).isReplacement)
-        node.loseHope()
+        node.expireFailoverTimer()
         #expect(node.node.role == .backup)
         node.receive(.promiseRequest(PromiseRequest(epoch: ViewEpoch(3), isProbe: false)), from: 0)
         node.receive(.viewProposal(Stepped.view(3, 1, 0, 1, 2)), from: 0)

@@ -33,7 +33,9 @@ struct PrimaryBackupMutationTests {
         #expect(outcome.description.hasPrefix("violated: linearizable"), "\(outcome)")
     }
 
-    private func options(_ mutation: PrimaryBackupMutation?) -> PrimaryBackupOptions { .with { $0.mutation = mutation } }
+    private func options(_ mutation: PrimaryBackupMutation?) -> PrimaryBackupOptions {
+        .with { $0.mutation = mutation }
+    }
 
     @Test(
         "a backup that accepts updates from an old epoch loses committed entries",
@@ -76,7 +78,7 @@ struct PrimaryBackupMutationTests {
 
         // Its lease promise has expired, so it becomes primary with node 2.
         backup.nanoseconds = sentAt
-        backup.loseHope()
+        backup.expireFailoverTimer()
         backup.nanoseconds = sentAt + SteppedBackup.timeout
         backup.promise(from: 2, view: old.node.accepted, end: (3, 1), promised: 3)
         backup.persist()

@@ -57,7 +57,7 @@ struct PrimaryBackupReadTests {
     )
     func beforeLaterWrite() {
         var node = SteppedBackup.established(options: PrimaryBackupOptions.with { $0.mode = .asynchronous })
-        node.turn(
+        node.pass(
             Stepped.request(.put(key: "k", value: "1"), 0), Stepped.request(.get(key: "k"), 1),
             Stepped.request(.put(key: "k", value: "2"), 2))
         node.persist()

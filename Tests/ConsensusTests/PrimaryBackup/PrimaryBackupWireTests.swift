@@ -47,7 +47,7 @@ struct PrimaryBackupWireTests {
         let makeBackup = { SteppedBackup(1, promised: 3, log: [1, 2, 3]) }
         let makePrimary = {
             var node = SteppedBackup(promised: 3, log: [1, 2, 3])
-            node.takeOffice()
+            node.becomePrimary()
             return node
         }
         var (backup, primary) = (makeBackup(), makePrimary())

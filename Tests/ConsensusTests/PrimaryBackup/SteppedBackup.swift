@@ -40,14 +40,14 @@ extension Stepped<BackupNode> {
     }
 
     /// Lets the failover timeout expire.
-    mutating func loseHope() {
+    mutating func expireFailoverTimer() {
         wait(2 * Self.timeout)
-        turn(.timer(PrimaryBackupTimer.failover))
+        pass(.timer(PrimaryBackupTimer.failover))
     }
 
     mutating func heartbeat() {
         wait(PrimaryBackupOptions().heartbeatInterval)
-        turn(.timer(PrimaryBackupTimer.heartbeat))
+        pass(.timer(PrimaryBackupTimer.heartbeat))
     }
 
     /// Delivers a peer's reply to the current probe or promise request.
@@ -67,7 +67,7 @@ extension Stepped<BackupNode> {
     /// A new primary whose no-op node 1 has acknowledged.
     static func established(options: PrimaryBackupOptions = PrimaryBackupOptions()) -> SteppedBackup {
         var primary = SteppedBackup(options: options)
-        primary.takeOffice()
+        primary.becomePrimary()
         primary.match(1, from: 1)
         return primary
     }
@@ -76,14 +76,14 @@ extension Stepped<BackupNode> {
     mutating func elect(
         by peer: UInt32, view: View? = nil, end: (epoch: UInt64, index: UInt64) = (0, 0), promised: UInt64? = nil
     ) {
-        loseHope()
+        expireFailoverTimer()
         promise(from: peer, view: view, end: end, promised: promised)
         persist()
         promise(from: peer, view: view, end: end)
     }
 
     /// Becomes primary of a durable view with node 1.
-    mutating func takeOffice() {
+    mutating func becomePrimary() {
         elect(by: 1)
         persist()
         receive(.viewAcceptance(node.accepted.number), from: 1)

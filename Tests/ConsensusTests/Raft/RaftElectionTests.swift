@@ -97,10 +97,10 @@ struct RaftElectionTests {
         var leader = SteppedServer.established()
         leader.request(.get(key: "k"))
         leader.wait(SteppedServer.election - 1)
-        leader.turn(.timer(RaftTimer.heartbeat))
+        leader.pass(.timer(RaftTimer.heartbeat))
         #expect(leader.node.role == .leader)
         leader.wait(1)
-        leader.turn(.timer(RaftTimer.heartbeat))
+        leader.pass(.timer(RaftTimer.heartbeat))
         #expect(leader.node.role == .follower)
         #expect(leader.replies == [.refused(.noLeader)])
     }

@@ -49,7 +49,7 @@ struct RaftHandoverTests {
         leader.ask(.transfer(NodeID(2)))
         leader.wait(SteppedServer.election)
         leader.match(1, from: 1)
-        leader.turn(.timer(RaftTimer.handover))
+        leader.pass(.timer(RaftTimer.handover))
         #expect(leader.replies == [.refused(.rejected("node 2 did not take over within an election timeout"))])
         leader.request(.put(key: "k", value: "v"))
         #expect(leader.replies.isEmpty)
@@ -67,14 +67,13 @@ struct RaftHandoverTests {
         leader.request(.get(key: "k"), 1)
         #expect(leader.replies == (mutation == nil ? [] : [.absent]))
         for _ in 0..<6 { leader.heartbeat(answeredBy: [1, 2], match: 1) }
-        leader.turn(.timer(RaftTimer.handover))
+        leader.pass(.timer(RaftTimer.handover))
         leader.heartbeat(answeredBy: [1, 2], match: 1)
         leader.request(.get(key: "k"), 2)
         #expect(leader.replies == (mutation == nil ? [] : [.absent]))
     }
 
-    @Test(
-        "TimeoutNow from the leader starts an election that overrides vote stickiness")
+    @Test("TimeoutNow from the leader starts an election that overrides vote stickiness")
     func takeOver() {
         var target = SteppedServer(2)
         var voter = SteppedServer(1)

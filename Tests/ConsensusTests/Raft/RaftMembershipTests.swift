@@ -31,8 +31,7 @@ struct RaftMembershipTests {
         return reason
     }
 
-    @Test(
-        "a non-member receives nothing, and a learner receives the log but doesn't count")
+    @Test("a non-member receives nothing, and a learner receives the log but doesn't count")
     func learner() {
         var leader = leader()
         #expect(leader.sent(to: 3).isEmpty)
@@ -81,8 +80,7 @@ struct RaftMembershipTests {
         #expect(!leader.appends(to: 1).isEmpty)
     }
 
-    @Test(
-        "a removed leader hands over once the new configuration is committed")
+    @Test("a removed leader hands over once the new configuration is committed")
     func removedLeader() {
         var leader = leader()
         leader.ask(.remove(NodeID(0)))

@@ -41,7 +41,7 @@ struct RaftReadTests {
         leader.match(1, from: 2, round: before + 1)
         #expect(leader.replies == [.absent])
 
-        leader.turn(command(.get(key: "k"), 1), command(.get(key: "k"), 2))
+        leader.pass(command(.get(key: "k"), 1), command(.get(key: "k"), 2))
         #expect(leader.appends(to: 1).count == 1)
         leader.match(1, from: 1)
         #expect(leader.replies == [.absent, .absent])
@@ -63,7 +63,7 @@ struct RaftReadTests {
     func lease() {
         var leader = leader(.lease)
         leader.wait(SteppedServer.election / 2)
-        leader.turn(.timer(RaftTimer.heartbeat))
+        leader.pass(.timer(RaftTimer.heartbeat))
         let sentAt = leader.nanoseconds
         leader.wait(SteppedServer.election / 2)
         leader.match(1, from: 1)
@@ -85,7 +85,7 @@ struct RaftReadTests {
     @Test("a confirmed read waits for the write that its connection sent before it; others' reads don't")
     func behindOwnWrite() {
         var leader = established(.readIndex)
-        leader.turn(
+        leader.pass(
             command(.put(key: "k", value: "1"), 0), command(.get(key: "k"), 1), command(.get(key: "k"), 0, on: 2))
         leader.persist()
         let round = leader.node.replica.reads.round
@@ -98,10 +98,10 @@ struct RaftReadTests {
     @Test("a write that is committed doesn't confirm the read behind it")
     func notConfirmedByOwnWrite() {
         var leader = established(.readIndex)
-        leader.turn(command(.put(key: "k", value: "1"), 0))
+        leader.pass(command(.put(key: "k", value: "1"), 0))
         leader.persist()
         let round = leader.node.replica.reads.round
-        leader.turn(command(.get(key: "k"), 1))
+        leader.pass(command(.get(key: "k"), 1))
         leader.match(2, from: 1, round: round)
         #expect(leader.replies == [.done], "the follower may have answered before the read came")
         leader.match(2, from: 1)
@@ -111,7 +111,7 @@ struct RaftReadTests {
     @Test("a read shows no later write, though that is applied before the read is confirmed")
     func beforeLaterWrite() {
         var leader = established(.readIndex)
-        leader.turn(
+        leader.pass(
             command(.put(key: "k", value: "1"), 0), command(.get(key: "k"), 1), command(.put(key: "k", value: "2"), 2),
             command(.get(key: "k"), 3))
         leader.persist()
@@ -126,7 +126,7 @@ struct RaftReadTests {
     func leaseBehindOwnWrite() {
         var leader = established(.lease)
         leader.heartbeat(answeredBy: [1], match: 1)
-        leader.turn(
+        leader.pass(
             command(.get(key: "k"), 0), command(.put(key: "k", value: "1"), 1), command(.get(key: "k"), 2),
             command(.put(key: "k", value: "2"), 3), command(.get(key: "k"), 0, on: 2))
         #expect(leader.replies == [.absent, .absent])
@@ -150,7 +150,7 @@ struct RaftReadTests {
     @Test("a deposed leader refuses reads that wait for a write, but still answers the write")
     func deposedWithOwnWrite() {
         var leader = established(.readIndex)
-        leader.turn(command(.put(key: "k", value: "1"), 0), command(.get(key: "k"), 1))
+        leader.pass(command(.put(key: "k", value: "1"), 0), command(.get(key: "k"), 1))
         leader.match(1, from: 1)
         #expect(leader.replies.isEmpty)
         leader.receive(.appendEntries(AppendEntries(term: 2, after: 2, of: 1, [])), from: 2)

@@ -16,13 +16,13 @@ struct RaftReplicationTests {
                 .content(KeyValueRequest(.put(key: "k", value: "v"))),
                 RequestToken(connection: ConnectionID(1), sequence: $0))
         }
-        leader.turn(requests)
+        leader.pass(requests)
         for peer in [1, 2] as [UInt32] {
             #expect(leader.appends(to: peer).map(\.entries.count) == [5])
         }
 
         var follower = SteppedServer(1)
-        follower.turn(
+        follower.pass(
             .message(.appendEntries(AppendEntries(term: 1, after: 0, of: 0, [1, 1])), from: NodeID(0)),
             .message(.appendEntries(AppendEntries(term: 1, after: 2, of: 1, [1])), from: NodeID(0)))
         let acknowledgements = follower.acknowledgements(to: 0)
@@ -174,9 +174,7 @@ struct RaftReplicationTests {
         #expect(follower.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test(
-        "a deposed leader answers commands that its successor commits and redirects overwritten ones"
-    )
+    @Test("a deposed leader answers commands that its successor commits and redirects overwritten ones")
     func uncertainOutcome() {
         var leader = SteppedServer.established()
         leader.request(.increment(key: "n", by: 1), 0)
@@ -224,10 +222,10 @@ struct RaftReplicationTests {
     func linkDown() {
         var leader = SteppedServer.established()
         leader.request(.put(key: "k", value: "v"))
-        leader.turn(.linkDown(NodeID(1)))
+        leader.pass(.linkDown(NodeID(1)))
         leader.request(.put(key: "k", value: "v"), 1)
         #expect(leader.appends(to: 1).isEmpty)
-        leader.turn(.linkUp(NodeID(1)))
+        leader.pass(.linkUp(NodeID(1)))
         #expect(leader.appends(to: 1).map(\.entries.count) == [2])
     }
 }

@@ -55,9 +55,7 @@ struct RaftSnapshotTests {
         #expect(leader.node.replica.lastApplied == LogIndex(201))
     }
 
-    @Test(
-        "a follower whose pipeline was lost is offered the snapshot once its next entry is compacted"
-    )
+    @Test("a follower whose pipeline was lost is offered the snapshot once its next entry is compacted")
     func lostPipeline() {
         var (leader, _) = compactedLeader(200, hasHeardOfBoth: true)
         #expect(leader.node.peers[1].progress.mode == .replicate)

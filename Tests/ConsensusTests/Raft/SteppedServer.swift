@@ -45,7 +45,7 @@ extension Stepped<Server> {
     /// Fires the election timer after a multiple of the shortest election timeout.
     mutating func timeOut(periods: UInt64 = 2) {
         wait(periods * Self.election)
-        turn(.timer(RaftTimer.election))
+        pass(.timer(RaftTimer.election))
     }
 
     mutating func receiveVote(in term: Term, from voter: UInt32, isPreVote: Bool = false) {
@@ -69,19 +69,19 @@ extension Stepped<Server> {
     }
 
     mutating func request(_ command: KeyValueCommand, _ sequence: UInt64 = 0) {
-        turn(
+        pass(
             .request(.content(KeyValueRequest(command)), RequestToken(connection: ConnectionID(1), sequence: sequence)))
     }
 
     /// An operator's request.
     mutating func ask(_ administration: RaftAdministration, _ sequence: UInt64 = 0) {
-        turn(.request(.administration(administration), RequestToken(connection: ConnectionID(9), sequence: sequence)))
+        pass(.request(.administration(administration), RequestToken(connection: ConnectionID(9), sequence: sequence)))
     }
 
     /// A heartbeat that every follower answers: its log agrees through `index`.
     mutating func heartbeat(answeredBy followers: [UInt32] = [], match index: UInt64 = 0) {
         wait(node.options.heartbeatInterval)
-        turn(.timer(RaftTimer.heartbeat))
+        pass(.timer(RaftTimer.heartbeat))
         for follower in followers { match(index, from: follower) }
     }
 

@@ -48,9 +48,7 @@ struct ABDReplicaTests {
         #expect(replica.replies == [.absent])
     }
 
-    @Test(
-        "a one-phase read writes back a value that isn't durable on a quorum",
-        arguments: [true, false])
+    @Test("a one-phase read writes back a value that isn't durable on a quorum", arguments: [true, false])
     func onePhase(isDurable: Bool) throws {
         var replica = SteppedReplica(reads: .writeBackUnlessAgreed)
         replica.receive(.store(1, newer, "k", "v"), from: 2)
@@ -91,7 +89,7 @@ struct ABDReplicaTests {
         let request = try #require(replica.storing)
         replica.receive(.acknowledge(request.round), from: 2)
         replica.nanoseconds += .seconds(1)
-        replica.turn(.timer(RegisterTimer.resend))
+        replica.pass(.timer(RegisterTimer.resend))
         let again = try #require(replica.storing)
         #expect(again.round == request.round && again.items == request.items)
         #expect(replica.sent(to: 2).isEmpty)

@@ -18,14 +18,14 @@ struct LeaseLockTests {
 
     private func elect(_ node: Int, in cluster: inout Cluster) {
         for other in cluster.nodes.indices { cluster[other].wait(2 * SteppedServer.election) }
-        cluster[node].turn(.timer(RaftTimer.election))
+        cluster[node].pass(.timer(RaftTimer.election))
         cluster.settle(0, 1, 2)
         #expect(cluster[node].node.role == .leader)
     }
 
     private func lock(_ session: UInt64, at node: Int, in cluster: inout Cluster) {
         let token = RequestToken(connection: ConnectionID(session), sequence: 0)
-        cluster[node].turn(.request(.content(LeaseLockRequest(SessionID(session))), token))
+        cluster[node].pass(.request(.content(LeaseLockRequest(SessionID(session))), token))
         cluster.settle(0, 1, 2)
     }
 
@@ -33,16 +33,14 @@ struct LeaseLockTests {
     private func wait(_ milliseconds: UInt64, at node: Int, in cluster: inout Cluster) {
         for _ in 0..<milliseconds / 5 {
             cluster[node].wait(.milliseconds(5))
-            cluster[node].turn(.timer(RaftTimer.heartbeat))
+            cluster[node].pass(.timer(RaftTimer.heartbeat))
             cluster.settle(0, 1, 2)
         }
     }
 
     private func notices(_ cluster: Cluster) -> [[ConnectionID]] { cluster.nodes.map { $0.notices.map(\.connection) } }
 
-    @Test(
-        "a lease expires on time in an idle cluster, and the next waiter is notified by its node"
-    )
+    @Test("a lease expires on time in an idle cluster, and the next waiter is notified by its node")
     func deadline() {
         var cluster = cluster()
         // Time that has passed before a command doesn't shorten its lease.
@@ -69,7 +67,7 @@ struct LeaseLockTests {
         for session in 1...4 as ClosedRange<UInt64> { lock(session, at: 0, in: &cluster) }
         elect(1, in: &cluster)
         lock(3, at: 1, in: &cluster)
-        cluster[0].turn(.clientGone(ConnectionID(4)))
+        cluster[0].pass(.clientGone(ConnectionID(4)))
         wait(200, at: 1, in: &cluster)
         #expect(notices(cluster) == [[ConnectionID(2)], [ConnectionID(3)], []])
     }

@@ -41,7 +41,7 @@ struct Stepped<Node: ProtocolNode> {
         self.disk = disk
         self.make = make
         node = make()
-        turn(.start(disk.recovery(incarnation: incarnation, isReplacement: isReplacement)))
+        pass(.start(disk.recovery(incarnation: incarnation, isReplacement: isReplacement)))
     }
 
     /// The node restarted after a crash that loses its unsynced writes or its whole disk.
@@ -56,9 +56,9 @@ struct Stepped<Node: ProtocolNode> {
     var now: Now { Now(monotonic: nanoseconds, wall: UInt64(Int64(nanoseconds) + skew)) }
 
     /// Handles inputs as one pass, keeping all their effects and dropping those of the previous pass.
-    mutating func turn(_ inputs: Input<Node>...) { turn(inputs) }
+    mutating func pass(_ inputs: Input<Node>...) { pass(inputs) }
 
-    mutating func turn(_ inputs: [Input<Node>]) {
+    mutating func pass(_ inputs: [Input<Node>]) {
         effects.removeAll()
         for input in inputs { node.step(input, at: now, effects: &effects) }
         node.step(.passEnded, at: now, effects: &effects)
@@ -79,7 +79,7 @@ struct Stepped<Node: ProtocolNode> {
     mutating func persist() {
         disk.sync()
         durable = effects.lastTicket
-        turn(.persisted(through: durable))
+        pass(.persisted(through: durable))
     }
 
     /// Whether it has unsynced writes.
@@ -91,12 +91,12 @@ struct Stepped<Node: ProtocolNode> {
         let read = reads.removeFirst()
         guard let part = disk.part(offset: read.offset, maximumBytes: read.maximumBytes, transfer: read.transfer)
         else { return false }
-        turn(.snapshotRead(part))
+        pass(.snapshotRead(part))
         return true
     }
 
     mutating func receive(_ message: Node.Message, from: UInt32) {
-        turn(.message(message, from: NodeID(from)))
+        pass(.message(message, from: NodeID(from)))
     }
 
     mutating func wait(_ duration: UInt64) { nanoseconds += duration }
@@ -139,7 +139,7 @@ extension Stepped where Node.Request == KeyValueRequest {
     }
 
     mutating func request(_ command: KeyValueCommand, _ sequence: UInt64 = 0) {
-        turn(Self.request(command, sequence))
+        pass(Self.request(command, sequence))
     }
 }
 

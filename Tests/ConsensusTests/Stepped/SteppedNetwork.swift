@@ -103,7 +103,7 @@ final class SteppedNetwork<Node: ProtocolNode> {
     func step(_ id: Int, _ inputs: Input<Node>...) {
         guard members[id] != nil else { return }
         setClock(id)
-        members[id]!.turn(inputs)
+        members[id]!.pass(inputs)
         endPass(id)
     }
 

@@ -74,9 +74,7 @@ struct ZabMutationTests {
         #expect((safety.check(ensemble.nodes, changed: 0) != nil) == (mutation != nil))
     }
 
-    @Test(
-        "a client sees an older state if a lagging server serves it",
-        arguments: [nil, ZabMutation.serveClientAhead])
+    @Test("a client sees an older state if a lagging server serves it", arguments: [nil, ZabMutation.serveClientAhead])
     func serveClientAhead(mutation: ZabMutation?) {
         let ensemble = ensemble(mutation)
         ensemble.establish()

@@ -62,9 +62,7 @@ struct ZabSynchronisationTests {
         #expect(ensemble.history(0) == expected)
     }
 
-    @Test(
-        "a synchronised follower answers a repeated TRUNC with its history's end and removes nothing"
-    )
+    @Test("a synchronised follower answers a repeated TRUNC with its history's end and removes nothing")
     func lateWord() throws {
         let ensemble = diverged(through: 6)
         ensemble.establish()

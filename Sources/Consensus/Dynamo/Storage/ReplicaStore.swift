@@ -36,7 +36,7 @@ struct ReplicaStore: Sendable {
         }
         var cell = partitions[partition].table[position]
         let merge = cell.merge(record.cell)
-        guard merge.tookOver else { return nil }
+        guard merge.didChange else { return nil }
         let merged =
             merge.otherIsStale ? VersionedRecord(key: record.key, hash: record.hash, cell: cell) : record
         replace(partition, position, merged)

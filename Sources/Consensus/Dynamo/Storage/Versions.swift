@@ -154,7 +154,7 @@ extension Cell {
     /// The result of a merge.
     struct Merge: Hashable, Sendable, BitwiseCopyable {
         /// Whether the receiver has changed: it lacked something that the other has.
-        var tookOver: Bool
+        var didChange: Bool
         /// Whether the other lacks something that the receiver has.
         var otherIsStale: Bool
     }
@@ -167,17 +167,17 @@ extension Cell {
         case (.register(let mine, _), .register(let theirs, _)):
             if mine < theirs {
                 self = other
-                return Merge(tookOver: true, otherIsStale: false)
+                return Merge(didChange: true, otherIsStale: false)
             }
-            return Merge(tookOver: false, otherIsStale: theirs < mine)
+            return Merge(didChange: false, otherIsStale: theirs < mine)
         case (.siblings(let mine), .siblings(let theirs)):
-            if mine.hasSame(as: theirs) { return Merge(tookOver: false, otherIsStale: false) }
+            if mine.hasSame(as: theirs) { return Merge(didChange: false, otherIsStale: false) }
             var merged = mine
             merged.merge(theirs)
-            let result = Merge(tookOver: !merged.hasSame(as: mine), otherIsStale: !merged.hasSame(as: theirs))
+            let result = Merge(didChange: !merged.hasSame(as: mine), otherIsStale: !merged.hasSame(as: theirs))
             self = .siblings(merged)
             return result
-        default: return Merge(tookOver: false, otherIsStale: false)
+        default: return Merge(didChange: false, otherIsStale: false)
         }
     }
 

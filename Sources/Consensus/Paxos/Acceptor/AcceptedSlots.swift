@@ -71,7 +71,7 @@ struct AcceptedSlots: ReplicaLog {
     func place(_ slot: LogIndex) -> Int { Int(truncatingIfNeeded: slot.rawValue &- baseIndex.rawValue &- 1) }
 
     /// A no-op that fills an empty slot, named after the ballot that first proposes it.
-    static func noOperation(_ slot: LogIndex, born ballot: Ballot = .zero) -> LogRecord {
+    static func noOperation(_ slot: LogIndex, proposedIn ballot: Ballot = .zero) -> LogRecord {
         LogRecord(index: slot, tag: ballot.rawValue, kind: EntryKind.noOperation.rawValue, payload: Bytes())
     }
 
