@@ -15,8 +15,8 @@ package enum WireLimits {
     package static let number = UInt64(1) << 56
 }
 
-// Log records in a message: their number, a table of tags, kinds and lengths, and then all payloads in one stretch, so that
-// the receiver copies them with a single allocation.
+// Log records in a message: their number, a table of tags, kinds and lengths, and then all payloads contiguously, so
+// that the receiver copies them with a single allocation.
 
 extension ByteWriter {
     /// Bytes of a row of the table.

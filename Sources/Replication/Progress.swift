@@ -96,8 +96,9 @@ public struct Progress: Sendable {
         return true
     }
 
-    /// The logs differ before the entries of a message (``LogAgreement/conflict(previousIndex:conflictTerm:conflictIndex:)``):
-    /// the next probe starts after the leader's last entry of the conflicting term, or at the follower's first.
+    /// The logs differ before the entries of a message
+    /// (``LogAgreement/conflict(previousIndex:conflictTerm:conflictIndex:)``): the next probe starts after the leader's
+    /// last entry of the conflicting term, or at the follower's first.
     public mutating func backtrack(
         _ previous: LogIndex, _ conflictTerm: Term, _ conflictIndex: LogIndex, in log: EntryLog
     ) {

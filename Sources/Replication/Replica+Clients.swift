@@ -70,8 +70,8 @@ extension Replica {
         apply(through: index, effects: &effects)
     }
 
-    /// A read that has no entry in the log: it is answered once a round that begins now or later is confirmed, or at once
-    /// under a lease.
+    /// A read that has no entry in the log: it is answered once a round that begins now or later is confirmed, or at
+    /// once under a lease.
     @inlinable
     public mutating func read<Node: ProtocolNode>(
         _ request: Machine.Request, _ token: RequestToken, isLeased: Bool, effects: inout Effects<Node>

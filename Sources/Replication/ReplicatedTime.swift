@@ -27,8 +27,9 @@ package enum Tick {
 /// The leader's source of replicated time.
 ///
 /// Time advances once per
-/// ``Tick/interval``, but only if commands were applied, so an idle cluster stays silent. If commands set deadlines (``StateMachine/hasDeadlines``),
-/// it advances when a deadline is reached and before each command, so that a deadline is measured from its command.
+/// ``Tick/interval``, but only if commands were applied, so an idle cluster stays silent. If commands set deadlines
+/// (``StateMachine/hasDeadlines``), it advances when a deadline is reached and before each command, so that a deadline
+/// is measured from its command.
 @usableFromInline
 package struct LeaderClock: Sendable {
     /// The last value that this leader has written or began with, in milliseconds, and when that was.

@@ -1,8 +1,8 @@
 import ByteCoding
 import ProtocolKit
 
-/// Anti-entropy (section 4.7 of the Dynamo paper): replicas compare the ranges of keys that they share by their digests,
-/// from the root of a tree with sixteen branches downwards, and exchange only the keys that differ.
+/// Anti-entropy (section 4.7 of the Dynamo paper): replicas compare the ranges of keys that they share by their
+/// digests, from the root of a tree with sixteen branches downwards, and exchange only the keys that differ.
 ///
 /// The exchange is stateless, so a lost message only delays repair until the next comparison. Messages are bounded in
 /// size; later comparisons find the differences that didn't fit.

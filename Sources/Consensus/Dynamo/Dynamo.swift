@@ -2,8 +2,8 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// Dynamo (DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007): a node of a store without a
-/// leader, in which every key has N replicas and R of them answer a read and W a write.
+/// Dynamo (DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007): a node of a store without
+/// a leader, in which every key has N replicas and R of them answer a read and W a write.
 ///
 /// How a request goes, with the functions that do it:
 ///
@@ -28,8 +28,8 @@ import Replication
 /// W > N is not linearizable here, since a read doesn't write back before it answers.
 ///
 /// A write costs 4 message delays (request, write, acknowledgement, answer), 2(N−1) messages and 1 sync delay, the
-/// replicas syncing at once; a read 4, 2(N−1) and none. A quorum of 1 is the coordinator itself: 2 delays. A node that is
-/// no replica of the key forwards the request, which adds 2 delays and 2 messages.
+/// replicas syncing at once; a read 4, 2(N−1) and none. A quorum of 1 is the coordinator itself: 2 delays. A node that
+/// is not a replica of the key forwards the request, which adds 2 delays and 2 messages.
 ///
 /// A connection's requests for the same key run in order, so a pipelined read sees the preceding write if the quorums
 /// intersect.
@@ -54,7 +54,7 @@ public struct Dynamo: ProtocolNode, Sendable {
     /// Whether the node has halted and ignores all input.
     var isHalted = false
 
-    // What is kept on disk.
+    // Durable state.
     /// The keys that this node is a replica of.
     var store = ReplicaStore()
     /// Writes held for other replicas, by key.

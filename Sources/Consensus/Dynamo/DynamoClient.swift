@@ -159,10 +159,11 @@ private struct SeenContexts: Sendable {
 
 /// A client's request to a Dynamo node.
 ///
-/// In the plain form (`GET`, `SET`, `DEL`) any Redis client can ask: a read answers the latest writer's value, and a write
-/// replaces what its coordinator holds. In the form with a context (`DYNAMO.GET key`, `DYNAMO.PUT key context value`,
-/// `DYNAMO.DEL key context`) answers are an array of the context and the siblings' values, and a write replaces just what
-/// its context has seen: the get() and put() of section 4.1 of the Dynamo paper. The context is opaque to clients.
+/// In the plain form (`GET`, `SET`, `DEL`) any Redis client can ask: a read answers the latest writer's value, and a
+/// write replaces what its coordinator holds. In the form with a context (`DYNAMO.GET key`, `DYNAMO.PUT key context
+/// value`, `DYNAMO.DEL key context`) answers are an array of the context and the siblings' values, and a write replaces
+/// just what its context has seen: the get() and put() of section 4.1 of the Dynamo paper. The context is opaque to
+/// clients.
 public struct DynamoRequest: Hashable, Sendable {
     /// The operation to perform.
     public enum Kind: UInt8, WireCase, Sendable {

@@ -12,8 +12,9 @@ public enum MultiPaxosRole: UInt8, Sendable {
     case leader
 }
 
-/// Multi-Paxos (Lamport, "Paxos Made Simple", 2001, section 3; van Renesse & Altinbuken, "Paxos Made Moderately Complex",
-/// 2015), its roles collapsed into one node: replica, acceptor and, in turn, leader with its scout and commanders.
+/// Multi-Paxos (Lamport, "Paxos Made Simple", 2001, section 3; van Renesse & Altinbuken, "Paxos Made Moderately
+/// Complex", 2015), its roles collapsed into one node: replica, acceptor and, in turn, leader with its scout and
+/// commanders.
 ///
 /// Phase 1 is run once for the whole log, when a node takes over after a leader was silent for a randomised time
 /// (MultiPaxos+Phase1). From then on a write goes like this, with the functions that do it:

@@ -2,8 +2,8 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// A ballot number (Lamport 2001, section 2.2): numbers are totally ordered, and no two proposers share one, because each
-/// ends with its proposer.
+/// A ballot number (Lamport 2001, section 2.2): numbers are totally ordered, and no two proposers share one, because
+/// each ends with its proposer.
 ///
 /// From the most significant bit: the round, the proposer's durable incarnation (optional), and the proposer.
 public struct Ballot: Identifier {

@@ -19,8 +19,8 @@ import Workload
 /// proposers use randomised exponential backoff, which temporarily yields the distinguished proposer of section 2.4.
 /// Ballots include the proposer's durable incarnation, so they are unique without being persisted first.
 ///
-/// A write costs 6 message delays, 4(N−1) messages and 2 sync delays. Others learn the decision from the proposer's next
-/// 1a.
+/// A write costs 6 message delays, 4(N−1) messages and 2 sync delays. Others learn the decision from the proposer's
+/// next 1a.
 public struct Paxos<Machine: StateMachine>: ProtocolNode, Sendable {
     /// The messages between nodes.
     public typealias Message = PaxosMessage

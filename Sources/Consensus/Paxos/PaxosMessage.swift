@@ -18,8 +18,8 @@ public enum PaxosMessage: Hashable, Sendable {
     case notice(Notice)
     /// A learner requests the decisions starting at its first undecided slot.
     case learn(first: LogIndex)
-    /// The values of consecutive decided slots, each with a ballot as in ``Notice/ballot``. Slots through the given one are
-    /// compacted away: a node that lacks them has to fetch a snapshot.
+    /// The values of consecutive decided slots, each with a ballot as in ``Notice/ballot``. Slots through the given one
+    /// are compacted away: a node that lacks them has to fetch a snapshot.
     case decisions(after: LogIndex, Notice, ContiguousArray<PValue>)
     /// A node asks for a part of a snapshot.
     case snapshotRequest(SnapshotFetchRequest)
@@ -32,8 +32,8 @@ public enum PaxosMessage: Hashable, Sendable {
     public struct Notice: Hashable, Sendable {
         /// Every slot through this one is decided.
         public var decided: LogIndex
-        /// A ballot in which the value of that slot is chosen: an acceptor that has accepted for the slot in this ballot or
-        /// a higher one has accepted that value (P2b).
+        /// A ballot in which the value of that slot is chosen: an acceptor that has accepted for the slot in this
+        /// ballot or a higher one has accepted that value (P2b).
         public var ballot: Ballot
     }
 }

@@ -17,8 +17,8 @@ public enum PrimaryBackupRole: UInt8, Sendable {
 /// Primary-backup replication with failover by agreed views.
 ///
 /// The data path is Alsberg & Day's ("A principle for resilient sharing of distributed resources", 1976): clients ask a
-/// primary, which sends every write to its backups and answers once all of them hold it (`sync`), or at once (`async`). How
-/// a synchronous write goes, with the functions that do it:
+/// primary, which sends every write to its backups and answers once all of them hold it (`sync`), or at once (`async`).
+/// How a synchronous write goes, with the functions that do it:
 ///
 ///     client       primary (PrimaryBackup+Primary)         every backup (PrimaryBackup+Backup)
 ///       │ request     │                                                │
@@ -31,8 +31,8 @@ public enum PrimaryBackupRole: UInt8, Sendable {
 ///       │       reply ├── the next Update, or a heartbeat ────────────▶│ apply
 ///
 /// It costs 4 message delays, 2(N−1) messages and 1 sync delay, since primary and backups sync at the same time. An
-/// asynchronous write costs 2 delays, N−1 messages and 1 sync: the primary answers and then ships, and backups answer the
-/// heartbeats only.
+/// asynchronous write costs 2 delays, N−1 messages and 1 sync: the primary answers and then ships, and backups answer
+/// the heartbeats only.
 ///
 /// Choosing the primary needs agreement, because a crash can't be distinguished from a partition. Tolerating f such
 /// faults takes more than 2f nodes (Budhiraja, Marzullo, Schneider & Toueg, "The primary-backup approach", 1993). A
@@ -84,7 +84,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
     /// This node's position in `nodes`.
     let place: Int
 
-    // What must not be forgotten, beside the log.
+    // Durable state, apart from the log.
     /// The latest epoch that it promised: it follows no earlier one.
     @usableFromInline var promised = ViewEpoch.zero
     /// The latest view that it accepted.
@@ -127,7 +127,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
     /// The nodes known to hold every acknowledged write; used until the epoch's first view is in force.
     var complete = NodeSet()
 
-    // What an asynchronous primary applies before it is committed.
+    // Uncommitted state of an asynchronous primary.
     /// A state to be written as a snapshot once all of it is committed.
     var frozen: (machine: Machine, mark: SnapshotMark)?
     /// The state is being rebuilt, because entries that it contained are lost.

@@ -40,9 +40,9 @@ public struct RaftSystem: ClusterSystem {
     /// Whether the `sessions` option is on.
     public var hasSessions: Bool { options.hasSessions }
 
-    /// A write: request, AppendEntries, response, reply; N−1 messages each way, N being the voters. Leader and followers
-    /// sync at once, or one after the other with `parallel=off`. A read by `read-index` costs the same without the sync.
-    /// Under a lease it costs only the client's two messages. A single server asks no other.
+    /// A write: request, AppendEntries, response, reply; N−1 messages each way, N being the voters. Leader and
+    /// followers sync at once, or one after the other with `parallel=off`. A read by `read-index` costs the same
+    /// without the sync. Under a lease it costs only the client's two messages. A single server asks no other.
     public func costs(nodes all: Int) -> [OperationCost] {
         let nodes = min(all, options.voters ?? all)
         return options.reads.costs(
@@ -50,8 +50,8 @@ public struct RaftSystem: ClusterSystem {
             syncDelays: options.isParallel || nodes == 1 ? 1 : 2)
     }
 
-    /// A minority of the voters may fail. A server that has lost its disk comes back as a learner and is admitted again by a
-    /// change of the membership.
+    /// A minority of the voters may fail. A server that has lost its disk comes back as a learner and is admitted again
+    /// by a change of the membership.
     public func faultModel(nodes: Int) -> FaultModel {
         FaultModel(
             tolerated: (min(nodes, options.voters ?? nodes) - 1) / 2,

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-/// Which replicas have come back without their disks, and in which of their incarnations: a crash vector (Michael, Ports,
+/// The incarnation in which each replica last lost its disk: a crash vector (Michael, Ports,
 /// Sharma & Szekeres, "Recovering Shared Objects Without Stable Storage", 2017, section 4). Mostly empty.
 ///
 /// A wiped replica's earlier acknowledgements are void. Each replica that helps it recover reports this in all its

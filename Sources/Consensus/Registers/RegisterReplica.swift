@@ -5,15 +5,15 @@ import Replication
 
 /// A replica of all registers that also coordinates its clients' operations: no node leads.
 ///
-/// The algorithm is that of Attiya, Bar-Noy & Dolev, "Sharing Memory Robustly in Message-Passing Systems" (1995), for many
-/// writers as Lynch & Shvartsman have it (1997), with quorums counted in votes after Gifford, "Weighted Voting for
+/// The algorithm is that of Attiya, Bar-Noy & Dolev, "Sharing Memory Robustly in Message-Passing Systems" (1995), for
+/// many writers as in Lynch & Shvartsman (1997), with quorums counted in votes after Gifford, "Weighted Voting for
 /// Replicated Data" (1979); ``ABDSystem`` and ``VotingSystem`` are its two settings. An operation has two phases:
 ///
-/// 1. *Query*: the coordinator asks the replicas for the tag that they hold, a read for the value too, until a quorum has
-///    answered.
-/// 2. *Store*: a write stores its value under a higher tag than any found; a read stores what it has found. Each replica
-///    keeps the value with the highest tag and acknowledges once that is durable. With a quorum's acknowledgements the
-///    client is answered.
+/// 1. *Query*: the coordinator asks the replicas for the tag that they hold, a read for the value too, until a quorum
+///    has answered.
+/// 2. *Store*: a write stores its value under a higher tag than any found; a read stores what it has found. Each
+///    replica keeps the value with the highest tag and acknowledges once that is durable. With a quorum's
+///    acknowledgements the client is answered.
 ///
 ///     client       coordinator                      each replica
 ///       ├─ request ──▶│                                  │
@@ -57,7 +57,7 @@ public struct RegisterReplica: ProtocolNode, Sendable {
     /// The acknowledgements owed to each coordinator at the end of the pass.
     var owed: ContiguousArray<OwedAcknowledgement>
 
-    // What it coordinates.
+    // Coordination.
     /// Operations that wait for an earlier one of their connection on the same register.
     var order = KeyOrder<RegisterOperation>()
     /// Operations waiting for their first phase; writes use the second list if their quorum differs from that of reads.
@@ -101,8 +101,8 @@ public struct RegisterReplica: ProtocolNode, Sendable {
         var written: ContiguousArray<RegisterPosition> = []
         /// The operations that it has answered.
         var ended: ContiguousArray<RegisterOperation> = []
-        /// How many operations the step has begun, for each list of operations that wait for their first phase. They are
-        /// the last ones of the list.
+        /// How many operations the step has begun, for each list of operations that wait for their first phase. They
+        /// are the last ones of the list.
         var begun: ContiguousArray<Int> = [0, 0]
 
         mutating func reset() {

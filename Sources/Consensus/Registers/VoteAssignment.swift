@@ -1,5 +1,5 @@
-/// How many votes each replica has, and how many a read and a write must collect (Gifford 1979, section 2); a majority of
-/// nodes with a vote each is the case of Attiya, Bar-Noy & Dolev.
+/// How many votes each replica has, and how many a read and a write must collect (Gifford 1979, section 2); a majority
+/// of nodes with a vote each is the case of Attiya, Bar-Noy & Dolev.
 struct VoteAssignment: Hashable, Sendable {
     /// Votes by place; a weak representative has none.
     let votes: ContiguousArray<Int>

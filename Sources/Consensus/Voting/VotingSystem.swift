@@ -33,8 +33,9 @@ private struct VotingOptions: SystemOptions {
 ///
 /// Gifford relies on a transactional file system, whose locks order writes and make read-modify-write atomic. This
 /// implementation has no locks and distinguishes concurrent versions by writer
-/// (``RegisterTag``). The register is therefore regular, not atomic: during a write, one read may return the new value and a later read the old one. With `write-back=on`,
-/// a read first stores its value on a write quorum, as in Attiya, Bar-Noy & Dolev, which makes the register atomic.
+/// (``RegisterTag``). The register is therefore regular, not atomic: during a write, one read may return the new value
+/// and a later read the old one. With `write-back=on`, a read first stores its value on a write quorum, as in Attiya,
+/// Bar-Noy & Dolev, which makes the register atomic.
 ///
 /// A representative with weight 0 is *weak* (section 2.5). It is in no quorum and receives no queries or stores. It
 /// coordinates its own clients' operations and caches the values that they read, so unchanged values aren't transferred

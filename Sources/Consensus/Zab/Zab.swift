@@ -29,10 +29,10 @@ public enum ZabPhase: UInt8, Sendable {
     case broadcast
 }
 
-/// Zab (Junqueira, Reed & Serafini, "Zab: High-performance broadcast for primary-backup systems", DSN 2011) as ZooKeeper
-/// has it (Medeiros, "ZooKeeper's atomic broadcast protocol: Theory and practice", 2012): Fast Leader Election, which
-/// lets the process with the latest history lead; discovery and synchronisation with DIFF, TRUNC and SNAP; broadcast;
-/// and servers that all serve clients.
+/// Zab (Junqueira, Reed & Serafini, "Zab: High-performance broadcast for primary-backup systems", DSN 2011) as
+/// ZooKeeper has it (Medeiros, "ZooKeeper's atomic broadcast protocol: Theory and practice", 2012): Fast Leader
+/// Election, which lets the process with the latest history lead; discovery and synchronisation with DIFF, TRUNC and
+/// SNAP; broadcast; and servers that all serve clients.
 ///
 /// How an epoch begins:
 ///

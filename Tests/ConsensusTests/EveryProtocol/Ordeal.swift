@@ -29,8 +29,8 @@ struct Ordeal: Sendable, CustomTestStringConvertible {
         self.strike = strike
     }
 
-    /// Faults of every kind in every seed, the whole cluster losing power often, and disks slow enough that a crash finds
-    /// something unsynced.
+    /// Faults of every kind in every seed, the whole cluster losing power often, and disks slow enough that a crash
+    /// finds something unsynced.
     static func harsh<System: ClusterSystem>(
         _ system: System.Type, _ variant: String, nodes: Int = 3, seeds: ClosedRange<UInt64>,
         _ change: @escaping @Sendable (inout SimulationOptions) -> Void = { _ in }

@@ -103,7 +103,7 @@ struct ZabSynchronisationTests {
         let leader = try #require(ensemble.nodes[2])
         #expect(ensemble.nodes[0]?.replica.lastApplied == leader.replica.lastApplied)
         #expect(ensemble.nodes[0]?.replica.machine.digest == leader.replica.machine.digest)
-        // What follows comes as proposals.
+        // Later transactions arrive as proposals.
         ensemble.submit(.put(key: "key 1", value: "another"), at: 0)
         ensemble.request(.get(key: "key 1"), at: 0)
         #expect(ensemble.answers(at: 0).last == .ordered(.value("another"), .z(1, 201)))

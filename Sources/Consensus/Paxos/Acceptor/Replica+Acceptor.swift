@@ -2,7 +2,8 @@ import ByteCoding
 import ProtocolKit
 import Replication
 
-// The replica of an acceptor. Slots are accepted in any order, and some more than once, so its log on disk is a journal.
+// The replica of an acceptor. Slots are accepted in any order, and some more than once, so its log on disk is a
+// journal.
 extension Replica where Log == AcceptedSlots {
     /// Accepts a value in a ballot.
     @inlinable
