@@ -2,9 +2,8 @@ import ProtocolKit
 
 /// The clients that wait for commands, in the order of the log.
 ///
-/// A deposed leader keeps them: a later leader may still commit the command, and then its client gets the true answer.
-/// A refusal would claim that the command had no effect. When another entry is committed in the command's place, its
-/// client is sent away.
+/// A deposed leader keeps them, because a later leader may still commit the command and a refusal would claim that it
+/// had no effect. The client is redirected once another entry is committed at the command's index.
 @usableFromInline
 package struct PendingReplies: Sendable {
     @usableFromInline
@@ -23,7 +22,7 @@ package struct PendingReplies: Sendable {
     }
 
     @usableFromInline package var commands = Fifo<Command>()
-    /// Commands of an earlier leadership of this node, in whose place it has appended others since.
+    /// Commands from an earlier leadership of this node whose log positions it has since reused.
     @usableFromInline package var overwritten = ContiguousArray<Command>()
 
     @inlinable
@@ -46,7 +45,7 @@ package struct PendingReplies: Sendable {
         commands.removeLast(count)
     }
 
-    /// Takes out the client that waits for an entry. Called for each entry that is applied, in order.
+    /// Removes the client that waits for an entry. Called for each entry that is applied, in order.
     @inlinable
     package mutating func take(_ index: LogIndex, tag: UInt64) -> RequestToken? {
         guard let first = commands.first, first.index == index, first.tag == tag else { return nil }
@@ -54,13 +53,13 @@ package struct PendingReplies: Sendable {
         return first.token
     }
 
-    /// Whether a client waits for a command that has lost its place at or before an applied index.
+    /// Whether a client may be waiting for a command that was overwritten at or before an applied index.
     @inlinable
     package func hasOthers(through index: LogIndex) -> Bool {
         !overwritten.isEmpty || !commands.isEmpty && commands[0].index <= index
     }
 
-    /// Takes out all commands through an index.
+    /// Removes all commands through an index.
     @usableFromInline
     package mutating func takeOthers(through index: LogIndex) -> [Command] {
         var others = overwritten.filter { $0.index <= index }
@@ -72,7 +71,7 @@ package struct PendingReplies: Sendable {
         return others
     }
 
-    /// Takes out all commands through an index, without an answer.
+    /// Removes all commands through an index, without an answer.
     ///
     /// - Returns: their connections, each once.
     @usableFromInline

@@ -24,8 +24,9 @@ extension Raft {
         if committed > replica.commitIndex { commit(through: committed, effects: &effects) }
     }
 
-    /// Whether a message comes from the leader of the current term, which this server follows from now on. The leader of an
-    /// earlier one learns that it is deposed.
+    /// Returns whether the sender leads the current or a later term, and follows it if so.
+    ///
+    /// The leader of an earlier term is told that it is deposed.
     @inlinable
     mutating func heeds(_ term: Term, of leader: NodeID, at now: Now, effects: inout Effects<Self>) -> Bool {
         guard term >= currentTerm else {
@@ -33,7 +34,7 @@ extension Raft {
             return false
         }
         if term > currentTerm || role != .follower {
-            // There is one leader a term (section 5.2): a second one isn't listened to.
+            // A term has only one leader (section 5.2), so ignore a second one.
             guard role != .leader || term > currentTerm else { return false }
             follow(term, at: now, effects: &effects)
         }
@@ -53,10 +54,10 @@ extension Raft {
         effects.send(.appendResponse(response), to: leader, after: ticket)
     }
 
-    /// Answers the turn's AppendEntries with one message, which leaves when everything it vouches for is durable.
+    /// Acknowledges all AppendEntries of this pass in one message, sent once the entries are durable.
     ///
-    /// A new round is answered at once where that would have to wait for a sync: that this server still follows needs
-    /// no disk, and reads wait for it.
+    /// If that needs a sync, a new round is also answered immediately. Reads are waiting for it, and confirming the
+    /// leader needs no disk write.
     @inlinable
     mutating func acknowledge(effects: inout Effects<Self>) {
         acknowledgement.isOwed = false
@@ -73,19 +74,20 @@ extension Raft {
         acknowledgement.answeredRound = round
     }
 
-    /// The leader's log doesn't hold any more what this server lacks. Unlike in figure 13 the server fetches the snapshot's
-    /// parts itself, so that the leader keeps no state of it.
+    /// Fetches the leader's snapshot because the entries that this server needs have been compacted.
+    ///
+    /// Unlike in figure 13, the follower pulls the parts, so the leader keeps no transfer state.
     mutating func handle(_ message: InstallSnapshot, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard heeds(message.term, of: from, at: now, effects: &effects) else { return }
         if message.mark.index > replica.commitIndex {
             replica.snapshots.beginFetch(from: from, at: now, effects: &effects)
         } else {
-            // What it contains was committed, and so was everything through the own commit index.
+            // The snapshot covers only entries that this server has already committed.
             acknowledgement.owe(message.mark.index)
         }
     }
 
-    /// Puts the leader's snapshot in the place of the state once it is durable.
+    /// Installs the leader's snapshot once it is durable.
     @usableFromInline
     mutating func snapshotPersisted(through ticket: Ticket, effects: inout Effects<Self>) {
         guard let snapshot = replica.snapshotPersisted(through: ticket, effects: &effects) else { return }
@@ -103,7 +105,7 @@ extension Raft {
         if role == .follower { acknowledgement.owe(snapshot.mark.index) }
     }
 
-    /// Takes over what was found on disk.
+    /// Restores the state from disk.
     mutating func start(_ recovery: Recovery, at now: Now, effects: inout Effects<Self>) {
         election.random = SeededGenerator(seed: recovery.seed)
         if isNewServer(recovery) {
@@ -121,7 +123,7 @@ extension Raft {
             try replica.recover(recovery, effects: &effects)
             try recoverConfigurations()
         } catch {
-            return replica.halt("what was recovered can't be read: \(error)", effects: &effects)
+            return replica.halt("can't decode the stored state: \(error)", effects: &effects)
         }
         guard !replica.isHalted else { return }
         configurationChanged()

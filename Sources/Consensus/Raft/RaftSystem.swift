@@ -3,16 +3,15 @@ import ProtocolKit
 import Replication
 import Verification
 
-/// Raft under a replicated key-value store: the catalogue's entry.
+/// The catalogue entry for a key-value store replicated by Raft.
 public struct RaftSystem: ClusterSystem {
     /// A server of the key-value store.
     public typealias Node = Raft<KeyValueStore>
     /// A client that follows redirects.
     public typealias Client = KeyValueClient<Node>
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = KeyValueService
 
-    /// What every node is set to.
     let options: RaftOptions
 
     /// Name, source and options.
@@ -22,7 +21,7 @@ public struct RaftSystem: ClusterSystem {
         source: "Ongaro & Ousterhout 2014; Ongaro's thesis 2014, chapters 3, 4, 5, 6, 9 and 10",
         options: RaftOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
-    /// Raft with a user's choice of options.
+    /// Raft with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try RaftOptions(options, mutation: mutation, for: Self.descriptor)
     }
@@ -33,17 +32,17 @@ public struct RaftSystem: ClusterSystem {
         throw .invalidValue(option: "voters", value: "\(voters)", valid: "0...\(nodes), the number of nodes")
     }
 
-    /// A server before its start.
+    /// Creates a server that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         Raft(id: id, members: members, options: options)
     }
 
-    /// As the option `sessions` says.
+    /// Whether the `sessions` option is on.
     public var hasSessions: Bool { options.hasSessions }
 
-    /// A write: request, AppendEntries, response, reply; N−1 messages each way, N being the voters. Leader and followers
-    /// sync at once, or one after the other with `parallel=off`. A read by `read-index` costs the same without the sync.
-    /// Under a lease it costs only the client's two messages. A single server asks no other.
+    /// A write: request, AppendEntries, response, reply; N−1 messages each way, N being the voters. Leader and
+    /// followers sync at once, or one after the other with `parallel=off`. A read by `read-index` costs the same
+    /// without the sync. Under a lease it costs only the client's two messages. A single server asks no other.
     public func costs(nodes all: Int) -> [OperationCost] {
         let nodes = min(all, options.voters ?? all)
         return options.reads.costs(
@@ -51,20 +50,20 @@ public struct RaftSystem: ClusterSystem {
             syncDelays: options.isParallel || nodes == 1 ? 1 : 2)
     }
 
-    /// A minority of the voters may fail. A server that has lost its disk comes back as a learner and is admitted again by a
-    /// change of the membership.
+    /// A minority of the voters may fail. A server that has lost its disk comes back as a learner and is admitted again
+    /// by a change of the membership.
     public func faultModel(nodes: Int) -> FaultModel {
         FaultModel(
             tolerated: (min(nodes, options.voters ?? nodes) - 1) / 2,
             clocks: options.reads == .lease ? .steady : .any, replacesNodes: true)
     }
 
-    /// How far a server has applied; nil for one that has no part in the cluster, as far as it knows.
+    /// A server's applied index and state digest, or nil if it isn't in its latest configuration.
     public static func replicaState(of node: Node) -> ReplicaState? { node.replicaState }
 
     /// Snapshots after every few entries, messages of single entries, short pipelines.
     public static func rareOptions(seed: UInt64) -> VariantOptions { .rareForReplicatedLogs(seed: seed) }
 
-    /// What must hold at every moment.
+    /// The invariants that are checked after every step.
     public static var invariants: [InvariantCheck<Node>] { Node.invariants }
 }

@@ -1,14 +1,13 @@
 import ProtocolKit
 import Replication
 
-/// What a reader does with what it has read, before it answers.
+/// Whether a read writes its value back before it returns.
 enum RegisterReads: Sendable {
     /// Writes it back to a write quorum, always (Attiya, Bar-Noy & Dolev 1995, section 3).
     case alwaysWriteBack
-    /// Writes it back unless a write quorum holds it already, durably, by the very answers that the reader has: then the
-    /// second phase would change nothing.
+    /// Writes it back unless the query's replies show that it is already durable on a write quorum.
     case writeBackUnlessAgreed
-    /// Answers at once: a later read may return an older value than an earlier one while a write is under way.
+    /// Answers at once: a later read may return an older value than an earlier one while a write is in progress.
     case neverWriteBack
 }
 
@@ -16,39 +15,39 @@ enum RegisterReads: Sendable {
 struct RegisterOptions: SystemOptions {
     var reads = RegisterReads.alwaysWriteBack
     var batchOperations: Int
-    /// About the most payload bytes in a message; a larger operation goes alone.
+    /// The approximate payload limit of a message; a larger operation is sent alone.
     var batchBytes = 1 << 20
-    /// The most rounds of a phase under way; operations that come when there are as many share the next.
+    /// The maximum number of rounds in flight per phase; further operations share the next round.
     var window: Int
     /// Nanoseconds after which an unanswered message is sent again; doubled every time.
     var resendInterval = UInt64.milliseconds(100)
     var snapshotBytes: Int
-    /// Bytes of a piece in which snapshots are written.
+    /// The chunk size for writing snapshots.
     var snapshotChunkBytes = 64 << 10
-    /// The most operations that a node coordinates at once before it refuses requests, and their most payload bytes.
+    /// The limits on pending operations, by count and payload bytes, at which a node refuses requests.
     var maximumOperations = 1 << 16
     var maximumBytes = 64 << 20
     var fault: RegisterFault?
 
     init(_ options: inout OptionReader) {
         batchOperations = options.integer(
-            "batch", 1...65_536, default: 1_024, "most operations in a message; 1 sends each by itself")
-        window = options.integer("pipeline", 1...256, default: 16, "most rounds of a phase under way at a node")
+            "batch", 1...65_536, default: 1_024, "maximum operations per message; 1 sends each by itself")
+        window = options.integer("pipeline", 1...256, default: 16, "maximum rounds in flight per phase and node")
         snapshotBytes = options.integer(
             "snapshot-bytes", 4_096...1 << 32, default: 8 << 20,
             "bytes of stored values after which a snapshot is taken")
     }
 }
 
-/// Rules that can be left out, for tests of the checkers.
+/// Planted faults that each disable one rule, to test the checkers.
 enum RegisterFault: String, PlantedFault {
     case skipWriteBack =
         "skip-write-back: a read stores what it returns at a quorum before it returns it (ABD, section 3)"
     case skipSync = "skip-sync: a value is durable before it is acknowledged"
     case smallQuorum = "quorum-too-small: any two quorums have a replica in common (ABD, section 3)"
     case overwriteNewer = "overwrite-newer: a replica keeps the value with the highest tag (ABD, section 3)"
-    case forgetIncarnation = "forget-incarnation: no tag is given out twice, after a restart neither"
-    case forgetCounter = "forget-counter: no tag is given out twice, to two clients of one node neither"
+    case forgetIncarnation = "forget-incarnation: tags are unique across restarts"
+    case forgetCounter = "forget-counter: tags are unique across the clients of one node"
     case forgetWriter = "forget-writer: two writers' tags differ (Lynch & Shvartsman, section 3)"
     case countTwice = "count-twice: a quorum is a set: each replica counts once"
     case staleAnswers = "stale-answers: an answer counts for the round that it answers"
@@ -56,7 +55,7 @@ enum RegisterFault: String, PlantedFault {
     case trustReplacement =
         "trust-replacement: a replica that lost its disk recovers from a quorum before it answers (Michael et al. 2017)"
     case forgetReplacement =
-        "forget-replacement: what a replica acknowledged before it lost its disk no longer counts"
+        "forget-replacement: a replica's acknowledgements no longer count after it loses its disk"
     case countRepresentatives = "count-representatives: quorums are counted in votes (Gifford, section 2)"
     case narrowRead = "narrow-read: r + w exceeds the number of votes (Gifford, section 2)"
     case narrowWrite = "narrow-write: 2w exceeds the number of votes"
@@ -67,7 +66,7 @@ enum RegisterFault: String, PlantedFault {
         "read-overtakes-write: a read sees the writes of its register that its connection sent before it"
 }
 
-// The rules that planted faults leave out.
+// The rules that planted faults disable.
 extension RegisterReplica {
     /// The votes that a phase waits for.
     func quorum(ofWrites isWrite: Bool) -> Int {
@@ -107,17 +106,17 @@ extension RegisterReplica {
             incarnation: options.fault == .forgetIncarnation || options.fault == .forgetWriter ? 0 : incarnation,
             counter: options.fault == .forgetCounter || options.fault == .forgetWriter ? 0 : tagCounter)
     }
-    /// Whether what a register holds since then can be relied on to survive.
+    /// Whether the write with this ticket is durable.
     func isDurable(_ ticket: Ticket) -> Bool {
         ticket <= disk.persistedThrough || options.fault == .assumeDurable
     }
     /// Whether the replica's own copy can be counted at once.
     func isStored(_ ticket: Ticket) -> Bool { ticket <= disk.persistedThrough || options.fault == .skipSync }
-    /// What has to be durable before an acknowledgement leaves.
+    /// The ticket that must be durable before an acknowledgement is sent.
     func acknowledgedAfter(_ ticket: Ticket) -> Ticket {
         options.fault == .skipSync ? .none : max(ticket, hardStateTicket)
     }
-    /// Whether an entry takes the place of a tag that is held.
+    /// Whether an entry replaces the stored one.
     func supersedes(_ entry: RegisterTag, _ held: RegisterTag) -> Bool {
         held < entry || options.fault == .overwriteNewer && held > entry
     }
@@ -132,7 +131,7 @@ extension RegisterReplica {
         case .neverWriteBack: return false
         }
     }
-    /// What a read writes back: what it found, or by the planted fault what its coordinator holds.
+    /// Whether a read writes back its coordinator's value instead of the newest, for a planted fault.
     func writesOwnBack(_ operation: RegisterOperation) -> Bool {
         options.fault == .staleWriteBack && operation.isRead
     }

@@ -1,5 +1,5 @@
-/// How many votes each replica has, and how many a read and a write must collect (Gifford 1979, section 2); a majority of
-/// nodes with a vote each is the case of Attiya, Bar-Noy & Dolev.
+/// How many votes each replica has, and how many a read and a write must collect (Gifford 1979, section 2); a majority
+/// of nodes with a vote each is the case of Attiya, Bar-Noy & Dolev.
 struct VoteAssignment: Hashable, Sendable {
     /// Votes by place; a weak representative has none.
     let votes: ContiguousArray<Int>
@@ -13,9 +13,9 @@ struct VoteAssignment: Hashable, Sendable {
     /// The places that have votes.
     var voters: [Int] { votes.indices.filter { votes[$0] > 0 } }
 
-    /// Why votes don't make quorums.
+    /// An invalid assignment of votes.
     enum Misfit: Error, Hashable, Sendable, CustomStringConvertible {
-        /// Another number of weights than of nodes.
+        /// The number of weights differs from the number of nodes.
         case count(weights: Int, nodes: Int)
         /// No node has a vote.
         case noVotes
@@ -26,17 +26,16 @@ struct VoteAssignment: Hashable, Sendable {
         /// Two write quorums need not have a replica in common, so that a version may be given out twice.
         case writesMiss(write: Int, total: Int)
 
-        /// What is wrong and what would be right.
         var description: String {
             switch self {
             case .count(let weights, let nodes): "\(weights) weights for \(nodes) nodes"
             case .noVotes: "at least one node needs a vote"
             case .outOfRange(let name, let votes, let total): "\(name)=\(votes) of \(total) votes; valid: 1...\(total)"
             case .readMissesWrite(let read, let write, let total):
-                "r + w must exceed the number of votes, so that every read quorum meets every write quorum: "
+                "r + w must exceed the number of votes, so that every read quorum intersects every write quorum: "
                     + "\(read) + \(write) ≤ \(total)"
             case .writesMiss(let write, let total):
-                "2w must exceed the number of votes, so that every two write quorums meet: 2 × \(write) ≤ \(total)"
+                "2w must exceed the number of votes, so that any two write quorums intersect: 2 × \(write) ≤ \(total)"
             }
         }
     }
@@ -48,11 +47,11 @@ struct VoteAssignment: Hashable, Sendable {
         write = nodes / 2 + 1
     }
 
-    /// Votes as Gifford's rules have them.
+    /// Creates an assignment and checks Gifford's rules.
     ///
     /// - Parameters:
-    ///   - read: nil for as few as meet every write quorum, or a majority where `write` is nil too.
-    ///   - write: nil for as few as meet every read quorum and each other.
+    ///   - read: nil for the smallest quorum that intersects all write quorums, or a majority if `write` is also nil.
+    ///   - write: nil for the smallest quorum that intersects all read and write quorums.
     /// - Throws: ``Misfit`` naming the rule that is broken.
     init(votes: [Int], read: Int?, write: Int?) throws(Misfit) {
         let total = votes.reduce(0, +)

@@ -2,28 +2,28 @@ import KeyValue
 import ProtocolKit
 import Replication
 
-/// One server without copies: what the others are compared with.
+/// A single unreplicated server, the baseline for the other systems.
 public struct UnreplicatedSystem: ClusterSystem {
     /// The server.
     public typealias Node = Unreplicated<KeyValueStore>
     /// A client of it.
     public typealias Client = KeyValueClient<Node>
-    /// What clients do.
+    /// The service that clients use.
     public typealias ProvidedService = KeyValueService
 
     private let options: ReplicaOptions
 
     /// Name and options.
     public static let descriptor = SystemDescriptor(
-        name: "unreplicated", family: .consensus, summary: "one key-value server with a log: the ceiling",
+        name: "unreplicated", family: .consensus, summary: "one key-value server with a log: the upper bound",
         source: "no replication", options: ReplicaOptions.self, defaultNodes: 1, nodeRange: 1...1)
 
-    /// The server with a user's choice of options.
+    /// The server with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try ReplicaOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// The server before its start.
+    /// Creates a server that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         Unreplicated(id: id, options: options)
     }
@@ -36,6 +36,6 @@ public struct UnreplicatedSystem: ClusterSystem {
         }
     }
 
-    /// Nothing that one server could disagree on with itself.
+    /// A single server needs no agreement invariants.
     public static var invariants: [InvariantCheck<Node>] { [] }
 }

@@ -6,16 +6,14 @@ import Workload
 
 @testable import Consensus
 
-/// Planted faults by schedules that are written out by hand. The protocol as it is passes the same schedules.
+/// Exposes planted faults with hand-written schedules, which the correct protocol passes.
 @Suite("Dynamo's planted faults")
 struct DynamoMutationTests {
     @Test(
-        "a read shows a later write of its connection unless that waits for it",
+        "without per-key ordering, a read sees a later write of its connection",
         arguments: [nil, DynamoFault.readOvertakesWrite])
     func readOvertakesWrite(mutation: DynamoFault?) {
-        var options = DynamoOptions()
-        options.fault = mutation
-        let cluster = DynamoCluster(options: options)
+        let cluster = DynamoCluster(options: DynamoOptions.with { $0.fault = mutation })
         let tokens = (0..<2 as Range<UInt64>).map { RequestToken(connection: ConnectionID(99), sequence: $0) }
         cluster.step(0, .request(.read("k"), tokens[0]))
         cluster.step(0, .request(.set("k", "v"), tokens[1]))
@@ -27,7 +25,7 @@ struct DynamoMutationTests {
     }
 
     @Test(
-        "replicas that never compare half of the partitions stay apart there",
+        "replicas don't converge if anti-entropy skips half of the partitions",
         arguments: [nil, DynamoFault.skipRange])
     func skipRange(mutation: DynamoFault?) throws {
         var options = DynamoOptions()

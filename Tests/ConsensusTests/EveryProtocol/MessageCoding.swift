@@ -1,8 +1,10 @@
 import ByteCoding
+import ProtocolKit
+import RESP
 import Testing
 import Workload
 
-/// Every message comes back as it was. One that is cut anywhere, or has more after it, is refused.
+/// Checks that every message round-trips, and is rejected if truncated or followed by extra bytes.
 func expectCoding<Message: WireCodable & Equatable>(of messages: [Message]) throws {
     for message in messages {
         let bytes = message.encoded()
@@ -14,7 +16,7 @@ func expectCoding<Message: WireCodable & Equatable>(of messages: [Message]) thro
     }
 }
 
-/// Hands on what is understood of random bytes and of damaged messages. Nodes must survive it.
+/// Calls `take` with each random or corrupted message that still decodes.
 func forEachDamaged<Message: WireCodable>(
     _ messages: [Message], rounds: Int = 6_000, _ take: (_ message: Message, _ random: inout SeededGenerator) -> Void
 ) {
@@ -35,4 +37,21 @@ func forEachDamaged<Message: WireCodable>(
         take(message, &random)
     }
     #expect(understood > rounds / 12)
+}
+
+/// Checks that decoding rejects the named part of a message.
+func expectInvalid<Message: WireCodable>(_ message: Message, what: StaticString) {
+    #expect(throws: WireError.invalid(what: what)) { try Message(decoding: message.encoded()) }
+}
+
+/// Parses a request from the words of a RESP command.
+func parseRequest<Request: ClientRequest>(_ words: [String]) throws -> Request {
+    var writer = ByteWriter()
+    writer.writeArrayHeader(words.count)
+    for word in words { writer.writeBulk(Bytes(word)) }
+    let parser = RESPCommandParser()
+    guard case .command(let command, _) = try parser.parse(writer.readable) else {
+        throw CommandError.unknownCommand("nothing")
+    }
+    return try Request(command)
 }

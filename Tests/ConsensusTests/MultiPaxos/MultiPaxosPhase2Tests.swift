@@ -11,17 +11,17 @@ struct MultiPaxosLeaderTests {
 
     private func put(_ value: Bytes = "v") -> KeyValueCommand { .put(key: "k", value: value) }
 
-    @Test("has a value chosen by a quorum's acceptances, its own counting once it is durable")
+    @Test("chooses a value with a quorum of acceptances, counting its own once it is durable")
     func choosing() throws {
         var leader = Stepped(leader: 0, of: 5, by: 1, 2)
         leader.request(put())
         for peer in 1...4 as ClosedRange<UInt32> {
             let accept = try #require(leader.accepts(to: peer).last)
-            #expect(accept.ballot == ballot && accept.values == [.command(1, born: ballot)])
+            #expect(accept.ballot == ballot && accept.values == [.command(1, proposedIn: ballot)])
         }
         leader.receive(.accepted(ballot, through: 1), from: 3)
         leader.receive(.accepted(ballot, through: 1), from: 3)
-        #expect(leader.node.replica.commitIndex == .zero, "who answers twice counts once")
+        #expect(leader.node.replica.commitIndex == .zero, "a duplicate answer counts once")
         leader.receive(.accepted(ballot, through: 1), from: 4)
         #expect(leader.node.replica.commitIndex == .zero, "its own isn't durable")
         leader.persist()
@@ -29,7 +29,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("counts nothing of another ballot, of a learner's, or beyond what it has proposed")
+    @Test("ignores acceptances from other ballots, from learners, and for unproposed slots")
     func counting() {
         var leader = Stepped(leader: 0, by: 1)
         leader.request(put())
@@ -44,7 +44,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("has as many Accepts under way to an acceptor as the window has room for, without waiting for answers")
+    @Test("pipelines Accepts up to the window size")
     func pipeline() {
         var options = MultiPaxosOptions()
         (options.batchValues, options.window) = (1, 2)
@@ -60,7 +60,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.accepts(to: 2).isEmpty, "node 2 has answered nothing")
     }
 
-    @Test("applies what is chosen in the order of the slots, whatever was chosen first")
+    @Test("applies values in slot order even if they are chosen out of order")
     func order() {
         var leader = Stepped(leader: 0, by: 1)
         leader.request(put("first"), 0)
@@ -73,7 +73,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.replies == [.done, .done])
     }
 
-    @Test("sends again what a round shows to be lost")
+    @Test("resends values that a heartbeat round shows to be lost")
     func lost() throws {
         var leader = Stepped(leader: 0, by: 1)
         leader.request(put())
@@ -91,16 +91,14 @@ struct MultiPaxosLeaderTests {
 
     @Test("waits for its own disk first with parallel=off")
     func sequential() {
-        var options = MultiPaxosOptions()
-        options.isParallel = false
-        var leader = Stepped(leader: 0, by: 1, options: options)
+        var leader = Stepped(leader: 0, by: 1, options: MultiPaxosOptions.with { $0.isParallel = false })
         leader.request(put())
         #expect(leader.accepts(to: 1).isEmpty)
         leader.persist()
         #expect(leader.accepts(to: 1).isEmpty == false)
     }
 
-    @Test("steps down when no quorum is heard from, and its commands wait for what a later leader decides")
+    @Test("steps down without a quorum, and its commands wait for the next leader's decision")
     func stepsDown() {
         for isLost in [false, true] {
             var leader = Stepped(leader: 0, by: 1)
@@ -111,14 +109,14 @@ struct MultiPaxosLeaderTests {
             #expect(leader.node.role == .follower)
             #expect(leader.replies.isEmpty, "it may still be decided")
             let later = Ballot.round(2, of: 1)
-            let other = LogRecord.command(1, born: later, "other")
+            let other = LogRecord.command(1, proposedIn: later, "other")
             let value = isLost ? other : leader.node.replica.log[LogIndex(1)]
             leader.receive(.accept(later, decided: 1, value), from: 1)
             #expect(leader.replies == [isLost ? .refused(.redirect(NodeID(1))) : .done])
         }
     }
 
-    @Test("brings a node that has lost its disk up to date, though it had counted more for it")
+    @Test("catches up a node that lost its disk, despite its earlier acknowledgements")
     func replaced() {
         var options = MultiPaxosOptions()
         (options.batchValues, options.window) = (1, 1)
@@ -128,18 +126,14 @@ struct MultiPaxosLeaderTests {
         cluster.settle(0, 1, 2)
         #expect(cluster[0].node.replica.commitIndex == LogIndex(5))
         cluster.crash(1, losingDisk: true)
-        cluster[0].turn(.linkUp(NodeID(1)))
-        for _ in 0..<3 {
-            cluster.settle(0, 1, 2)
-            cluster.wait(options.heartbeatInterval)
-            cluster[0].turn(.timer(MultiPaxosTimer.heartbeat))
-        }
+        cluster[0].pass(.linkUp(NodeID(1)))
+        cluster.runHeartbeats(3, among: [0, 1, 2])
         cluster.settle(0, 1, 2)
         #expect(cluster[1].node.replica.lastApplied == LogIndex(5))
         #expect(cluster[1].node.replica.machine.digest == cluster[0].node.replica.machine.digest)
     }
 
-    @Test("offers its snapshot to who lacks what is compacted away, and then sends what follows")
+    @Test("offers a snapshot to an acceptor that needs compacted slots, then sends the rest")
     func snapshot() {
         var options = MultiPaxosOptions()
         (options.replica.snapshotBytes, options.replica.snapshotChunkBytes) = (2_000, 256)
@@ -154,12 +148,8 @@ struct MultiPaxosLeaderTests {
         #expect(cluster[0].node.replica.log.baseIndex > .zero)
         cluster.lose(2)
         cluster[2] = cluster[2].restarted()
-        cluster[0].turn(.linkUp(NodeID(2)))
-        for _ in 0..<6 {
-            cluster.settle(0, 1, 2)
-            cluster.wait(options.heartbeatInterval)
-            cluster[0].turn(.timer(MultiPaxosTimer.heartbeat))
-        }
+        cluster[0].pass(.linkUp(NodeID(2)))
+        cluster.runHeartbeats(6, among: [0, 1, 2])
         cluster.settle(0, 1, 2)
         #expect(cluster[2].node.replica.lastApplied == cluster[0].node.replica.lastApplied)
         #expect(cluster[2].node.replica.machine.digest == cluster[0].node.replica.machine.digest)
@@ -171,37 +161,37 @@ struct MultiPaxosLeaderTests {
 struct MultiPaxosAcceptorTests {
     private let ballot = Ballot.round(2, of: 1)
 
-    @Test("accepts in its promised ballot or a higher one, which that promises, and in no lower one")
+    @Test("accepts at or above its promised ballot, raising the promise, and rejects lower ballots")
     func promised() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.prepare(ballot), from: 1)
-        acceptor.receive(.accept(.round(1, of: 2), .command(1, born: .round(1, of: 2))), from: 2)
+        acceptor.receive(.accept(.round(1, of: 2), .command(1, proposedIn: .round(1, of: 2))), from: 2)
         #expect(acceptor.said(to: 2) == .preempted(ballot))
         #expect(acceptor.node.replica.log.lastIndex == .zero)
-        acceptor.receive(.accept(ballot, .command(1, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, .command(1, proposedIn: ballot)), from: 1)
         #expect(acceptor.said(to: 1) == .accepted(ballot, through: 1))
         #expect(
             acceptor.sent(to: 1).last?.after == acceptor.node.replica.log.journal.ticket, "not before it is durable")
         let higher = Ballot.round(2, of: 2)
-        acceptor.receive(.accept(higher, .command(1, born: ballot)), from: 2)
+        acceptor.receive(.accept(higher, .command(1, proposedIn: ballot)), from: 2)
         #expect(acceptor.node.promised == higher && acceptor.node.replica.log.ballot(at: LogIndex(1)) == higher)
     }
 
-    @Test("accepts in whatever order, and says what it has beyond a gap")
+    @Test("accepts slots out of order and reports those beyond a gap")
     func gaps() {
         var acceptor = Stepped(node: 0)
-        acceptor.receive(.accept(ballot, .command(2, born: ballot), .command(3, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, .command(2, proposedIn: ballot), .command(3, proposedIn: ballot)), from: 1)
         #expect(acceptor.sent(to: 1).map(\.message).last == .accepted(ballot, through: 0, strays: 2...3))
-        acceptor.receive(.accept(ballot, decided: 3, .command(1, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, decided: 3, .command(1, proposedIn: ballot)), from: 1)
         #expect(acceptor.said(to: 1) == .accepted(ballot, through: 3))
         #expect(acceptor.node.replica.lastApplied == LogIndex(3))
     }
 
-    @Test("answers all Accepts of a turn with one message, and writes what comes twice once")
+    @Test("answers all Accepts of a pass with one message and doesn't write duplicates")
     func batches() {
         var acceptor = Stepped(node: 0)
-        let values = (1...2).map { LogRecord.command($0, born: ballot) }
-        acceptor.turn(
+        let values = (1...2).map { LogRecord.command($0, proposedIn: ballot) }
+        acceptor.pass(
             .message(.accept(ballot, values[0]), from: NodeID(1)),
             .message(.accept(ballot, values[1]), from: NodeID(1)))
         #expect(acceptor.sent(to: 1).map(\.message) == [.accepted(ballot, through: 2)])
@@ -210,39 +200,39 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.said(to: 1) == .accepted(ballot, through: 2))
     }
 
-    @Test("takes for decided only what it has accepted in the leader's ballot")
+    @Test("commits only values that it accepted in the leader's ballot")
     func learning() {
         var acceptor = Stepped(node: 0)
         let old = Ballot.round(1, of: 2)
-        acceptor.receive(.accept(old, .command(1, born: old, "lost")), from: 2)
+        acceptor.receive(.accept(old, .command(1, proposedIn: old, "lost")), from: 2)
         acceptor.receive(.accept(ballot, decided: 1), from: 1)
         #expect(acceptor.node.replica.commitIndex == .zero)
         #expect(acceptor.said(to: 1) == .accepted(ballot, through: 0))
-        acceptor.receive(.accept(ballot, decided: 1, .command(1, born: ballot, "chosen")), from: 1)
+        acceptor.receive(.accept(ballot, decided: 1, .command(1, proposedIn: ballot, "chosen")), from: 1)
         #expect(acceptor.node.replica.lastApplied == LogIndex(1))
         #expect(acceptor.node.replica.machine.query(KeyValueRequest(.get(key: "k")).payload) == .value("chosen"))
     }
 
-    @Test("keeps what it has accepted over a crash, and loses what wasn't durable")
+    @Test("keeps exactly its durable acceptances after a crash")
     func recovers() {
         var acceptor = Stepped(node: 0)
-        acceptor.receive(.accept(ballot, .command(1, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, .command(1, proposedIn: ballot)), from: 1)
         acceptor.persist()
-        acceptor.receive(.accept(ballot, .command(2, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, .command(2, proposedIn: ballot)), from: 1)
         acceptor = acceptor.restarted()
         #expect(acceptor.node.replica.log.lastIndex == LogIndex(1))
         #expect(acceptor.node.replica.log.ballot(at: LogIndex(1)) == ballot)
         #expect(acceptor.node.promised == ballot)
     }
 
-    @Test("passes over strangers, ballots that aren't their sender's, and slots out of reach")
+    @Test("ignores unknown nodes, ballots of other proposers, and slots out of reach")
     func strangers() {
         var acceptor = Stepped(node: 0)
-        acceptor.receive(.accept(.round(3, of: 7), .command(1, born: .round(3, of: 7))), from: 7)
-        acceptor.receive(.accept(ballot, .command(1, born: ballot)), from: 2)
+        acceptor.receive(.accept(.round(3, of: 7), .command(1, proposedIn: .round(3, of: 7))), from: 7)
+        acceptor.receive(.accept(ballot, .command(1, proposedIn: ballot)), from: 2)
         acceptor.receive(.prepare(ballot), from: 2)
         #expect(acceptor.effects.list.isEmpty)
-        acceptor.receive(.accept(ballot, .command(PaxosLimits.reach + 1, born: ballot)), from: 1)
+        acceptor.receive(.accept(ballot, .command(PaxosLimits.reach + 1, proposedIn: ballot)), from: 1)
         #expect(acceptor.node.replica.log.lastIndex == .zero)
     }
 }

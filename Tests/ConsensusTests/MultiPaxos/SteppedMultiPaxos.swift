@@ -23,23 +23,23 @@ extension Stepped where Node == MultiPaxosServer {
         persist()
     }
 
-    /// The longest silence passes, and the node wants to lead.
+    /// Lets the election timeout expire.
     mutating func campaign() {
         wait(2 * node.options.electionTimeout)
-        turn(.timer(MultiPaxosTimer.election))
+        pass(.timer(MultiPaxosTimer.election))
     }
 
     mutating func heartbeat() {
         wait(node.options.heartbeatInterval)
-        turn(.timer(MultiPaxosTimer.heartbeat))
+        pass(.timer(MultiPaxosTimer.heartbeat))
     }
 
-    /// The 2a that the last turn sent to a node.
+    /// The 2a that the last pass sent to a node.
     func accepts(to peer: UInt32) -> [MultiPaxosMessage.Accept] {
         sent(to: peer).compactMap { if case .accept(let message) = $0.message { message } else { nil } }
     }
 
-    /// The 1b that the last turn sent to a node.
+    /// The 1b that the last pass sent to a node.
     func promise(to peer: UInt32) -> MultiPaxosMessage.Promise? {
         guard case .promise(let message)? = said(to: peer) else { return nil }
         return message
@@ -47,7 +47,7 @@ extension Stepped where Node == MultiPaxosServer {
 }
 
 extension SteppedCluster where Node == MultiPaxosServer {
-    /// So many nodes of multi-paxos.
+    /// Creates a cluster of `count` nodes.
     init(multiPaxos count: UInt32, options: MultiPaxosOptions = MultiPaxosOptions()) {
         self.init((0..<count).map { Stepped(node: $0, of: count, options: options) })
     }
@@ -57,11 +57,20 @@ extension SteppedCluster where Node == MultiPaxosServer {
         for node in nodes.indices { nodes[node].wait(duration) }
     }
 
-    /// After the longest silence a node asks some others for promises, which they give.
+    /// Repeatedly settles the given nodes and then fires node 0's heartbeat timer.
+    mutating func runHeartbeats(_ count: Int, among members: [Int]) {
+        for _ in 0..<count {
+            settle(among: members)
+            wait(nodes[0].node.options.heartbeatInterval)
+            nodes[0].pass(.timer(MultiPaxosTimer.heartbeat))
+        }
+    }
+
+    /// Lets a candidate's election timeout expire and collects the voters' promises.
     mutating func elect(_ candidate: Int, by voters: Int...) {
         let timeout = nodes[candidate].node.options.electionTimeout
         wait(2 * timeout)
-        nodes[candidate].turn(.timer(MultiPaxosTimer.election))
+        nodes[candidate].pass(.timer(MultiPaxosTimer.election))
         for voter in voters {
             deliver(from: candidate, to: voter)
             nodes[voter].persist()
@@ -78,7 +87,7 @@ extension Ballot {
 
 extension LogRecord {
     /// A command that was first proposed in a ballot.
-    static func command(_ slot: UInt64, born ballot: Ballot, _ value: Bytes = "v") -> LogRecord {
+    static func command(_ slot: UInt64, proposedIn ballot: Ballot, _ value: Bytes = "v") -> LogRecord {
         LogRecord(
             index: LogIndex(slot), tag: ballot.rawValue, kind: EntryKind.command.rawValue,
             payload: KeyValueRequest(.put(key: "k", value: value)).payload)

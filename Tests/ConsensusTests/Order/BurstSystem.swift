@@ -3,7 +3,7 @@ import ProtocolKit
 import RESP
 import Verification
 
-/// A key-value system whose clients send bursts: its nodes, options, faults and invariants are those of the other.
+/// Wraps a key-value system so that its clients send bursts.
 struct BurstSystem<Base: ClusterSystem>: ClusterSystem {
     typealias ProvidedService = BurstService
 
@@ -93,12 +93,9 @@ struct BurstClient<Node: ProtocolNode>: ProtocolClient, Sendable {
     }
 
     private static func request(_ words: [String]) -> Node.Request {
-        var writer = ByteWriter()
-        writer.writeArrayHeader(words.count)
-        for word in words { writer.writeBulk(Bytes(word)) }
-        guard case .command(let command, _)? = try? RESPCommandParser().parse(writer.readable),
-            let request = try? Node.Request(command)
-        else { preconditionFailure("\(words) is no command of \(Node.self)") }
+        guard let request: Node.Request = try? parseRequest(words) else {
+            preconditionFailure("\(words) is not a command of \(Node.self)")
+        }
         return request
     }
 

@@ -21,7 +21,7 @@ struct PaxosWireTests {
                 mark: SnapshotMark(index: LogIndex(90), tag: 70), offset: 4_096, data: "some bytes", isLast: true)),
     ]
 
-    @Test("unknown tags, numbers near the end of their type and values that contradict their place are refused")
+    @Test("unknown tags, out-of-range numbers and inconsistent values are rejected")
     func contradictions() {
         #expect(throws: WireError.self) { try PaxosMessage(decoding: Bytes([99])) }
         for message in Self.messages.prefix(9) {
@@ -29,16 +29,12 @@ struct PaxosWireTests {
             bytes.replaceSubrange(1..<9, with: Array(repeating: 255, count: 8))
             #expect(throws: WireError.self) { try PaxosMessage(decoding: Bytes(bytes)) }
         }
-        #expect(throws: WireError.invalid(what: "slot of a promise")) {
-            try PaxosMessage(decoding: PaxosMessage.promise(4, Ballot(4, 0), Self.value).encoded())
-        }
+        expectInvalid(PaxosMessage.promise(4, Ballot(4, 0), Self.value), what: "slot of a promise")
         let gap = PaxosMessage.decisions(after: .zero, .nothing, [Self.value, Self.value])
-        #expect(throws: WireError.invalid(what: "order of decisions")) {
-            try PaxosMessage(decoding: gap.encoded())
-        }
+        expectInvalid(gap, what: "order of decisions")
     }
 
-    @Test("a value that is no decree is refused, whatever is wrong with it")
+    @Test("a malformed decree is rejected")
     func notADecree() {
         let sound = LogRecord.decree(1, by: 0).payload.array
         var long = sound
@@ -53,7 +49,7 @@ struct PaxosWireTests {
         }
     }
 
-    @Test("random and damaged bytes are refused or understood, and a node survives what is understood")
+    @Test("random and corrupted messages are rejected or handled without a crash")
     func random() {
         var acceptor = Stepped(1)
         var proposer = Stepped(0)

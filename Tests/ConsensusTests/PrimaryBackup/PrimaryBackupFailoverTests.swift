@@ -3,14 +3,14 @@ import Testing
 
 @testable import Consensus
 
-@Suite("Primary-backup: who becomes primary")
+@Suite("Primary-backup: failover")
 struct PrimaryBackupFailoverTests {
     typealias Stepped = SteppedBackup
 
-    @Test("a node asks before it promises anything to itself, and serves once a majority has agreed to its view")
+    @Test("a node probes before it campaigns, and serves once a majority has accepted its view")
     func takesOffice() {
         var node = Stepped()
-        node.loseHope()
+        node.expireFailoverTimer()
         #expect(node.node.role == .asking)
         #expect(node.node.promised == .zero)
         node.promise(from: 1)
@@ -36,7 +36,7 @@ struct PrimaryBackupFailoverTests {
         for id in 0..<UInt32(5) {
             for promised in 1...UInt64(12) {
                 var node = Stepped(id, of: 5, promised: promised)
-                node.loseHope()
+                node.expireFailoverTimer()
                 node.promise(from: (id + 1) % 5)
                 node.promise(from: (id + 2) % 5)
                 #expect(node.node.promised.rawValue > promised)
@@ -60,7 +60,7 @@ struct PrimaryBackupFailoverTests {
         #expect(node.node.promised == ViewEpoch(7), "a question changes nothing")
     }
 
-    @Test("while the primary is heard, nobody else gets a promise; the primary itself does")
+    @Test("a node in contact with the primary gives promises only to the primary")
     func loyalty() {
         var node = Stepped(2)
         node.receive(.update(Update(epoch: 1, after: 0, of: 0, [1])), from: 1)
@@ -80,10 +80,10 @@ struct PrimaryBackupFailoverTests {
         #expect(node.sent(to: 0).isEmpty)
     }
 
-    @Test("a node outside the newest view that a majority knows tells a member to stand")
+    @Test("a node outside the newest view nominates a member")
     func outsider() {
         var node = Stepped(2, promised: 3, view: Stepped.view(3, 1, 0, 1, 2), log: [3, 3, 3])
-        node.loseHope()
+        node.expireFailoverTimer()
         node.promise(from: 1, view: Stepped.view(3, 2, 0, 1), end: (3, 2), promised: 3)
         #expect(node.node.role == .asking)
         #expect(node.sent(to: 1).contains { $0.message == .nomination })
@@ -92,10 +92,10 @@ struct PrimaryBackupFailoverTests {
         #expect(member.node.role == .asking)
     }
 
-    @Test("where no member of the newest view answers, nobody becomes primary")
+    @Test("no primary is elected unless a member of the newest view answers")
     func nobody() {
         var node = Stepped(1, of: 5, promised: 5, view: Stepped.view(5, 2, 0, 3), log: [5, 5])
-        node.loseHope()
+        node.expireFailoverTimer()
         node.promise(from: 2, view: Stepped.view(5, 2, 0, 3), end: (5, 9), promised: 5)
         node.promise(from: 4, view: Stepped.view(5, 1, 0, 1, 2, 3, 4), end: (5, 2), promised: 5)
         #expect(node.node.role == .asking)
@@ -105,18 +105,18 @@ struct PrimaryBackupFailoverTests {
     @Test("a member that hasn't heard of the view that it is in may become primary all the same")
     func unaware() {
         var node = Stepped(1, promised: 3, view: Stepped.view(3, 1, 0, 1, 2), log: [3, 3])
-        node.loseHope()
+        node.expireFailoverTimer()
         node.promise(from: 2, view: Stepped.view(3, 2, 0, 1), end: (3, 1), promised: 3)
         #expect(node.node.role == .candidate)
     }
 
-    @Test("among members the log of the later epoch wins, then the longer one; equal ones don't stand back")
+    @Test("the log with the later epoch wins, then the longer log, and the candidate wins ties")
     func longestLog() {
         for (end, isBetter) in [((3, 4), true), ((1, 9), false), ((3, 3), false), ((3, 2), false)]
             as [((UInt64, UInt64), Bool)]
         {
             var node = Stepped(1, promised: 3, view: Stepped.view(3, 1, 0, 1, 2), log: [1, 3, 3])
-            node.loseHope()
+            node.expireFailoverTimer()
             node.promise(from: 2, view: Stepped.view(3, 1, 0, 1, 2), end: end, promised: 3)
             #expect((node.node.role == .asking) == isBetter, "\(end)")
         }
@@ -125,10 +125,7 @@ struct PrimaryBackupFailoverTests {
     @Test("a view isn't smaller than a majority: a node outside the last one is brought up to date first")
     func catchesUpFirst() {
         var node = Stepped(1, promised: 3, view: Stepped.view(3, 2, 0, 1), log: [3, 3])
-        node.loseHope()
-        node.promise(from: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1), promised: 3)
-        node.persist()
-        node.promise(from: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1))
+        node.elect(by: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1), promised: 3)
         #expect(node.node.role == .primary)
         #expect(node.node.proposed == nil)
         node.match(2, from: 2)
@@ -139,42 +136,38 @@ struct PrimaryBackupFailoverTests {
 
     @Test("with copies=one the primary goes on alone at once")
     func alone() {
-        var options = PrimaryBackupOptions()
-        options.copies = .one
+        let options = PrimaryBackupOptions.with { $0.copies = .one }
         var node = Stepped(1, options: options, promised: 3, view: Stepped.view(3, 2, 0, 1), log: [3, 3])
-        node.loseHope()
-        node.promise(from: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1), promised: 3)
-        node.persist()
-        node.promise(from: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1))
+        node.elect(by: 2, view: Stepped.view(3, 1, 0, 1, 2), end: (3, 1), promised: 3)
         #expect(node.proposals(to: 2) == [Stepped.view(4, 1, 1)])
     }
 
-    @Test("a primary that hears of a later promise stands again, in an epoch after it")
+    @Test("a primary that learns of a later epoch campaigns above it")
     func outbid() {
         var node = Stepped()
-        node.takeOffice()
+        node.becomePrimary()
         node.receive(.outbid(ViewEpoch(8)), from: 2)
         #expect(node.node.role == .asking)
         node.promise(from: 1, view: node.node.accepted, end: (3, 1), promised: 3)
         #expect(node.node.promised == ViewEpoch(9))
     }
 
-    @Test("a primary that hears from no majority for a timeout ceases to be one, and sends its reads away")
+    @Test("a primary that loses its majority for a timeout steps down and refuses its reads")
     func cutOff() {
         var node = Stepped()
-        node.takeOffice()
+        node.becomePrimary()
         node.request(.get(key: "k"))
         node.wait(Stepped.timeout)
-        node.turn(.timer(PrimaryBackupTimer.heartbeat))
+        node.pass(.timer(PrimaryBackupTimer.heartbeat))
         #expect(node.node.role == .backup)
         #expect(node.replies == [.refused(.noLeader)])
     }
 
-    @Test("a node that lost its disk promises nothing, accepts no view and doesn't stand, even after a restart")
+    @Test("a node that lost its disk records that, and never promises, accepts a view or campaigns")
     func replaced() throws {
         var node = Stepped(2, incarnation: 2, isReplacement: true)
         #expect(try PrimaryBackupHardState(decoding: #require(node.hardStates.first)).isReplacement)
-        node.loseHope()
+        node.expireFailoverTimer()
         #expect(node.node.role == .backup)
         node.receive(.promiseRequest(PromiseRequest(epoch: ViewEpoch(3), isProbe: false)), from: 0)
         node.receive(.viewProposal(Stepped.view(3, 1, 0, 1, 2)), from: 0)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Consensus
 
-/// Planted faults by schedules that are written out by hand. The protocol as it is passes the same schedules.
+/// Exposes planted faults with hand-written schedules, which the correct protocol passes.
 @Suite("Primary-backup's planted faults")
 struct PrimaryBackupMutationTests {
     /// Node 2 hears nothing from node 0 for a while; then node 0, which may be the primary, crashes.
@@ -20,7 +20,7 @@ struct PrimaryBackupMutationTests {
         return options
     }()
 
-    @Test("of two backups the one with the longer log takes over; the other would lose what it lacks")
+    @Test("electing the backup with the shorter log loses writes")
     func shortestLogWins() throws {
         var options = Self.lagging
         let sound = try SimulationCampaign.run(PrimaryBackupSystem.self, seeds: 1...10, options: options)
@@ -34,38 +34,26 @@ struct PrimaryBackupMutationTests {
     }
 
     private func options(_ mutation: PrimaryBackupMutation?) -> PrimaryBackupOptions {
-        var options = PrimaryBackupOptions()
-        options.mutation = mutation
-        return options
+        .with { $0.mutation = mutation }
     }
 
     @Test(
-        "a backup that takes updates of an epoch that it has promised to leave loses what the later primary holds",
+        "a backup that accepts updates from an old epoch loses committed entries",
         arguments: [nil, PrimaryBackupMutation.noViewCheck])
     func noViewCheck(mutation: PrimaryBackupMutation?) {
         // Node 0 was primary of epoch 3 with all; node 1 has become primary of epoch 4, with node 2's promise.
-        var old = SteppedBackup(options: options(mutation))
-        old.takeOffice()
-        old.match(1, from: 1)
-        old.request(.put(key: "k", value: "old"))
-        old.persist()
         let view = SteppedBackup.view(4, 1, 1, 2)
         var backup = SteppedBackup(2, options: options(mutation), promised: 4, view: view, log: [3, 4])
         var committed = CommittedIsHeldByMembers()
         var later = SteppedBackup(1, options: options(mutation), promised: 3, log: [3])
-        later.loseHope()
-        later.promise(from: 2, end: (3, 1), promised: 3)
-        later.persist()
-        later.promise(from: 2, end: (3, 1))
+        later.elect(by: 2, end: (3, 1), promised: 3)
         later.persist()
         later.receive(.viewAcceptance(later.node.accepted.number), from: 2)
         later.match(2, from: 2)
         #expect(later.node.replica.commitIndex == LogIndex(2))
         #expect(committed.check([nil, later.node, backup.node], changed: 1) == nil)
 
-        for update in old.node.replica.log.records.isEmpty ? [] : [Update(epoch: 3, after: 1, of: 3, [3])] {
-            backup.receive(.update(update), from: 0)
-        }
+        backup.receive(.update(Update(epoch: 3, after: 1, of: 3, [3])), from: 0)
         let wrong = committed.check([nil, later.node, backup.node], changed: 2)
         #expect((wrong != nil) == (mutation != nil))
     }
@@ -76,9 +64,7 @@ struct PrimaryBackupMutationTests {
     func lease(mutation: PrimaryBackupMutation?) throws {
         var options = options(mutation)
         options.reads = .lease
-        var old = SteppedBackup(options: options)
-        old.takeOffice()
-        old.match(1, from: 1)
+        var old = SteppedBackup.established(options: options)
         old.heartbeat()
         let sentAt = old.nanoseconds
         let heartbeat = try #require(old.updates(to: 1).last)
@@ -90,9 +76,9 @@ struct PrimaryBackupMutationTests {
         old.nanoseconds = sentAt + SteppedBackup.timeout * 8 / 10
         old.match(1, from: 1)
 
-        // Its promise over, it becomes primary with node 2 and acknowledges a write.
+        // Its lease promise has expired, so it becomes primary with node 2.
         backup.nanoseconds = sentAt
-        backup.loseHope()
+        backup.expireFailoverTimer()
         backup.nanoseconds = sentAt + SteppedBackup.timeout
         backup.promise(from: 2, view: old.node.accepted, end: (3, 1), promised: 3)
         backup.persist()

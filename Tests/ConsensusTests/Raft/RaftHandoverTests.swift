@@ -10,9 +10,7 @@ struct RaftHandoverTests {
         var options = RaftOptions()
         options.reads = reads
         options.mutation = mutation
-        var server = SteppedServer(options: options)
-        server.elect()
-        server.match(1, from: 1)
+        var server = SteppedServer.established(options: options)
         server.heartbeat(answeredBy: [1, 2], match: 1)
         return server
     }
@@ -36,7 +34,7 @@ struct RaftHandoverTests {
         #expect(leader.replies == [.done])
     }
 
-    @Test("the operator learns that another was elected")
+    @Test("a transfer fails if a different server is elected")
     func another() {
         var leader = leader()
         leader.ask(.transfer(NodeID(2)))
@@ -45,13 +43,13 @@ struct RaftHandoverTests {
         #expect(leader.replies == [.refused(.rejected("node 1 was elected instead of 2"))])
     }
 
-    @Test("it is given up after an election timeout, and commands are served again")
+    @Test("a transfer is aborted after an election timeout, and commands are served again")
     func abort() {
         var leader = leader()
         leader.ask(.transfer(NodeID(2)))
         leader.wait(SteppedServer.election)
         leader.match(1, from: 1)
-        leader.turn(.timer(RaftTimer.handover))
+        leader.pass(.timer(RaftTimer.handover))
         #expect(leader.replies == [.refused(.rejected("node 2 did not take over within an election timeout"))])
         leader.request(.put(key: "k", value: "v"))
         #expect(leader.replies.isEmpty)
@@ -59,7 +57,7 @@ struct RaftHandoverTests {
     }
 
     @Test(
-        "no lease outlives the question, not even if nothing comes of it: it may be heeded late",
+        "a transfer disables leases even if it fails, since TimeoutNow may arrive late",
         arguments: [nil, RaftMutation.transferKeepsLease])
     func lease(mutation: RaftMutation?) {
         var leader = leader(reads: .lease, mutation: mutation)
@@ -69,14 +67,13 @@ struct RaftHandoverTests {
         leader.request(.get(key: "k"), 1)
         #expect(leader.replies == (mutation == nil ? [] : [.absent]))
         for _ in 0..<6 { leader.heartbeat(answeredBy: [1, 2], match: 1) }
-        leader.turn(.timer(RaftTimer.handover))
+        leader.pass(.timer(RaftTimer.handover))
         leader.heartbeat(answeredBy: [1, 2], match: 1)
         leader.request(.get(key: "k"), 2)
         #expect(leader.replies == (mutation == nil ? [] : [.absent]))
     }
 
-    @Test(
-        "who is asked by its leader campaigns at once, and is voted for by those who have just heard from that leader")
+    @Test("TimeoutNow from the leader starts an election that overrides vote stickiness")
     func takeOver() {
         var target = SteppedServer(2)
         var voter = SteppedServer(1)

@@ -7,24 +7,22 @@ import Testing
 
 @Suite("Raft replication")
 struct RaftReplicationTests {
-    @Test("a turn's requests leave in one AppendEntries for each follower, and a turn's entries get one answer")
+    @Test("each pass sends one AppendEntries per follower and one acknowledgement")
     func batching() throws {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.match(1, from: 2)
         let requests = (0..<5).map {
             Input<Server>.request(
                 .content(KeyValueRequest(.put(key: "k", value: "v"))),
                 RequestToken(connection: ConnectionID(1), sequence: $0))
         }
-        leader.turn(requests[0], requests[1], requests[2], requests[3], requests[4])
+        leader.pass(requests)
         for peer in [1, 2] as [UInt32] {
             #expect(leader.appends(to: peer).map(\.entries.count) == [5])
         }
 
         var follower = SteppedServer(1)
-        follower.turn(
+        follower.pass(
             .message(.appendEntries(AppendEntries(term: 1, after: 0, of: 0, [1, 1])), from: NodeID(0)),
             .message(.appendEntries(AppendEntries(term: 1, after: 2, of: 1, [1])), from: NodeID(0)))
         let acknowledgements = follower.acknowledgements(to: 0)
@@ -33,13 +31,9 @@ struct RaftReplicationTests {
         #expect(acknowledgements.first?.after == follower.effects.lastTicket)
     }
 
-    @Test("up to a window of AppendEntries are under way, each continuing the last")
+    @Test("up to a window of AppendEntries are in flight, each continuing the last")
     func pipelining() {
-        var options = RaftOptions()
-        options.window = 3
-        var leader = SteppedServer(options: options)
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established(options: RaftOptions.with { $0.window = 3 })
         var sent: [AppendEntries] = []
         for sequence in 0..<5 {
             leader.request(.put(key: "k", value: "v"), UInt64(sequence))
@@ -52,9 +46,7 @@ struct RaftReplicationTests {
 
     @Test("the leader counts its own copy only when it is durable; followers may be first")
     func parallelWrite() {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.request(.put(key: "k", value: "v"))
         #expect(leader.appends(to: 2).isEmpty == false || leader.appends(to: 1).isEmpty == false)
         leader.match(2, from: 1)
@@ -63,13 +55,9 @@ struct RaftReplicationTests {
         #expect(leader.replies == [.done])
     }
 
-    @Test("with parallel=off nothing leaves before it is durable here")
+    @Test("with parallel=off the leader sends only durable entries")
     func serialWrite() {
-        var options = RaftOptions()
-        options.isParallel = false
-        var leader = SteppedServer(options: options)
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established(options: RaftOptions.with { $0.isParallel = false })
         leader.request(.put(key: "k", value: "v"))
         #expect(leader.appends(to: 1).isEmpty)
         leader.persist()
@@ -89,17 +77,14 @@ struct RaftReplicationTests {
     @Test("a quorum of five is three, and stale answers don't take a match back")
     func quorum() {
         var leader = SteppedServer(of: 5)
-        leader.wait(2 * SteppedServer.election)
-        leader.turn(.timer(RaftTimer.election))
-        for peer in [1, 2] as [UInt32] {
-            leader.receive(.voteResponse(VoteResponse(term: Term(1), isGranted: true, isPreVote: true)), from: peer)
-        }
+        leader.timeOut()
+        for peer in [1, 2] as [UInt32] { leader.receiveVote(in: Term(1), from: peer, isPreVote: true) }
         leader.persist()
-        leader.receive(.voteResponse(VoteResponse(term: Term(1), isGranted: true, isPreVote: false)), from: 1)
+        leader.receiveVote(in: Term(1), from: 1)
         #expect(leader.node.role == .candidate)
-        leader.receive(.voteResponse(VoteResponse(term: Term(1), isGranted: true, isPreVote: false)), from: 1)
+        leader.receiveVote(in: Term(1), from: 1)
         #expect(leader.node.role == .candidate)
-        leader.receive(.voteResponse(VoteResponse(term: Term(1), isGranted: true, isPreVote: false)), from: 2)
+        leader.receiveVote(in: Term(1), from: 2)
         #expect(leader.node.role == .leader)
         leader.persist()
         leader.match(1, from: 1)
@@ -109,7 +94,7 @@ struct RaftReplicationTests {
         #expect(leader.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("a follower refuses entries that its log doesn't lead up to, and says by whole terms where to look")
+    @Test("a follower rejects mismatched entries with a hint for backtracking by term")
     func conflictHints() throws {
         var follower = SteppedServer(1, term: 3, log: [1, 1, 2, 2, 2])
         follower.receive(.appendEntries(AppendEntries(term: 4, after: 9, of: 4, [4])), from: 0)
@@ -137,10 +122,8 @@ struct RaftReplicationTests {
         var follower = SteppedServer(1, term: 7, log: followerTerms)
         leader.elect()
         var previous: [UInt64] = []
+        leader.heartbeat()
         var messages = leader.appends(to: 1)
-        leader.wait(leader.node.options.heartbeatInterval)
-        leader.turn(.timer(RaftTimer.heartbeat))
-        messages = leader.appends(to: 1)
         for _ in 0..<20 where !messages.isEmpty {
             previous.append(messages[0].previousIndex.rawValue)
             follower.receive(.appendEntries(messages[0]), from: 0)
@@ -191,13 +174,9 @@ struct RaftReplicationTests {
         #expect(follower.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test(
-        "a deposed leader answers a command that its successor commits, and refuses one only once another has its place"
-    )
+    @Test("a deposed leader answers commands that its successor commits and redirects overwritten ones")
     func uncertainOutcome() {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.request(.increment(key: "n", by: 1), 0)
         leader.request(.increment(key: "n", by: 1), 1)
         let kept = leader.node.replica.log[LogIndex(2)]
@@ -211,11 +190,9 @@ struct RaftReplicationTests {
         #expect(leader.replies == [.refused(.redirect(NodeID(2)))])
     }
 
-    @Test("an overwritten command that comes back by a later leader gets its answer")
+    @Test("an overwritten command is answered if a later leader restores it")
     func resurrected() {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.request(.increment(key: "n", by: 1), 0)
         let command = leader.node.replica.log[LogIndex(2)]
         leader.receive(.appendEntries(AppendEntries(term: 2, after: 1, of: 1, [2])), from: 2)
@@ -227,7 +204,7 @@ struct RaftReplicationTests {
         #expect(leader.replies == [.integer(1)])
     }
 
-    @Test("who isn't leader says who is; who has too much under way refuses")
+    @Test("a follower redirects to the leader, and an overloaded leader refuses requests")
     func refusals() {
         var follower = SteppedServer(1)
         follower.request(.put(key: "k", value: "v"))
@@ -236,25 +213,19 @@ struct RaftReplicationTests {
         follower.request(.put(key: "k", value: "v"))
         #expect(follower.replies == [.refused(.redirect(NodeID(2)))])
 
-        var options = RaftOptions()
-        options.replica.maximumUncommittedEntries = 2
-        var leader = SteppedServer(options: options)
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established(options: RaftOptions.with { $0.replica.maximumUncommittedEntries = 2 })
         for sequence in 0..<UInt64(3) { leader.request(.put(key: "k", value: "v"), sequence) }
         #expect(leader.replies == [.refused(.overloaded)])
     }
 
     @Test("a link that went down is probed again from what is known to match")
     func linkDown() {
-        var leader = SteppedServer()
-        leader.elect()
-        leader.match(1, from: 1)
+        var leader = SteppedServer.established()
         leader.request(.put(key: "k", value: "v"))
-        leader.turn(.linkDown(NodeID(1)))
+        leader.pass(.linkDown(NodeID(1)))
         leader.request(.put(key: "k", value: "v"), 1)
         #expect(leader.appends(to: 1).isEmpty)
-        leader.turn(.linkUp(NodeID(1)))
+        leader.pass(.linkUp(NodeID(1)))
         #expect(leader.appends(to: 1).map(\.entries.count) == [2])
     }
 }

@@ -8,19 +8,10 @@ import Testing
 
 @Suite("Raft's requests")
 struct RaftRequestTests {
-    private func parse(_ words: [String]) throws -> RaftRequest<KeyValueRequest> {
-        var writer = ByteWriter()
-        writer.writeArrayHeader(words.count)
-        for word in words { writer.writeBulk(Bytes(word)) }
-        let parser = RESPCommandParser()
-        guard case .command(let command, _) = try parser.parse(writer.readable) else {
-            throw CommandError.unknownCommand("nothing")
-        }
-        return try RaftRequest(command)
-    }
+    private func parse(_ words: [String]) throws -> RaftRequest<KeyValueRequest> { try parseRequest(words) }
 
     @Test(
-        "every administrative command is read, in either case, and written as it is read",
+        "administrative commands are parsed case-insensitively and encoded again",
         arguments: [
             (["RAFT.ADD-LEARNER", "3"], RaftAdministration.addLearner(NodeID(3))),
             (["raft.promote", "3"], .promote(NodeID(3))), (["Raft.Remove", "0"], .remove(NodeID(0))),
@@ -49,7 +40,7 @@ struct RaftRequestTests {
     }
 
     @Test(
-        "nonsense is refused with what would be right",
+        "a malformed command is rejected with a helpful error",
         arguments: [
             (["RAFT.REMOVE"], "wrong number of arguments: RAFT.REMOVE node"),
             (["RAFT.VOTERS"], "wrong number of arguments: RAFT.VOTERS node ..."),

@@ -13,7 +13,7 @@ typealias SteppedServer = Stepped<Server>
 extension Stepped<Server> {
     static var election: UInt64 { RaftOptions().electionTimeout }
 
-    /// A started server with this on its disk.
+    /// A started server with the given durable state.
     init(
         _ id: UInt32 = 0, of count: UInt32 = 3, options: RaftOptions = RaftOptions(), term: UInt64 = 0,
         vote: UInt32? = nil, log: [UInt64] = [], records: [LogRecord]? = nil, incarnation: UInt64 = 1,
@@ -34,16 +34,30 @@ extension Stepped<Server> {
             payload: KeyValueRequest(.put(key: key, value: value)).payload)
     }
 
-    /// Leads its next term with the vote of server 1, pre-vote included; the entry without content is durable.
+    /// A new leader whose no-op server 1 has acknowledged.
+    static func established(of count: UInt32 = 3, options: RaftOptions = RaftOptions()) -> SteppedServer {
+        var server = SteppedServer(of: count, options: options)
+        server.elect()
+        server.match(1, from: 1)
+        return server
+    }
+
+    /// Fires the election timer after a multiple of the shortest election timeout.
+    mutating func timeOut(periods: UInt64 = 2) {
+        wait(periods * Self.election)
+        pass(.timer(RaftTimer.election))
+    }
+
+    mutating func receiveVote(in term: Term, from voter: UInt32, isPreVote: Bool = false) {
+        receive(.voteResponse(VoteResponse(term: term, isGranted: true, isPreVote: isPreVote)), from: voter)
+    }
+
+    /// Wins the next term with server 1's pre-vote and vote, and persists the no-op.
     mutating func elect() {
-        wait(2 * Self.election)
-        turn(.timer(RaftTimer.election))
-        if node.role == .preCandidate {
-            receive(
-                .voteResponse(VoteResponse(term: node.currentTerm.next, isGranted: true, isPreVote: true)), from: 1)
-        }
+        timeOut()
+        if node.role == .preCandidate { receiveVote(in: node.currentTerm.next, from: 1, isPreVote: true) }
         persist()
-        receive(.voteResponse(VoteResponse(term: node.currentTerm, isGranted: true, isPreVote: false)), from: 1)
+        receiveVote(in: node.currentTerm, from: 1)
         persist()
     }
 
@@ -55,19 +69,19 @@ extension Stepped<Server> {
     }
 
     mutating func request(_ command: KeyValueCommand, _ sequence: UInt64 = 0) {
-        turn(
+        pass(
             .request(.content(KeyValueRequest(command)), RequestToken(connection: ConnectionID(1), sequence: sequence)))
     }
 
     /// An operator's request.
     mutating func ask(_ administration: RaftAdministration, _ sequence: UInt64 = 0) {
-        turn(.request(.administration(administration), RequestToken(connection: ConnectionID(9), sequence: sequence)))
+        pass(.request(.administration(administration), RequestToken(connection: ConnectionID(9), sequence: sequence)))
     }
 
     /// A heartbeat that every follower answers: its log agrees through `index`.
-    mutating func heartbeat(answeredBy followers: [UInt32], match index: UInt64) {
+    mutating func heartbeat(answeredBy followers: [UInt32] = [], match index: UInt64 = 0) {
         wait(node.options.heartbeatInterval)
-        turn(.timer(RaftTimer.heartbeat))
+        pass(.timer(RaftTimer.heartbeat))
         for follower in followers { match(index, from: follower) }
     }
 
@@ -104,5 +118,12 @@ extension AppendEntries {
         self.init(
             term: Term(term), previousIndex: LogIndex(index), previousTerm: Term(previousTerm),
             commitIndex: LogIndex(commit), round: round, entries: ContiguousArray(entries))
+    }
+}
+
+extension RaftMessage {
+    static func voteRequest(_ term: UInt64, last: UInt64 = 0, of lastTerm: UInt64 = 0, pre: Bool = false) -> Self {
+        .requestVote(
+            RequestVote(term: Term(term), lastLogIndex: LogIndex(last), lastLogTerm: Term(lastTerm), isPreVote: pre))
     }
 }

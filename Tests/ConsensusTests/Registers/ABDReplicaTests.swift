@@ -48,9 +48,7 @@ struct ABDReplicaTests {
         #expect(replica.replies == [.absent])
     }
 
-    @Test(
-        "agreement in memory isn't agreement: a read in one phase writes back what isn't durable",
-        arguments: [true, false])
+    @Test("a one-phase read writes back a value that isn't durable on a quorum", arguments: [true, false])
     func onePhase(isDurable: Bool) throws {
         var replica = SteppedReplica(reads: .writeBackUnlessAgreed)
         replica.receive(.store(1, newer, "k", "v"), from: 2)
@@ -82,7 +80,7 @@ struct ABDReplicaTests {
         }
     }
 
-    @Test("what isn't answered is sent again, to those who haven't")
+    @Test("a round is resent only to replicas that haven't answered")
     func resends() throws {
         var replica = SteppedReplica()
         replica.request(.put(key: "k", value: "v"))
@@ -91,7 +89,7 @@ struct ABDReplicaTests {
         let request = try #require(replica.storing)
         replica.receive(.acknowledge(request.round), from: 2)
         replica.nanoseconds += .seconds(1)
-        replica.turn(.timer(RegisterTimer.resend))
+        replica.pass(.timer(RegisterTimer.resend))
         let again = try #require(replica.storing)
         #expect(again.round == request.round && again.items == request.items)
         #expect(replica.sent(to: 2).isEmpty)
@@ -158,7 +156,7 @@ struct ABDReplacementTests {
     }
 
     @Test(
-        "what a replica acknowledged before it lost its disk no longer counts",
+        "a replica's acknowledgements no longer count after it loses its disk",
         arguments: [nil, RegisterFault.forgetReplacement])
     func forgets(mutation: RegisterFault?) throws {
         var replica = SteppedReplica(fault: mutation)

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Consensus
 
-/// Planted faults by schedules that are written out by hand. The protocol as it is passes the same schedules.
+/// Exposes planted faults with hand-written schedules, which the correct protocol passes.
 @Suite("Zab's planted faults")
 struct ZabMutationTests {
     private func ensemble(_ mutation: ZabMutation?, reads: ZabReads = .local) -> SteppedEnsemble {
@@ -23,8 +23,7 @@ struct ZabMutationTests {
         let ensemble = ensemble(mutation)
         ensemble.establish()
         ensemble.request(.put(key: "a", value: "1"), at: server)
-        ensemble.request(.get(key: "a"), at: server)
-        ensemble.settle()
+        ensemble.submit(.get(key: "a"), at: server)
         let read: OrderedResponse<KeyValueResponse> =
             mutation == nil ? .ordered(.value("1"), .z(1, 1)) : .ordered(.absent, .zero)
         #expect(ensemble.answers(at: server).count == 2)
@@ -43,8 +42,7 @@ struct ZabMutationTests {
         ensemble.request(.put(key: "a", value: "1"), at: 1)
         ensemble.settle { $0.from == NodeID(2) || $0.to == NodeID(2) }
         #expect(ensemble.answers(at: 1) == [.ordered(.done, .z(2, 1))])
-        ensemble.request(.get(key: "a"), at: 2)
-        ensemble.settle()
+        ensemble.submit(.get(key: "a"), at: 2)
         #expect(ensemble.answers(at: 2) == (mutation == nil ? [] : [.ordered(.absent, .zero)]))
     }
 
@@ -76,9 +74,7 @@ struct ZabMutationTests {
         #expect((safety.check(ensemble.nodes, changed: 0) != nil) == (mutation != nil))
     }
 
-    @Test(
-        "a client that comes to a server which is behind what it has seen goes back in time",
-        arguments: [nil, ZabMutation.serveClientAhead])
+    @Test("a client sees an older state if a lagging server serves it", arguments: [nil, ZabMutation.serveClientAhead])
     func serveClientAhead(mutation: ZabMutation?) {
         let ensemble = ensemble(mutation)
         ensemble.establish()
