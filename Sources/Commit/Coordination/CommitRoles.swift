@@ -11,23 +11,23 @@ protocol CoordinatorRole: Sendable {
     mutating func recover(_ recovery: Recovery, _ now: UInt64, _ effects: inout Effects<Node>) throws(WireError)
     /// Asks the participants of a new transaction for their votes.
     mutating func prepare(_ place: Int, _ now: UInt64, _ effects: inout Effects<Node>)
-    /// Sends a participant what it hasn't answered. Participants take nothing twice.
+    /// Resends the message that a participant hasn't answered. Participants handle duplicates idempotently.
     mutating func sendAgain(_ place: Int, _ participant: Int, _ effects: inout Effects<Node>)
     mutating func receive(
         _ message: Node.Message, from node: NodeID, _ now: UInt64, _ effects: inout Effects<Node>)
-    /// Handles the undecided transactions that take long.
+    /// Handles undecided transactions that are overdue.
     mutating func tick(_ now: UInt64, _ effects: inout Effects<Node>)
     mutating func linkUp(_ node: NodeID, _ effects: inout Effects<Node>)
     mutating func linkDown(_ node: NodeID, _ now: UInt64)
 }
 
 extension CoordinatorRole {
-    /// Sends all participants what they haven't answered.
+    /// Resends unanswered messages to all participants.
     mutating func sendAgain(_ place: Int, _ effects: inout Effects<Node>) {
         for participant in table.standings.indices { sendAgain(place, participant, &effects) }
     }
 
-    /// Messages to the participant may be lost, so it gets them again.
+    /// Resends unanswered messages, which may have been lost while the link was down.
     mutating func linkUp(_ node: NodeID, _ effects: inout Effects<Node>) {
         guard let participant = table.sharding.participant(at: node) else { return }
         for place in table.linkUp(participant, &effects) { sendAgain(place, participant, &effects) }
@@ -43,13 +43,13 @@ protocol ParticipantRole: Sendable {
 
     mutating func receive(
         _ message: Node.Message, from node: NodeID, _ now: UInt64, _ effects: inout Effects<Node>)
-    /// Votes on a transaction that has got its locks or can't go on.
+    /// Votes on a transaction that has acquired its locks or can't proceed.
     mutating func vote(_ answer: Shard.Answer, _ effects: inout Effects<Node>)
-    /// Asks for the outcome of a branch that has been in doubt for long.
+    /// Asks for the outcome of a branch that has been in doubt for too long.
     mutating func inquire(_ index: Int, _ now: UInt64, _ effects: inout Effects<Node>)
 }
 
-/// A node that coordinates or participates, with everything that doesn't depend on the protocol.
+/// The protocol-independent part of a node, which is either a coordinator or a participant.
 ///
 /// Both parts exist in every node and one of them stays empty, so that a step changes them in place instead of taking
 /// an enum's payload out and putting it back.
@@ -98,7 +98,7 @@ where Coordinator.Node == Participant.Node {
         case .request(.outcome(let transfer, let payer), let token):
             coordinator.table.find(transfer, of: payer, token, now, &effects)
         case .request(_, let token):
-            let reason = "this node coordinates; ask the participant that waits"
+            let reason = "this node is a coordinator; ask the participant that is in doubt"
             effects.reply(.refused(.rejected(reason)), to: token)
         case .timer(.tick):
             coordinator.tick(now, &effects)
@@ -137,7 +137,7 @@ where Coordinator.Node == Participant.Node {
             return participant.shard.sendAcknowledgements(&effects)
         case .linkUp(let node):
             participant.shard.meter.linkUp(node)
-            // Branches in doubt need not wait to ask their coordinator.
+            // Branches in doubt ask their coordinator immediately.
             for index in participant.shard.preparedBranches(of: node) { participant.inquire(index, now, &effects) }
         case .linkDown(let node): return participant.shard.meter.linkDown(node)
         case .passEnded: return participant.shard.meter.report(&effects)
@@ -152,9 +152,8 @@ where Coordinator.Node == Participant.Node {
         participant.shard.armTick(now, &effects)
     }
 
-    /// The node's state, for `INFO`.
     var status: NodeStatus { isCoordinator ? coordinator.table.status : participant.shard.status }
 
-    /// Whether a transaction is undecided here, or its outcome has to be told (see ``Shard/quietState``).
+    /// Whether this node has undecided transactions or undelivered outcomes (see ``Shard/quietState``).
     var quietState: ReplicaState { isCoordinator ? coordinator.table.quietState : participant.shard.quietState }
 }

@@ -4,14 +4,14 @@ import ProtocolKit
 struct ParticipantStanding: Sendable {
     /// Number of outcomes that it hasn't acknowledged.
     var unacknowledged = 0
-    /// Transactions that it decides, and has to remember.
+    /// The transactions delegated to this participant, whose decisions it must remember.
     var left = Queue<TransactionID>()
     /// When the link to it went down; nil while it is up.
     private var unlinkedAt: UInt64?
     private var heardAt = UInt64(0)
     /// Whether a vote was overdue, and no message has come from it since.
     private var isSilent = false
-    /// When a transaction last tried the silent participant.
+    /// When a transaction last probed the silent participant.
     private var triedAt = UInt64(0)
 
     var isLinked: Bool { unlinkedAt == nil }
@@ -28,12 +28,12 @@ struct ParticipantStanding: Sendable {
 
     mutating func linkDown(at now: UInt64) { unlinkedAt = unlinkedAt ?? now }
 
-    /// Notes that a vote is overdue. If the participant has sent another message since `start`, it runs, and its vote
-    /// waits for locks.
+    /// Notes that a vote is overdue. If the participant has sent another message since `start`, it is alive and only
+    /// waiting for locks.
     mutating func missVote(since start: UInt64) { if heardAt < start { isSilent = true } }
 
-    /// Whether to begin a transaction that needs this participant. If the participant is linked but silent, a single
-    /// transaction tries it from time to time.
+    /// Whether to begin a transaction that needs this participant. If the participant is linked but silent, an
+    /// occasional transaction is let through as a probe.
     mutating func canTake(_ now: UInt64, patience: UInt64) -> Bool {
         if let unlinkedAt { return now - min(now, unlinkedAt) < patience }
         guard isSilent else { return true }
@@ -45,7 +45,7 @@ struct ParticipantStanding: Sendable {
 
 extension TransactionTable {
     /// Whether all participants of a transaction seem to be up. Otherwise the transaction would only hold the others'
-    /// locks until its time is up. A participant that leaves too many outcomes unacknowledged gets no further
+    /// locks until it times out. A participant that leaves too many outcomes unacknowledged gets no further
     /// transactions, which bounds the memory for them.
     mutating func canReach(_ participants: NodeSet, _ now: UInt64) -> Bool {
         for participant in standings.indices where participants.contains(participant) {
@@ -59,7 +59,7 @@ extension TransactionTable {
     /// Notes which participants of an overdue transaction haven't answered.
     mutating func noteSilence(of place: Int) {
         var missing = transactions[place].participants.subtracting(transactions[place].heard)
-        // An agent is asked once all others have voted, and then alone.
+        // The last agent is asked separately, after all other participants have voted.
         if let agent = transactions[place].agent {
             if transactions[place].state == .confirming { missing = NodeSet(agent) } else { missing.remove(agent) }
         }
@@ -72,7 +72,7 @@ extension TransactionTable {
         if let participant = sharding.participant(at: node) { standings[participant].linkDown(at: now) }
     }
 
-    /// The link to a participant is up again. Earlier messages may be lost.
+    /// Handles a restored link to a participant. Earlier messages may have been lost.
     ///
     /// - Returns: the transactions whose unanswered messages have to be sent again.
     mutating func linkUp<Node: CommitNode>(_ participant: Int, _ effects: inout Effects<Node>) -> [Int] {
@@ -93,7 +93,7 @@ extension TransactionTable {
         return places
     }
 
-    /// The outcomes that linked participants haven't acknowledged for a while, each in its turn.
+    /// The outcomes whose acknowledgements from connected participants are overdue, selected round-robin.
     mutating func outcomesToRepeat(_ now: UInt64) -> [(place: Int, participant: Int)] {
         guard unacknowledged > 0 else { return [] }
         var found: [(place: Int, participant: Int)] = []

@@ -2,7 +2,7 @@ import ProtocolKit
 import Verification
 
 // AC5: once faults have ended, every participant comes to a decision. The simulator compares the nodes' ``quietState``
-// once no message is under way. It is the same for all nodes without undecided transactions, and differs for each node
+// once no message is in flight. It is the same for all nodes without undecided transactions, and differs for each node
 // that has some.
 
 extension Shard {
@@ -15,7 +15,6 @@ extension Shard {
             applied: log.last.rawValue, digest: doubtful == nil ? 0 : UInt64(sharding.node(of: number).rawValue) + 1)
     }
 
-    /// The node's state, for `INFO`.
     var status: NodeStatus {
         NodeStatus(
             role: "participant", isLeader: false, leader: NodeID(0),
@@ -30,14 +29,13 @@ extension Shard {
 }
 
 extension TransactionTable {
-    /// Whether this coordinator still has to decide a transaction or to tell its outcome.
+    /// Whether this coordinator still has to decide a transaction or to deliver its outcome.
     var quietState: ReplicaState {
         ReplicaState(
             replica: "coordinator \(node), \(count) transactions under way", applied: log.last.rawValue,
             digest: count == 0 ? 0 : UInt64(node.rawValue) + 1)
     }
 
-    /// The node's state, for `INFO`.
     var status: NodeStatus {
         NodeStatus(
             role: "coordinator", isLeader: true, leader: node,

@@ -3,9 +3,9 @@ import ProtocolKit
 /// A transaction at its coordinator.
 struct Transaction: Sendable {
     enum State: Sendable {
-        /// The place can be used for another transaction.
+        /// The slot can be reused.
         case free
-        /// The participants have their assignments, and vote.
+        /// The participants have their assignments and are voting.
         case voting
         /// All have voted yes, and the decision needs an agent's answer or a further round.
         case confirming
@@ -15,7 +15,7 @@ struct Transaction: Sendable {
         case votingRead
         /// The outcome is decided. Acknowledgements are missing.
         case committed, aborted
-        /// A lock conflict has aborted it, and it will be tried again.
+        /// Aborted by a lock conflict and waiting for a retry.
         case resting
     }
 
@@ -33,12 +33,12 @@ struct Transaction: Sendable {
     var confirmed = NodeSet()
     /// The participants that haven't acknowledged the outcome.
     var unacknowledged = NodeSet()
-    /// The participant that decides in the coordinator's place, if one does.
+    /// The participant to which the decision is delegated, if any.
     var agent: Int?
     /// The kind and the ticket of its last record in the log.
     var record: RecordKind?
     var ticket = Ticket.none
-    /// Whether it is from the log, which doesn't have its work.
+    /// Whether it was recovered from the log, which doesn't store its work.
     var isRecovered = false
     var retries = 0
     /// When the current phase began.
@@ -65,7 +65,6 @@ struct Transaction: Sendable {
 }
 
 extension BankOperation {
-    /// The work of the participants.
     var work: Work {
         switch self {
         case .transfer(let id, let from, let to, let count, let amount):

@@ -47,8 +47,8 @@ extension TransactionTable {
         }
     }
 
-    /// Takes the values that a participant read. Once all have read, all locks are held at the same time, which is the
-    /// instant at which the transaction reads. The votes confirm that the locks lasted until then.
+    /// Stores the values that a participant read. Once all have read, all locks are held at the same time, which is the
+    /// transaction's serialization point. The votes confirm that the locks were held until then.
     private mutating func take<Node: CommitNode>(
         _ values: [Int64], _ stamp: UInt64, _ place: Int, _ participant: Int, _ now: UInt64,
         _ effects: inout Effects<Node>
@@ -85,7 +85,7 @@ extension TransactionTable {
         remove(place)
     }
 
-    /// The answer to a question about a transfer.
+    /// The response to an `OUTCOME` query.
     private static func response(to transfer: UInt64, _ found: Int64?) -> BankResponse {
         switch found.flatMap(TransferMemory.Standing.init) {
         case .committed: .result(.committed)

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 
 extension TransactionTable {
-    /// Replaces the log by the transactions that it has records of, once it is long enough.
+    /// Checkpoints the logged transactions and truncates the log, if a checkpoint is due.
     mutating func writeCheckpointIfDue<Node: ProtocolNode>(_ effects: inout Effects<Node>) {
         guard log.isCheckpointDue else { return }
         var writer = ByteWriter(capacity: 1024)
@@ -18,7 +18,7 @@ extension TransactionTable {
         log.writeCheckpoint(writer, &effects)
     }
 
-    /// Rebuilds the table from a disk that holds nothing else.
+    /// Rebuilds the table from a checkpoint and a log that contain only coordinator records.
     mutating func recover(_ recovery: Recovery, _ now: UInt64) throws(WireError) {
         begin(recovery, now)
         if let snapshot = recovery.snapshot {
@@ -37,14 +37,14 @@ extension TransactionTable {
         }
     }
 
-    /// Begins after a start. The log's records have yet to be redone.
+    /// Initialises the table at start-up, before the log is replayed.
     mutating func begin(_ recovery: Recovery, _ now: UInt64) {
         incarnation = recovery.incarnation
         for participant in standings.indices { standings[participant].linkDown(at: now) }
         log.resume(recovery)
     }
 
-    /// Redoes a record. A transaction that was begun and not decided is left as `voting`, or as `confirming` where an
+    /// Replays a record. A transaction that was begun and not decided is left as `voting`, or as `confirming` if an
     /// agent decides.
     private mutating func redo(
         _ kind: UInt8, _ id: TransactionID, _ record: DecisionRecord, _ now: UInt64
@@ -76,13 +76,13 @@ extension TransactionTable {
         _ = add(transaction)
     }
 
-    /// Forgets a transaction that a later record of the log has overtaken.
+    /// Forgets a transaction that a later record of the log has superseded.
     mutating func drop(_ place: Int) {
         if transactions[place].isDecided { note(transactions[place].unacknowledged, -1) }
         remove(place)
     }
 
-    /// Counts participants in, or out, that have to acknowledge an outcome.
+    /// Adds `change` to the counts of unacknowledged outcomes, in total and for each participant in `awaited`.
     mutating func note(_ awaited: NodeSet, _ change: Int) {
         unacknowledged += change
         for participant in standings.indices where awaited.contains(participant) {

@@ -1,13 +1,17 @@
 import ProtocolKit
 
-/// The transactions that a node coordinates, whatever the protocol: begun for clients, tried again after lock
-/// conflicts, kept until every participant has acknowledged the outcome.
+/// The transactions that a node coordinates, independent of the protocol.
+///
+/// The table starts transactions for clients, retries them after lock conflicts, and keeps them until every participant
+/// has acknowledged the outcome.
 ///
 /// The protocol starts the vote on the transactions that ``begin(_:_:_:_:)`` and ``retry(_:_:)`` return, and ends them
-/// with ``commit(_:awaiting:after:_:_:)`` or ``abort(_:_:awaiting:after:_:_:)``. Reading transactions are handled here.
+/// with ``commit(_:awaiting:after:_:_:)`` or ``abort(_:_:awaiting:after:_:_:)``. Read-only transactions are handled
+/// here.
 ///
-/// While a participant is down, transactions that need it are refused at once. All others go on. The table, and its
-/// checkpoint, keep only the outcomes that this participant has voted on and doesn't know. See ``ParticipantStanding``.
+/// While a participant is down, transactions that need it are refused at once. All others proceed. The table and its
+/// checkpoint keep only the outcomes of transactions that this participant voted on and is still in doubt about. See
+/// ``ParticipantStanding``.
 struct TransactionTable: Sendable {
     /// The coordinator's own node.
     let node: NodeID
@@ -18,9 +22,9 @@ struct TransactionTable: Sendable {
     private var free: [Int] = []
     var incarnation = UInt64(0)
     private var counter = UInt64(0)
-    /// Undecided transactions in the order of their numbers, and some that have been decided.
+    /// Undecided transactions, ordered by number. Decided ones are removed lazily.
     private var order = Queue<TransactionID>()
-    /// Places of resting transactions, in the order of their return.
+    /// The transactions that wait for a retry, earliest first.
     private var resting = Queue<(place: Int, id: TransactionID, until: UInt64)>()
     var log: LogWriter
     /// The log is durable up to here.
@@ -29,7 +33,7 @@ struct TransactionTable: Sendable {
     var standings: ContiguousArray<ParticipantStanding>
     /// How many transactions are decided and not acknowledged by all.
     var unacknowledged = 0
-    /// Where among the transactions the next search for outcomes to be sent again begins.
+    /// The index at which the next scan for outcomes to resend starts.
     var resendCursor = 0
 
     init(node: NodeID, sharding: Sharding, settings: BankOptions) {
@@ -42,9 +46,9 @@ struct TransactionTable: Sendable {
 
     // MARK: - Beginning
 
-    /// Takes a client's request.
+    /// Handles a client's request.
     ///
-    /// - Returns: the transaction that needs votes, if the request makes one.
+    /// - Returns: the transaction that needs votes, if the request starts one.
     mutating func begin<Node: CommitNode>(
         _ operation: BankOperation, _ client: RequestToken, _ now: UInt64, _ effects: inout Effects<Node>
     ) -> Int? {
@@ -56,7 +60,7 @@ struct TransactionTable: Sendable {
         return begin(operation, work, client, now, &effects)
     }
 
-    /// Finds out the outcome of a transfer.
+    /// Looks up the outcome of a transfer.
     mutating func find<Node: CommitNode>(
         _ transfer: UInt64, of payer: UInt32, _ client: RequestToken, _ now: UInt64, _ effects: inout Effects<Node>
     ) {
@@ -66,7 +70,7 @@ struct TransactionTable: Sendable {
     private mutating func begin<Node: CommitNode>(
         _ operation: BankOperation, _ work: Work, _ client: RequestToken, _ now: UInt64, _ effects: inout Effects<Node>
     ) -> Int? {
-        // Transactions that have ended since the last one began make room.
+        // Make room by dropping transactions that have ended.
         if order.count >= settings.spanLimit { _ = oldestUnderWay() }
         guard numbers.count - unacknowledged < settings.transactionLimit, order.count < settings.spanLimit else {
             effects.count(.refused)
@@ -96,7 +100,7 @@ struct TransactionTable: Sendable {
             && id > TransactionID(coordinator: id.coordinator, incarnation: incarnation, counter: counter)
     }
 
-    /// - Returns: whether the transaction needs votes. One that reads has begun.
+    /// - Returns: whether the transaction needs votes. A read-only transaction doesn't, and is started here.
     private mutating func start<Node: CommitNode>(_ place: Int, _ now: UInt64, _ effects: inout Effects<Node>) -> Bool {
         guard transactions[place].work.isReading else {
             transactions[place].enter(.voting, at: now)
@@ -115,15 +119,15 @@ struct TransactionTable: Sendable {
             work: transactions[place].work)
     }
 
-    /// The smallest number that a participant must remember. It remembers transactions that it decides for longer.
+    /// The smallest transaction number that a participant must remember. Delegated transactions are remembered longer.
     private mutating func oldest(for participant: Int) -> TransactionID {
         while let first = standings[participant].left.first, isSettled(first) { standings[participant].left.popFirst() }
         let oldest = oldestUnderWay()
         return min(oldest, standings[participant].left.first ?? oldest)
     }
 
-    /// Leaves the decision to a participant. It remembers the decision until this node has it on disk or doesn't need
-    /// it.
+    /// Delegates the decision to a participant. It remembers the decision until this node has it on disk or doesn't
+    /// need it.
     mutating func leave(_ place: Int, to agent: Int, _ now: UInt64) {
         transactions[place].agent = agent
         transactions[place].enter(.confirming, at: now)
@@ -165,7 +169,7 @@ struct TransactionTable: Sendable {
         conclude(place, .committed, awaiting: awaited, now, &effects)
     }
 
-    /// Tells the client that its transaction has aborted, once `ticket` is durable, or tries it again after a lock
+    /// Tells the client that its transaction has aborted, once `ticket` is durable, or retries it after a lock
     /// conflict.
     mutating func abort<Node: CommitNode>(
         _ place: Int, _ reason: AbortReason, awaiting awaited: NodeSet, after ticket: Ticket, _ now: UInt64,
@@ -184,8 +188,7 @@ struct TransactionTable: Sendable {
         if let again { rest(again, now, &effects) }
     }
 
-    /// Tells a client that its transaction has aborted. If it was a question about a transfer, the client has to ask
-    /// again.
+    /// Tells a client that its transaction has aborted. An aborted `OUTCOME` query is answered with `PENDING` instead.
     private func tellAborted<Node: CommitNode>(
         _ client: RequestToken, _ work: Work, _ reason: AbortReason, after ticket: Ticket,
         _ effects: inout Effects<Node>
@@ -218,7 +221,7 @@ struct TransactionTable: Sendable {
 
     /// Notes that a participant knows an outcome.
     ///
-    /// - Returns: whether all do, so that the transaction is forgotten.
+    /// - Returns: whether this was the last acknowledgement, in which case the transaction is forgotten.
     @discardableResult
     mutating func acknowledge<Node: ProtocolNode>(
         _ id: UInt64, _ participant: Int, _ effects: inout Effects<Node>
@@ -235,18 +238,18 @@ struct TransactionTable: Sendable {
         return true
     }
 
-    // MARK: - Places
+    // MARK: - Slots
 
-    /// The smallest number that isn't decided and on disk; the next one where all are. The coordinator sends no
-    /// assignments below it, so participants can forget older transactions, though some outcomes aren't acknowledged
-    /// yet.
+    /// The smallest transaction number without a durable decision, or the next number if there is none. The coordinator
+    /// sends no assignments below it, so participants can forget older transactions, even if some outcomes aren't
+    /// acknowledged yet.
     mutating func oldestUnderWay() -> TransactionID {
         while let first = order.first, isOff(first) { order.popFirst() }
         return order.first
             ?? TransactionID(coordinator: Int(node.rawValue), incarnation: incarnation, counter: counter + 1)
     }
 
-    /// The smallest own number that isn't forgotten; the next one where all are.
+    /// The smallest number of this coordinator that is still in the table, or the next number if there is none.
     var oldestKept: TransactionID {
         var oldest = TransactionID(coordinator: Int(node.rawValue), incarnation: incarnation, counter: counter + 1)
         for transaction in transactions where transaction.state != .free {
@@ -276,9 +279,9 @@ struct TransactionTable: Sendable {
         free.append(place)
     }
 
-    // MARK: - Trying again
+    // MARK: - Retries
 
-    /// Sets a transaction aside for a short while, under a new number and with its old age.
+    /// Schedules a retry after a short delay. The transaction gets a new number but keeps its age.
     private mutating func rest<Node: ProtocolNode>(
         _ former: Transaction, _ now: UInt64, _ effects: inout Effects<Node>
     ) {
@@ -291,7 +294,7 @@ struct TransactionTable: Sendable {
         resting.append((add(transaction), transaction.id, until))
     }
 
-    /// Begins transactions again whose pause has ended.
+    /// Restarts the transactions whose retry delay has passed.
     ///
     /// - Returns: the transactions that need votes.
     mutating func retry<Node: CommitNode>(_ now: UInt64, _ effects: inout Effects<Node>) -> [Int] {
@@ -313,13 +316,13 @@ struct TransactionTable: Sendable {
 
     /// Why an undecided transaction needs attention.
     enum Delay: Sendable {
-        /// The phase has taken longer than it may.
+        /// The phase has timed out.
         case expired
         /// Unanswered messages have to be sent again.
         case unanswered
     }
 
-    /// The undecided transactions that take long. Reading ones are handled here.
+    /// Returns the undecided transactions that are overdue. Read-only ones are handled here.
     mutating func tick<Node: CommitNode>(
         _ now: UInt64, _ effects: inout Effects<Node>
     ) -> [(place: Int, delay: Delay)] {

@@ -3,18 +3,18 @@ import ProtocolKit
 
 /// The accounts that a participant of long-lived transactions keeps, and its node's log.
 ///
-/// A local transaction is executed as soon as it comes, and its record is forced before the answer leaves. No lock
-/// outlasts it. So no transaction waits for a long-lived one, and all see its intermediate states.
+/// A local transaction is executed on arrival, and its record is forced before the answer is sent. No lock is held
+/// afterwards, so other transactions never wait for a long-lived one, but they see its intermediate states.
 ///
 /// Participants remember their answers until a long-lived transaction has ended everywhere. Every protocol of this kind
 /// needs three rules for that, which are easily forgotten:
-/// - A local transaction that comes twice is executed once (idempotence).
-/// - A compensation whose step has never come succeeds and changes nothing ("empty cancel").
-/// - A step that comes after its compensation is refused ("suspension": its effect would stay for ever).
+/// - A local transaction that arrives twice is executed once (idempotence).
+/// - A compensation whose step never arrived succeeds and changes nothing ("empty cancel").
+/// - A step that arrives after its compensation is refused ("suspension": its effect would stay for ever).
 struct Ledger: Sendable {
     private(set) var accounts: Accounts
     private let fault: LongLivedFault?
-    /// The answers to each node, by the keys of local transactions. Refusals are false.
+    /// The answers given to each node, keyed by local transaction. `false` means refused.
     private var answers: [DecidedTransactions]
     var log: LogWriter
     /// The local transactions executed in this step, for the invariants of a simulation. Empty compensations are among
@@ -33,9 +33,9 @@ struct Ledger: Sendable {
     // MARK: - Local transactions
 
     /// Forgets the answers that another node won't ask for again. From now on older local transactions aren't executed,
-    /// however late they come.
+    /// however late they arrive.
     ///
-    /// - Returns: whether the question comes from a node of this cluster.
+    /// - Returns: whether the request comes from a node of this cluster.
     mutating func heed(_ question: LocalTransaction) -> Bool {
         guard answers.indices.contains(question.number.coordinator) else { return false }
         answers[question.number.coordinator].forget(below: question.oldest)
@@ -45,10 +45,10 @@ struct Ledger: Sendable {
     /// Executes a local transaction, unless that has been done or refused before.
     ///
     /// - Parameters:
-    ///   - execution: the local transaction, and the messages that it sends. They stand in the same record, so that
-    ///     both are on the disk or neither.
+    ///   - execution: the local transaction, and the messages that it sends. They share one record, so they become
+    ///     durable atomically.
     ///   - canSend: whether there is room for these messages.
-    /// - Returns: the answer, which leaves once the last record is durable, and whether it was executed just now.
+    /// - Returns: the answer, which may be sent once the last record is durable, and whether it was executed just now.
     mutating func execute<Node: ProtocolNode>(
         _ execution: ExecutionRecord, canSend: Bool = true, _ effects: inout Effects<Node>
     ) -> (result: LocalAnswer.Result, isNew: Bool) {
@@ -57,7 +57,7 @@ struct Ledger: Sendable {
         guard transaction.number >= answers[asker].oldest else { return (.forgotten, false) }
         if let wasDone = answers[asker].outcome(of: transaction.key), !isRepeated(transaction) {
             effects.count(.duplicateIgnored)
-            // Why it was refused isn't remembered.
+            // The reason for a refusal isn't stored.
             return (wasDone ? .done : .refused(.unavailable), false)
         }
         if transaction.kind.isUndoing, answers[asker].outcome(of: transaction.number) != true {
@@ -93,7 +93,7 @@ struct Ledger: Sendable {
         return .done
     }
 
-    /// Whether a planted fault executes a local transaction again that comes twice.
+    /// Whether a planted fault executes duplicates of this local transaction.
     private func isRepeated(_ transaction: LocalTransaction) -> Bool {
         switch fault {
         case .repeatCompensation: transaction.kind.isUndoing
@@ -102,7 +102,7 @@ struct Ledger: Sendable {
         }
     }
 
-    /// Why a local transaction can't be executed; nil where it can.
+    /// Why a local transaction can't be executed, or nil if it can.
     private func obstacle(to transaction: LocalTransaction) -> AbortReason? {
         guard case .pay(let payment) = transaction.work else { return nil }
         return accounts.obstacle(to: payment, transaction.kind.signs)
@@ -139,7 +139,7 @@ extension Ledger {
         for asker in answers.indices { try answers[asker].restore(from: &reader) }
     }
 
-    /// Redoes a record of this participant.
+    /// Replays a record of this participant.
     ///
     /// - Returns: the local transaction that was executed; nil for a refusal.
     mutating func redo(_ record: LogRecord) throws(WireError) -> ExecutionRecord? {

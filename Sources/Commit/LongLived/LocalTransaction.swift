@@ -8,9 +8,9 @@ public struct LocalTransaction: Hashable, Sendable {
         case transaction = 1
         /// Undoes a step (Ci in the paper).
         case compensation
-        /// A compensation that was refused and is tried again by hand, under a new number.
+        /// An operator's retry of a refused compensation, under a new number.
         case correction
-        /// TCC: sets the payer's money aside, and finds out whether the payees' accounts are open.
+        /// TCC: reserves the payer's money and checks that the payees' accounts are open.
         case `try`
         /// TCC: pays the payees.
         case confirm
@@ -25,7 +25,7 @@ public struct LocalTransaction: Hashable, Sendable {
     /// The number of the long-lived transaction. Numbers are multiples of 4 (see ``key``).
     var number: TransactionID
     var kind: Kind
-    /// The smallest number that the sender still has under way. Participants forget their answers to smaller ones.
+    /// The smallest number still in progress at the sender. Participants forget their answers to smaller ones.
     var oldest: TransactionID
     /// The work of the whole long-lived transaction. A participant does the part that concerns its accounts.
     var work: Work
@@ -41,7 +41,7 @@ public struct LocalTransaction: Hashable, Sendable {
 }
 
 extension LocalTransaction.Kind {
-    /// Whether it undoes a local transaction, which may not have come yet.
+    /// Whether it undoes a local transaction, which may not have arrived yet.
     var isUndoing: Bool { self == .compensation || self == .cancel }
 
     var signs: Accounts.Signs {
@@ -61,7 +61,7 @@ public struct LocalAnswer: Hashable, Sendable {
     enum Result: Hashable, Sendable {
         /// It has been done, now or before, and is durable.
         case done
-        /// It hasn't been done. Of a step or a reservation this is final: it won't be done later either.
+        /// The local transaction wasn't executed. For a step or a reservation, the refusal is final.
         case refused(AbortReason)
         /// The long-lived transaction had ended everywhere, so its participants have forgotten it.
         case forgotten
@@ -78,17 +78,14 @@ public struct LocalAnswer: Hashable, Sendable {
 public enum LongLivedMessage: Hashable, Sendable {
     /// Asks a participant to execute a local transaction.
     case ask(LocalTransaction)
-    /// The participant's answer.
     case answer(LocalAnswer)
 }
 
 extension LocalTransaction: WireCodable {
-    /// Appends the parts.
     public func encode(into writer: inout ByteWriter) {
         writer.write(number, kind, oldest, work)
     }
 
-    /// Reads the parts.
     public init(from reader: inout ByteReader) throws(WireError) {
         (number, kind, oldest, work) = (try reader.read(), try reader.read(), try reader.read(), try reader.read())
         let isValid =
@@ -102,7 +99,6 @@ extension LocalTransaction: WireCodable {
 }
 
 extension LocalAnswer: WireCodable {
-    /// Appends the parts.
     public func encode(into writer: inout ByteWriter) {
         writer.write(number, kind)
         switch result {
@@ -115,7 +111,6 @@ extension LocalAnswer: WireCodable {
         }
     }
 
-    /// Reads the parts.
     public init(from reader: inout ByteReader) throws(WireError) {
         (number, kind) = (try reader.read(), try reader.read())
         switch try reader.read(UInt8.self) {
@@ -132,7 +127,6 @@ extension LocalAnswer: WireCodable {
 }
 
 extension LongLivedMessage: WireCodable {
-    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .ask(let transaction): writer.write(UInt8(1), transaction)
@@ -140,7 +134,6 @@ extension LongLivedMessage: WireCodable {
         }
     }
 
-    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 1: self = .ask(try reader.read())

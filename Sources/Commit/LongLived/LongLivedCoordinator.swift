@@ -5,29 +5,29 @@ import Verification
 protocol LongLivedNode: ProtocolNode
 where Message == LongLivedMessage, Request == LongLivedRequest, Response == BankResponse {}
 
-/// Brings long-lived transactions to an end. Protocols differ in which participants they ask for which local
+/// Drives long-lived transactions to completion. Protocols differ in which participants they ask for which local
 /// transactions, and in which order. Everything else is here.
 ///
-/// Participants remember their answers, so they can be asked again. After a restart a node begins at the last record of
-/// a transaction, asks once more, and comes to the same end.
+/// Participants remember their answers, so they can be asked again. After a restart a node resumes from the last record
+/// of a transaction, asks once more, and reaches the same outcome.
 protocol LongLivedCoordinator: Sendable {
     associatedtype Node: LongLivedNode
     var table: LongLivedTable { get set }
 
-    /// The first local transactions of a payment.
+    /// The kind of local transaction with which a payment starts.
     static var opening: LocalTransaction.Kind { get }
     /// The participants that must be up when work begins.
     func participants(in work: Work) -> NodeSet
     /// The participants that a transaction has to ask in its present state.
     func concerned(_ place: Int) -> NodeSet
-    /// All participants that were asked have executed their local transactions.
+    /// Continues after all participants that were asked have executed their local transactions.
     mutating func goOn(_ place: Int, _ now: UInt64, _ effects: inout Effects<Node>)
-    /// A participant has refused.
+    /// Handles a participant's refusal.
     mutating func refuse(
         _ place: Int, _ participant: Int, _ reason: AbortReason, _ now: UInt64, _ effects: inout Effects<Node>)
-    /// An answer is overdue.
+    /// Handles an overdue answer.
     ///
-    /// - Returns: whether the transaction has turned back. Otherwise participants are asked again.
+    /// - Returns: whether the transaction is being rolled back. Otherwise participants are asked again.
     mutating func turnBack(_ place: Int, _ now: UInt64, _ effects: inout Effects<Node>) -> Bool
     /// The participants that an executed local transaction sends messages to.
     func receivers(of transaction: LocalTransaction) -> NodeSet
@@ -99,14 +99,14 @@ extension LongLivedCoordinator {
             LongLivedTransaction(table.takeNumbers(), work, participants: participants, client: client, at: now))
         guard isReachable else { return table.end(place, .aborted(.unavailable), now, &effects) }
         switch work {
-        // An audit reads the present balances. Single accounts are read once no transaction changes them.
+        // An audit reads the current balances immediately. `BALANCES` waits for earlier transactions to end.
         case .read(first: _, count: 1...): table.awaitRest(place, now, &effects)
         case .pay where participants.count > 1:
             table.transactions[place].kind = Self.opening
             table.record(place, &effects)
             effects.reach("begun")
             table.ask(place, for: Self.opening, concerned(place), now, &effects)
-        // One participant does everything or nothing. Opening accounts twice does no harm.
+        // A single participant commits atomically by itself, and opening accounts is idempotent.
         case .pay, .open, .read, .find:
             table.ask(place, for: table.transactions[place].kind, participants, now, &effects)
         }
@@ -163,7 +163,7 @@ extension LongLivedCoordinator {
         var execution: ExecutionRecord?
         switch (question.kind, question.work) {
         case (.rest, .read(let first, let count)):
-            // While messages are on their way to others, the question isn't answered. It comes again.
+            // Don't answer while outgoing messages are undelivered. The coordinator will ask again.
             guard !table.isBusy else { return }
             result = table.hasParked(first: first, count: count) ? .refused(.parked) : .done
         case (.read, .read(let first, let count)):
@@ -182,7 +182,7 @@ extension LongLivedCoordinator {
         if let execution { deliver(messages(of: execution), after: effects.lastTicket, now, &effects) }
     }
 
-    /// A message for each receiver. Their numbers follow each other.
+    /// One message per receiver, numbered consecutively.
     private func messages(of execution: ExecutionRecord) -> [StandingRecord] {
         let receivers = receivers(of: execution.transaction)
         guard !receivers.isEmpty else { return [] }
@@ -205,7 +205,7 @@ extension LongLivedCoordinator {
 
     // MARK: - Time and recovery
 
-    /// Asks participants again that haven't answered, and turns back where that takes too long.
+    /// Resends unanswered requests, and rolls back transactions that have timed out.
     private mutating func lookAfter(_ now: UInt64, _ effects: inout Effects<Node>) {
         var left = table.settings.resendLimit
         for place in table.transactions.indices where left > 0 && table.isDue(place, now) {
@@ -224,7 +224,7 @@ extension LongLivedCoordinator {
         }
     }
 
-    /// Messages to the participant may be lost. So it is asked again, and its time begins anew.
+    /// Resends requests that may have been lost while the link was down, and restarts their timeouts.
     private mutating func linkUp(_ node: NodeID, _ now: UInt64, _ effects: inout Effects<Node>) {
         guard let participant = table.sharding.participant(at: node) else { return }
         table.standings[participant].linkUp()
@@ -268,7 +268,6 @@ extension LongLivedTable {
         return .values(balances)
     }
 
-    /// The node's state, for `INFO`.
     var status: NodeStatus {
         let isCoordinator = node == NodeID(0)
         return NodeStatus(

@@ -2,25 +2,25 @@ import ProtocolKit
 
 /// The options of all protocols of long-lived transactions; times in nanoseconds.
 struct LongLivedOptions: Sendable {
-    /// How long participants may take before a transaction that can still turn back does so.
+    /// How long to wait for participants before rolling back a transaction, if that is still possible.
     let patience: UInt64
     let checkpointInterval: UInt64
     let fault: LongLivedFault?
-    /// Most transactions under way at a node, and most numbers that may have been given since the oldest of them.
+    /// Limits on the transactions in progress at a node, and on the numbers assigned since the oldest of them.
     var transactionLimit = 1 << 16
     var spanLimit = 1 << 20
-    /// Most transactions of which participants are asked again at once.
+    /// The maximum number of transactions whose requests are resent at once.
     let resendLimit = 4_096
 
     /// Declares the options, and a protocol's planted faults.
     init(_ options: inout OptionReader, faults: [LongLivedFault]) {
         patience = options.milliseconds(
             "step-timeout", 10...60_000, default: 1_000,
-            "milliseconds that participants have to answer before a transaction turns back; they are asked again after a "
+            "milliseconds to wait for participants before a rollback; requests are resent after a "
                 + "quarter of it")
         let interval = options.integer(
             "checkpoint", 10...10_000_000, default: 10_000,
-            "log records after which a node writes its state and drops the log")
+            "number of log records after which a node writes a checkpoint and truncates the log")
         checkpointInterval = UInt64(interval)
         fault = options.plantedFault(among: faults)
     }
@@ -28,21 +28,20 @@ struct LongLivedOptions: Sendable {
     /// How long an answer may take before a participant is asked again.
     var firstDelay: UInt64 { patience / 4 }
 
-    /// How long to wait before participants are asked again after so many attempts: twice as long each time, up to two
-    /// times the patience.
+    /// The delay before the next resend. It doubles with each attempt, up to twice ``patience``.
     func delay(after attempts: Int) -> UInt64 { firstDelay << UInt64(min(attempts, 3)) }
 }
 
 /// Planted faults of sagas, TCC and the outbox, for tests of the checkers.
 enum LongLivedFault: String, PlantedFault {
     case forgetBegin = "forget-begin: participants are asked before the transaction's record is durable"
-    case forgetStep = "forget-step: a participant answers before the record of what it did is durable"
+    case forgetStep = "forget-step: a participant answers before its log record is durable"
     case skipCompensation = "skip-compensation: the saga's first step isn't compensated"
     case repeatCompensation = "repeat-compensation: a participant compensates a step again when it is asked again"
     case compensateAtOnce =
         "compensate-at-once: all steps are compensated at the same time, not in the reverse order of their execution"
-    case refuseEmptyCancel = "refuse-empty-cancel: a participant refuses a cancel whose try hasn't come"
+    case refuseEmptyCancel = "refuse-empty-cancel: a participant refuses a cancel whose try hasn't arrived"
     case acceptLateTry = "accept-late-try: a participant accepts a try that comes after its cancel"
     case forgetMessage = "forget-message: a message isn't in the record of the local transaction that sends it"
-    case consumeTwice = "consume-twice: a receiver executes a message again that comes twice"
+    case consumeTwice = "consume-twice: a receiver executes duplicates of a message"
 }

@@ -2,15 +2,13 @@ import ByteCoding
 import ProtocolKit
 import RESP
 
-/// A client's request to a node of long-lived transactions: a request of the bank's, or one of two commands for
-/// operators.
+/// A client's request to a node of long-lived transactions: a bank request, or one of two commands for operators.
 ///
 /// | command | answer |
 /// |---|---|
 /// | `PARKED` | the numbers of the node's transactions that wait for an operator |
 /// | `RETRY number` | tries one of them again: `COMMITTED` once it has ended, `ABORTED parked` if it is refused again |
 public enum LongLivedRequest: Hashable, Sendable {
-    /// A request of the bank's.
     case bank(BankRequest)
     /// Lists the parked transactions.
     case parked
@@ -19,13 +17,10 @@ public enum LongLivedRequest: Hashable, Sendable {
 }
 
 extension LongLivedRequest: RequestEnvelope {
-    /// The bank's requests.
     public typealias Content = BankRequest
 
-    /// A request of the bank's.
     public init(carrying content: BankRequest) { self = .bank(content) }
 
-    /// Reads one of the commands.
     public init(_ command: RESPCommand) throws(CommandError) {
         if command.matches("PARKED") {
             guard command.count == 1 else { throw .wrongArguments(usage: "PARKED") }
@@ -39,7 +34,6 @@ extension LongLivedRequest: RequestEnvelope {
         }
     }
 
-    /// Appends the command.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .bank(let request): request.encode(into: &writer)

@@ -10,7 +10,7 @@ extension LongLivedTable {
             .begin, id, payload: StandingRecord(transactions[place]).encoded(), &effects)
     }
 
-    /// Replaces the log by the node's state, once it is long enough.
+    /// Writes a checkpoint and truncates the log, if a checkpoint is due.
     mutating func writeCheckpointIfDue<Node: LongLivedNode>(_ effects: inout Effects<Node>) {
         guard ledger.log.isCheckpointDue else { return }
         var writer = ByteWriter(capacity: 64 + 8 * ledger.accounts.balances.count)
@@ -23,7 +23,7 @@ extension LongLivedTable {
 
     /// Rebuilds the state from the disk.
     ///
-    /// - Parameter messages: makes the messages that an execution has sent to other participants.
+    /// - Parameter messages: reconstructs the messages that an execution has sent to other participants.
     mutating func recover(
         _ recovery: Recovery, _ now: UInt64, messages: (ExecutionRecord) -> [StandingRecord]
     ) throws(WireError) {
@@ -44,7 +44,7 @@ extension LongLivedTable {
         }
         for (id, standing) in found.sorted(by: { $0.key < $1.key }) {
             guard standing.participants.isSubset(of: sharding.all) else {
-                throw .invalid(what: "participant: the log is of another cluster")
+                throw .invalid(what: "participant: the log belongs to another cluster")
             }
             let place = add(LongLivedTransaction(TransactionID(id), standing, at: now))
             transactions[place].isRecovered = true
@@ -65,14 +65,14 @@ extension LongLivedTable {
         }
     }
 
-    /// Notes which participants are silent. No transaction begins that needs one of them.
+    /// Marks the participants that haven't answered as silent. New transactions that need them are refused.
     mutating func noteSilence(of place: Int) {
         for participant in standings.indices where transactions[place].awaited.contains(participant) {
             standings[participant].missVote(since: transactions[place].since)
         }
     }
 
-    /// Whether all of some participants seem to be up.
+    /// Whether all the given participants seem to be up.
     mutating func canReach(_ participants: NodeSet, _ now: UInt64) -> Bool {
         standings.indices.allSatisfy {
             !participants.contains($0) || standings[$0].canTake(now, patience: settings.firstDelay)

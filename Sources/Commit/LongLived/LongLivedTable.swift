@@ -1,7 +1,7 @@
 import ProtocolKit
 
-/// The long-lived transactions that a node has to bring to an end, whatever the protocol: their numbers, the
-/// participants asked, and the log that restores them.
+/// The long-lived transactions that a node must complete, independent of the protocol: their numbers, the participants
+/// asked, and the log that restores them.
 struct LongLivedTable: Sendable {
     let node: NodeID
     let sharding: Sharding
@@ -9,10 +9,10 @@ struct LongLivedTable: Sendable {
     /// The accounts that the node keeps, and its log.
     var ledger: Ledger
     var transactions: [LongLivedTransaction] = []
-    /// Where transactions are, by number.
+    /// Indices into ``transactions``, by transaction number.
     private(set) var places: [UInt64: Int] = [:]
     private var free: [Int] = []
-    /// Transactions under way in the order of their numbers, and some that have ended.
+    /// Transactions in progress, ordered by number. Finished ones are removed lazily.
     private var order = Queue<TransactionID>()
     /// Readers that wait until all earlier transactions have ended.
     private var readers: [Int] = []
@@ -29,26 +29,26 @@ struct LongLivedTable: Sendable {
         standings = ContiguousArray(repeating: ParticipantStanding(), count: sharding.participants)
     }
 
-    /// Whether transactions are under way that need no operator.
+    /// Whether any transaction is in progress, not counting parked ones.
     var isBusy: Bool { places.count > parkedCount }
 
-    // MARK: - Numbers and places
+    // MARK: - Numbers and slots
 
-    /// Begins after a start. From now on the node's numbers are larger than all before.
+    /// Starts a new incarnation, whose transaction numbers are larger than all earlier ones.
     mutating func begin(incarnation: UInt64, _ now: UInt64) {
         self.incarnation = incarnation
         for participant in standings.indices { standings[participant].linkDown(at: now) }
     }
 
-    /// The first of some unused numbers.
+    /// Reserves `count` transaction numbers and returns the first.
     mutating func takeNumbers(_ count: Int = 1) -> TransactionID {
         let first = counter + 4
         counter += 4 * UInt64(count)
         return TransactionID(coordinator: Int(node.rawValue), incarnation: incarnation, counter: first)
     }
 
-    /// The smallest number under way; the next one where there is none. Parked transactions don't count: they get new
-    /// numbers when they are tried again, so participants can forget the old ones.
+    /// The smallest number in progress, or the next number if there is none. Parked transactions don't count: they get
+    /// new numbers when they are retried, so participants can forget the old ones.
     private mutating func oldestUnderWay() -> TransactionID {
         while let first = order.first, isOff(first) { order.popFirst() }
         return order.first
@@ -94,13 +94,13 @@ struct LongLivedTable: Sendable {
         transactions[place].askedAgainAt = now + settings.firstDelay
     }
 
-    /// Asks participants again that haven't answered, and waits longer for them the next time.
+    /// Resends the request to participants that haven't answered, and backs off.
     mutating func askAgain<Node: LongLivedNode>(_ place: Int, _ now: UInt64, _ effects: inout Effects<Node>) {
         postpone(place, now)
         send(place, &effects)
     }
 
-    /// Lets some time pass before participants are asked again, twice as much each time.
+    /// Schedules the next resend, with exponential backoff.
     mutating func postpone(_ place: Int, _ now: UInt64) {
         transactions[place].attempts += 1
         transactions[place].askedAgainAt = now + settings.delay(after: transactions[place].attempts)
@@ -130,8 +130,8 @@ struct LongLivedTable: Sendable {
         effects.reply(.result(result), to: client, after: ticket)
     }
 
-    /// Answers the client, if it has no answer yet, and forgets the transaction. The end's record isn't forced: if it
-    /// is lost, the node asks the participants again, and they repeat their answers.
+    /// Answers the client, if it has no answer yet, and forgets the transaction. The end record isn't forced: if it is
+    /// lost, the node asks the participants again, and they repeat their answers.
     mutating func end<Node: LongLivedNode>(
         _ place: Int, _ result: BankResult, _ now: UInt64, _ effects: inout Effects<Node>
     ) {
@@ -152,7 +152,7 @@ struct LongLivedTable: Sendable {
 
     // MARK: - Parking
 
-    /// Sets a transaction aside until an operator tries it again, and tells its client.
+    /// Parks a transaction until an operator retries it, and notifies its client.
     mutating func park<Node: LongLivedNode>(_ place: Int, _ now: UInt64, _ effects: inout Effects<Node>) {
         transactions[place].awaited = []
         transactions[place].isParked = true
@@ -164,7 +164,7 @@ struct LongLivedTable: Sendable {
 
     /// Resumes a parked transaction, under a new number.
     ///
-    /// - Returns: its place; nil where no such transaction is parked here.
+    /// - Returns: its index, or nil if no such transaction is parked here.
     mutating func unpark<Node: LongLivedNode>(
         _ id: TransactionID, for client: RequestToken, _ effects: inout Effects<Node>
     ) -> Int? {
@@ -192,7 +192,7 @@ struct LongLivedTable: Sendable {
         parkedCount > 0 && transactions.contains { $0.isParked && $0.touches(first: first, count: count) }
     }
 
-    // MARK: - Reading at rest
+    // MARK: - Quiescent reads
 
     /// Lets a reader wait until all earlier transactions have ended.
     mutating func awaitRest<Node: LongLivedNode>(_ place: Int, _ now: UInt64, _ effects: inout Effects<Node>) {

@@ -1,9 +1,9 @@
 import ByteCoding
 import ProtocolKit
 
-/// A long-lived transaction at the node that brings it to an end.
+/// A long-lived transaction at the node that coordinates it.
 struct LongLivedTransaction: Sendable {
-    /// Its number in the log and for operators; nil where the log has no record of it.
+    /// Its number in the log and for operators; nil if the log has no record of it.
     var id: TransactionID?
     /// Its number in messages. It differs from ``id`` once an operator has tried the transaction again.
     var number: TransactionID
@@ -11,7 +11,7 @@ struct LongLivedTransaction: Sendable {
     var participants: NodeSet
     /// The client to answer; nil once answered, or after a restart.
     var client: RequestToken?
-    /// The local transactions that participants are asked for now.
+    /// The kind of local transaction currently requested from participants.
     var kind: LocalTransaction.Kind
     /// The step of a saga, from 0.
     var position = 0
@@ -21,10 +21,10 @@ struct LongLivedTransaction: Sendable {
     var reason = AbortReason.unavailable
     /// Whether it waits for an operator.
     var isParked = false
-    /// Whether it is from the log. The client may have got an answer already, so the transaction can't be given up any
-    /// more.
+    /// Whether it was recovered from the log. The client may have got an answer already, so the transaction can't be
+    /// rolled back any more.
     var isRecovered = false
-    /// The last record's.
+    /// The ticket of its last log record.
     var ticket = Ticket.none
     /// When it began, or was found in the log.
     let begun: UInt64
@@ -58,11 +58,11 @@ struct LongLivedTransaction: Sendable {
     }
 }
 
-/// The record of a long-lived transaction's state. The last one of a transaction counts, until it ends.
+/// A log record of a long-lived transaction's state. Recovery uses the latest record of each unfinished transaction.
 ///
 /// The first is forced before participants are asked. Progress needs no records, since participants repeat their
-/// answers. A further record is written only for a decision that participants can't repeat, such as a saga's to turn
-/// back because an answer is overdue.
+/// answers. A further record is written only for a decision that participants can't repeat, such as rolling back a saga
+/// because an answer is overdue.
 struct StandingRecord: Hashable, Sendable {
     var number: TransactionID
     var kind: LocalTransaction.Kind

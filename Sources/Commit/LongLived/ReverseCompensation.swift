@@ -1,8 +1,8 @@
 import ProtocolKit
 
-/// After T1 to Tj come Cj to C1, in this order (Garcia-Molina & Salem 1987, section 2).
+/// Checks that steps T1 to Tj are compensated in the order Cj to C1 (Garcia-Molina & Salem 1987, section 2).
 ///
-/// A step that a crash has undone is executed again, which changes nothing here.
+/// A step that is lost in a crash and executed again counts once.
 struct ReverseCompensation<Node: ProtocolNode>: Invariant {
     let name = "reverse compensation"
     let ledger: StoredField<Node, Ledger>

@@ -1,7 +1,6 @@
 import ProtocolKit
 
-/// A node of transfers by a transactional outbox: node 0 hands requests on, the others keep accounts and send each
-/// other messages.
+/// A node of the transactional outbox: node 0 forwards requests, and the others keep accounts and exchange messages.
 ///
 ///     client          node 0          payer's participant                     payee's participant
 ///       ├─ request ─────▶├── request ──────▶│ takes the money, and puts a message │
@@ -10,25 +9,23 @@ import ProtocolKit
 ///       │                │                  ├── message, until it is answered ───▶│ pays the payee, unless it has
 ///       │                │                  │◀────────────────────────────────────┤ done so before; on disk
 ///
-/// The payer's participant can't write to its own disk and to another node in one step. A crash between two steps would
-/// lose the money, or pay it twice. So the message is a part of the local transaction's record, and leaves later. It
-/// may leave more than once, and its receiver executes it once.
+/// The payer's participant can't write to its own disk and to another node atomically. A crash between two steps would
+/// lose the money, or pay it twice. So the message is a part of the local transaction's record, and is sent later.
+/// Delivery is at least once, and its receiver executes it once.
 ///
 /// The client is answered before the payee has the money, whether the payee's participant is up or not. A message that
-/// is refused, because there is no such account, is parked: `PARKED` and `RETRY`, asked of the payer's participant,
-/// list it and send it again.
+/// is refused, because there is no such account, is parked: `PARKED` and `RETRY`, sent to the payer's participant, list
+/// it and send it again.
 ///
 /// Sources: Helland, "Life beyond Distributed Transactions: an Apostate's Opinion", CIDR 2007; Richardson,
 /// "Microservices Patterns", 2018, section 3.3.
 public struct Outbox: LongLivedNode, Sendable {
     var coordinator: MessageRelay
 
-    /// Handles one input.
     public mutating func step(_ input: Input<Outbox>, at now: Now, effects: inout Effects<Outbox>) {
         coordinator.step(input, at: now, effects: &effects)
     }
 
-    /// The node's state, for `INFO`.
     public var status: NodeStatus { coordinator.table.status }
 }
 
@@ -40,7 +37,7 @@ struct MessageRelay: LongLivedCoordinator {
 
     var table: LongLivedTable
 
-    /// The client waits for the payer's participant only. An account is at rest once no participant has a message for
+    /// The client waits for the payer's participant only. An account is quiescent once no participant has a message for
     /// it.
     func participants(in work: Work) -> NodeSet {
         switch work {
@@ -72,6 +69,6 @@ struct MessageRelay: LongLivedCoordinator {
         table.park(place, now, &effects)
     }
 
-    /// Messages are never given up.
+    /// Messages are retried indefinitely.
     mutating func turnBack(_ place: Int, _ now: UInt64, _ effects: inout Effects<Outbox>) -> Bool { false }
 }

@@ -1,9 +1,8 @@
 import ProtocolKit
 import Verification
 
-/// A transactional outbox over a sharded bank: node 0 hands requests on, the others keep accounts.
+/// A transactional outbox over a sharded bank: node 0 forwards requests, the others keep accounts.
 public struct OutboxSystem: BankSystem {
-    /// The server side.
     public typealias Node = Outbox
 
     struct Options: SystemOptions {
@@ -16,12 +15,10 @@ public struct OutboxSystem: BankSystem {
 
     let settings: LongLivedOptions
 
-    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "outbox", family: .commit, summary: "the payer pays at once, a message pays the payee later",
         source: "Helland, CIDR 2007", options: Options.self, defaultNodes: 4, nodeRange: 2...9)
 
-    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).shared
     }
@@ -33,12 +30,11 @@ public struct OutboxSystem: BankSystem {
             coordinator: MessageRelay(table: LongLivedTable(node: id, sharding: sharding, settings: settings)))
     }
 
-    /// The first node hands requests on.
+    /// The first node forwards requests.
     public func role(of node: NodeID, nodes: Int) -> String? { node == NodeID(0) ? "front" : "participant" }
     /// Equal for all nodes once every message has arrived.
     public static func replicaState(of node: Node) -> ReplicaState? { node.coordinator.table.quietState }
 
-    /// Where participants can be killed.
     public static var crashPoints: [CrashPoint] {
         [
             CrashPoint("executed", "participant: it has executed a transfer or a message, which isn't on disk"),
@@ -46,7 +42,6 @@ public struct OutboxSystem: BankSystem {
         ]
     }
 
-    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<Outbox>] {
         [InvariantCheck(NoOverdraft(accounts: StoredField(\Outbox.coordinator.table.ledger.accounts)))]
     }
@@ -55,8 +50,8 @@ public struct OutboxSystem: BankSystem {
     ///
     /// **A transfer**: request, the same request to the payer's participant, its answer and the reply are 4 delays. The
     /// client waits for one sync, however many payees there are. Each of the N − 1 other participants gets a message,
-    /// forces the payment and answers: with the request's own there are 2N messages and N syncs. That a message has
-    /// arrived is written with the next transfer's record.
+    /// forces the payment and answers: with the request's own there are 2N messages and N syncs. A message's delivery
+    /// is logged with the next transfer's record.
     ///
     /// **A refusal** is on disk before it is answered: 4 delays, 2 messages, one sync.
     ///

@@ -19,7 +19,7 @@ struct Acceptor: Sendable {
         var ticket = Ticket.none
     }
 
-    /// Entries by place. Free places are nil and are used again.
+    /// Entries by slot. Free slots are nil and are reused.
     private var entries: [(id: TransactionID, entry: Entry)?] = []
     private var places: [UInt64: Int] = [:]
     private var free: [Int] = []
@@ -44,7 +44,7 @@ struct Acceptor: Sendable {
         entries.compactMap { $0?.id }.filter { $0.coordinator == coordinator }.map(\.rawValue).sorted()
     }
 
-    /// Takes a participant's vote of yes.
+    /// Records a participant's yes vote.
     ///
     /// - Returns: the ticket of the record with all votes, once it is written.
     mutating func take<Node: ProtocolNode>(
@@ -95,8 +95,8 @@ struct Acceptor: Sendable {
     /// Forgets a transaction whose outcome all participants know.
     mutating func forget(_ id: UInt64) { self[id] = nil }
 
-    /// Forgets the transactions that a coordinator began below a number since its last start. Those from before that
-    /// start stay, since the coordinator may not know them all.
+    /// Forgets a coordinator's transactions below `bound` in the same incarnation. Those of earlier incarnations stay,
+    /// because the coordinator may not know them all.
     mutating func forget(below bound: TransactionID) {
         for place in entries.indices {
             guard let id = entries[place]?.id, id < bound, id.coordinator == bound.coordinator,
@@ -114,7 +114,7 @@ struct Acceptor: Sendable {
         entry.ticket = log.append(.accept, TransactionID(id), payload: entry.encoded(), &effects)
     }
 
-    /// Redoes a record of the log.
+    /// Replays a log record.
     mutating func redo(_ id: UInt64, _ entry: Entry) { self[id] = entry }
 
     /// Appends all promises and accepted outcomes.

@@ -11,17 +11,16 @@ import ProtocolKit
 ///       │◀─ COMMITTED ─┤── COMMIT ────────────────────┼─────────────────▶│ locks go
 ///       │              │◀── acknowledgement, later ───┼──────────────────┤
 ///
-/// In the faster form (`learn=direct`) the acceptors tell the participants too, which need no COMMIT.
+/// In the faster variant (`learn=direct`) the acceptors also notify the participants, so no COMMIT is needed.
 ///
 /// Source: Gray & Lamport, "Consensus on Transaction Commit", ACM TODS 31(1), 2006.
 ///
 /// A majority of acceptors holds the decision, not a single node. So no participant blocks while F + 1 acceptors are
-/// up: in doubt it asks another acceptor, which finds the outcome out in a later ballot. Two-phase commit is the case
+/// up: in doubt it asks another acceptor, which determines the outcome in a later ballot. Two-phase commit is the case
 /// of F = 0.
 ///
 /// Every acceptor leads the transactions of those clients that ask it.
 public struct PaxosCommit: CommitNode, Sendable {
-    /// Messages between nodes.
     public typealias Message = PaxosCommitMessage
 
     var roles: CommitRoles<PaxosCommitLeader, PaxosCommitParticipant>
@@ -33,11 +32,9 @@ public struct PaxosCommit: CommitNode, Sendable {
             participant: { PaxosCommitParticipant(shard: $0, settings: settings) })
     }
 
-    /// Handles one input.
     public mutating func step(_ input: Input<PaxosCommit>, at now: Now, effects: inout Effects<PaxosCommit>) {
         roles.step(input, at: now, effects: &effects)
     }
 
-    /// The node's state, for `INFO`.
     public var status: NodeStatus { roles.status }
 }

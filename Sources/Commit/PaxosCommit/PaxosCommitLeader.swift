@@ -3,7 +3,7 @@ import ProtocolKit
 
 /// An acceptor that also leads the transactions of its clients, and transactions whose leader seems to be dead.
 struct PaxosCommitLeader: CoordinatorRole {
-    /// A ballot after the first, in which a leader finds out a transaction's outcome, or makes it abort.
+    /// A ballot above 0, in which a leader learns a transaction's outcome or aborts it.
     struct Election: Sendable {
         var ballot: UInt32
         var promises = NodeSet()
@@ -20,7 +20,7 @@ struct PaxosCommitLeader: CoordinatorRole {
     private var elections: [UInt64: Election] = [:]
     /// The other acceptors that can be reached.
     private var linked = NodeSet()
-    /// Own transactions whose outcomes all participants know, and which the other acceptors may forget.
+    /// This leader's transactions whose outcomes all participants know, and which the other acceptors may forget.
     private var ended: [UInt64] = []
     private static let endedBatch = 1_024
 
@@ -37,7 +37,7 @@ struct PaxosCommitLeader: CoordinatorRole {
         effects.reach("prepare-sent")
     }
 
-    /// A majority of the acceptors: this one, and others, first those that can be reached.
+    /// A majority of the acceptors that includes this one and prefers reachable ones.
     private var deciders: NodeSet {
         var chosen = NodeSet(own)
         for isPicky in [true, false] {
@@ -66,7 +66,8 @@ struct PaxosCommitLeader: CoordinatorRole {
         }
     }
 
-    /// Takes a vote as an acceptor. With the last one, the leader is told, and in the faster form the participants.
+    /// Records a vote as an acceptor. After the last vote, notifies the leader and, with `learn=direct`, the
+    /// participants.
     private mutating func take(
         _ ballot: Ballot, _ participant: Int, _ participants: NodeSet, _ now: UInt64,
         _ effects: inout Effects<PaxosCommit>
@@ -89,7 +90,7 @@ struct PaxosCommitLeader: CoordinatorRole {
         confirm(place, own, now, &effects)
     }
 
-    /// An acceptor has all votes. The transaction has committed when a majority has.
+    /// Notes that an acceptor has accepted all votes. The transaction commits once a majority of acceptors has done so.
     private mutating func confirm(
         _ place: Int, _ acceptor: Int, _ now: UInt64, _ effects: inout Effects<PaxosCommit>
     ) {
@@ -252,7 +253,7 @@ struct PaxosCommitLeader: CoordinatorRole {
 
     // MARK: - Outcomes
 
-    /// Tells the client and the participants. Another leader's transaction is then forgotten, since participants
+    /// Notifies the client and the participants. Another leader's transaction is then forgotten, since participants
     /// acknowledge to their own leader. A participant that misses the message asks again.
     private mutating func commit(_ place: Int, _ now: UInt64, _ effects: inout Effects<PaxosCommit>) {
         effects.reach("decided")
@@ -281,7 +282,7 @@ struct PaxosCommitLeader: CoordinatorRole {
         for id in ids where table.acknowledge(id, participant, &effects) { end(id, &effects) }
     }
 
-    /// Forgets an own transaction that no participant will ask about.
+    /// Forgets a transaction of this leader that no participant will ask about.
     private mutating func end(_ id: UInt64, _ effects: inout Effects<PaxosCommit>) {
         acceptor.forget(id)
         guard settings.faults > 0 else { return }
@@ -310,7 +311,7 @@ struct PaxosCommitLeader: CoordinatorRole {
                 startBallot(place, now, &effects)
             }
         }
-        // Votes may come after a refusal has ended their transaction.
+        // Votes may arrive after a refusal has ended their transaction.
         acceptor.forget(below: table.oldestKept)
         if !ended.isEmpty { tellEnded(&effects) }
     }
@@ -334,7 +335,7 @@ struct PaxosCommitLeader: CoordinatorRole {
         table.log.writeCheckpoint(writer, &effects)
     }
 
-    /// Restores promises and accepted outcomes. Own transactions without an end record are completed.
+    /// Restores promises and accepted outcomes. This leader's transactions without an end record are completed.
     mutating func recover(
         _ recovery: Recovery, _ now: UInt64, _ effects: inout Effects<PaxosCommit>
     ) throws(WireError) {

@@ -17,9 +17,7 @@ public enum PaxosCommitMessage: Hashable, Sendable {
     case accept(id: UInt64, Acceptance, participants: NodeSet)
     /// Phase 2b of a later ballot.
     case accepted(id: UInt64, ballot: UInt32)
-    /// COMMIT.
     case commit(id: UInt64)
-    /// ABORT.
     case abort(id: UInt64)
     /// Acknowledgements of outcomes whose records are durable.
     case acknowledge([UInt64])
@@ -40,7 +38,6 @@ public struct Acceptance: Hashable, Sendable {
 extension PaxosCommitMessage: CommitMessage {}
 
 extension PaxosCommitMessage: WireCodable {
-    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .prepare(let assignment): writer.write(UInt8(1), assignment)
@@ -63,7 +60,6 @@ extension PaxosCommitMessage: WireCodable {
         }
     }
 
-    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 1: self = .prepare(try reader.readWork())
@@ -90,19 +86,17 @@ extension PaxosCommitMessage: WireCodable {
 }
 
 extension Acceptance: WireCodable {
-    /// Appends ballot and value.
     public func encode(into writer: inout ByteWriter) {
         writer.write(ballot, commits)
     }
 
-    /// Reads ballot and value.
     public init(from reader: inout ByteReader) throws(WireError) {
         (ballot, commits) = (try reader.readBallot(), try reader.readBool())
     }
 }
 
 extension ByteReader {
-    /// Reads a ballot's number, which leaves room for higher ones.
+    /// Reads a ballot number, and rejects it if higher ballots could overflow.
     mutating func readBallot() throws(WireError) -> UInt32 {
         let ballot = try read(UInt32.self)
         guard ballot <= .max / 2 else {

@@ -1,6 +1,5 @@
 import ProtocolKit
 
-/// The options of Paxos Commit.
 struct PaxosCommitOptions: SystemOptions {
     enum Learning: String, CaseIterable {
         case leader
@@ -10,7 +9,7 @@ struct PaxosCommitOptions: SystemOptions {
     let bank: BankOptions
     /// How many acceptors may fail: F of 2F + 1.
     let faults: Int
-    /// Whether acceptors tell the participants too: the paper's faster form.
+    /// Whether acceptors also notify the participants, as in the paper's faster variant.
     let learnsDirectly: Bool
     let fault: PaxosCommitFault?
 
@@ -34,7 +33,7 @@ enum PaxosCommitFault: String, PlantedFault {
     case ignoreAccepted = "ignore-accepted: a leader that takes over aborts although an acceptor has accepted all votes"
 }
 
-// The rules that planted faults leave out.
+// The rules that planted faults disable.
 extension PaxosCommitOptions {
     var forcesPrepares: Bool { fault != .forgetPrepare }
     var respectsAccepted: Bool { fault != .ignoreAccepted }

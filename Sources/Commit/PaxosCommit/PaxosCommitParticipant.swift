@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// A participant of Paxos Commit: votes to the acceptors, and asks one after the other when it is in doubt.
+/// A participant of Paxos Commit, which sends its vote to the acceptors and queries them in turn when in doubt.
 struct PaxosCommitParticipant: ParticipantRole {
     var shard: Shard
     let settings: PaxosCommitOptions
@@ -26,7 +26,8 @@ struct PaxosCommitParticipant: ParticipantRole {
     mutating func vote(_ answer: Shard.Answer, _ effects: inout Effects<PaxosCommit>) {
         switch answer {
         case .ready(let index): voteYes(index, &effects)
-        // A refusal has to last: the answer to a late copy of PREPARE must not be a yes, which could still be accepted.
+        // A refusal must be durable: the answer to a late copy of PREPARE must not be a yes, which could still be
+        // accepted.
         case .refused(let id, _, let reason): voteNo(id, reason, after: shard.renounce(id, &effects), &effects)
         case .decided(let id, _, false): voteNo(id, .unavailable, after: effects.lastTicket, &effects)
         case .decided, .readable, .unreadable: break
@@ -38,7 +39,7 @@ struct PaxosCommitParticipant: ParticipantRole {
         let branch = shard.branches[index]
         var ballot = Ballot(id: branch.id, vote: .yes)
         let carried = shard.takeAcknowledgements(for: branch.id, after: ticket, last: effects.lastTicket)
-        // The log doesn't say which acceptors got the vote. A leader finds the outcome out in a later ballot.
+        // The log doesn't say which acceptors got the vote. A leader determines the outcome in a later ballot.
         let deciders = branch.deciders.isEmpty ? NodeSet(branch.id.coordinator) : branch.deciders
         for acceptor in 0..<settings.acceptors where deciders.contains(acceptor) {
             ballot.acknowledged = acceptor == branch.id.coordinator ? carried : []

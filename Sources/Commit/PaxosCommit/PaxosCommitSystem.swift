@@ -3,19 +3,16 @@ import Verification
 
 /// Paxos Commit over a sharded bank: acceptors, each of which leads transactions, and participants.
 public struct PaxosCommitSystem: BankSystem {
-    /// The server side.
     public typealias Node = PaxosCommit
 
     let settings: PaxosCommitOptions
 
-    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "paxos-commit", family: .commit,
-        summary: "atomic commit whose decision a majority of acceptors holds, over sharded accounts",
+        summary: "atomic commit over sharded accounts, decided by a majority of acceptors",
         source: "Gray & Lamport, TODS 31(1), 2006", options: PaxosCommitOptions.self, defaultNodes: 6,
         nodeRange: 2...13)
 
-    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try PaxosCommitOptions(options, mutation: mutation, for: Self.descriptor)
     }
@@ -56,12 +53,12 @@ public struct PaxosCommitSystem: BankSystem {
         return FaultModel(tolerated: 0, largerSets: sets)
     }
 
-    /// The first nodes accept.
+    /// The first nodes are the acceptors.
     public func role(of node: NodeID, nodes: Int) -> String? {
         Int(node.rawValue) < settings.acceptors ? "acceptor" : "participant"
     }
 
-    /// Equal for all nodes once everything is decided and told.
+    /// Equal for all nodes once all outcomes are decided and delivered.
     public static func replicaState(of node: Node) -> ReplicaState? { node.roles.quietState }
 
     /// The cost of an operation without conflicts, for N participants touched and F faults. The leader is an acceptor,
@@ -73,8 +70,8 @@ public struct PaxosCommitSystem: BankSystem {
     /// sync delays, and N + F + 1 syncs. The paper counts one message and one delay less, since there a participant
     /// starts the transaction.
     ///
-    /// **The faster form**: F + 1 acceptors tell each participant, in place of N COMMIT: 2NF + F + 3N messages.
-    /// Participants learn the outcome a delay earlier, the client doesn't.
+    /// **The faster variant**: F + 1 acceptors notify each participant, in place of N COMMIT: 2NF + F + 3N messages.
+    /// Participants learn the outcome one message delay earlier, but the client doesn't.
     ///
     /// **An abort** because one of N votes no: the refusal is forced and goes to the leader alone, which needs no other
     /// vote: N PREPARE, N − 1 votes to F + 1 acceptors, one refusal, N − 1 ABORT; 4 delays, 1 sync delay, N syncs.
@@ -93,7 +90,6 @@ public struct PaxosCommitSystem: BankSystem {
         return committed + [aborted, .reading(all)]
     }
 
-    /// Where the acceptors and the participants can be killed.
     public static var crashPoints: [CrashPoint] {
         [
             CrashPoint("prepare-sent", "leader: PREPARE has left, no vote is in"),
@@ -106,6 +102,5 @@ public struct PaxosCommitSystem: BankSystem {
         ]
     }
 
-    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<PaxosCommit>] { .ofCommitProtocols(\.roles.participant.shard) }
 }

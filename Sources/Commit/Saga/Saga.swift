@@ -21,12 +21,10 @@ import ProtocolKit
 public struct Saga: LongLivedNode, Sendable {
     var coordinator: SagaCoordinator
 
-    /// Handles one input.
     public mutating func step(_ input: Input<Saga>, at now: Now, effects: inout Effects<Saga>) {
         coordinator.step(input, at: now, effects: &effects)
     }
 
-    /// The node's state, for `INFO`.
     public var status: NodeStatus { coordinator.table.status }
 }
 
@@ -34,11 +32,11 @@ public struct Saga: LongLivedNode, Sendable {
 ///
 /// A saga ends in one of three ways:
 /// - **completed**: every step is done;
-/// - **compensated**: a step was refused, or its answer was overdue, and every step before it has been taken back;
+/// - **compensated**: a step was refused, or its answer was overdue, and every step before it has been compensated;
 /// - **parked**: a compensation is refused again and again, because the payee has spent the money. The saga waits for
 ///   an operator, who finds it with `PARKED` and tries it again with `RETRY`.
 ///
-/// The last step is the point of no return. Once a participant has been asked for it, only its refusal turns the saga
+/// The last step is the point of no return. Once a participant has been asked for it, only its refusal rolls the saga
 /// back, since completing the saga takes no longer than compensating it.
 struct SagaCoordinator: LongLivedCoordinator {
     typealias Node = Saga
@@ -50,7 +48,8 @@ struct SagaCoordinator: LongLivedCoordinator {
 
     // MARK: - Forwards
 
-    /// The participant of a saga's present step. The payer's comes first or last, and the others in their order.
+    /// The participant of a saga's current step. The payer's step is first or last, and the others are in participant
+    /// order.
     func concerned(_ place: Int) -> NodeSet {
         let (position, participants) = (table.transactions[place].position, table.transactions[place].participants)
         guard case .pay(let payment) = table.transactions[place].work else { return participants }
@@ -104,7 +103,7 @@ struct SagaCoordinator: LongLivedCoordinator {
         table.ask(place, for: isByHand ? .correction : .compensation, concerned(place), now, &effects)
     }
 
-    /// An overdue step may have been executed or may still come. So it is compensated like those before it.
+    /// Compensates an overdue step like the earlier ones, because it may have been executed or may still arrive.
     mutating func turnBack(_ place: Int, _ now: UInt64, _ effects: inout Effects<Saga>) -> Bool {
         let isLast = table.transactions[place].position == table.transactions[place].participants.count - 1
         guard table.transactions[place].kind == .transaction, !isLast else { return false }

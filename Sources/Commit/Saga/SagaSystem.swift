@@ -1,7 +1,6 @@
 import ProtocolKit
 import Verification
 
-/// The options of sagas.
 struct SagaOptions: SystemOptions {
     enum Side: String, CaseIterable { case payer, payees }
 
@@ -14,28 +13,25 @@ struct SagaOptions: SystemOptions {
             &options, faults: [.forgetBegin, .forgetStep, .skipCompensation, .repeatCompensation, .compensateAtOnce])
         let first = options.choice(
             "first", default: Side.payer,
-            "whose step comes first: the payer's, which may be refused, or the payees', who may then spend what has to be "
+            "whose step comes first: the payer's, which may be refused, or the payees', who may then spend what has to be"
                 + "taken back")
         beginsWithPayer = first == .payer
         retries = options.integer(
             "retries", 0...1_000, default: 10,
-            "how often a compensation that is refused is tried again before the saga is parked for a person")
+            "how many times a refused compensation is retried before the saga is parked for an operator")
     }
 }
 
 /// Orchestrated sagas over a sharded bank: one coordinator and the participants.
 public struct SagaSystem: BankSystem {
-    /// The server side.
     public typealias Node = Saga
 
     let settings: SagaOptions
 
-    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "saga", family: .commit, summary: "local transactions one after the other, compensated if one is refused",
         source: "Garcia-Molina & Salem, SIGMOD 1987", options: SagaOptions.self, defaultNodes: 4, nodeRange: 2...9)
 
-    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try SagaOptions(options, mutation: mutation, for: Self.descriptor)
     }
@@ -51,7 +47,6 @@ public struct SagaSystem: BankSystem {
     /// Equal for all nodes once every saga has ended.
     public static func replicaState(of node: Node) -> ReplicaState? { node.coordinator.table.quietState }
 
-    /// Where the coordinator and the participants can be killed.
     public static var crashPoints: [CrashPoint] {
         [
             CrashPoint("begun", "coordinator: the saga's record goes to the disk, no participant knows of it"),
@@ -61,7 +56,6 @@ public struct SagaSystem: BankSystem {
         ]
     }
 
-    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<Saga>] {
         [
             InvariantCheck(NoOverdraft(accounts: StoredField(\Saga.coordinator.table.ledger.accounts))),
@@ -71,15 +65,15 @@ public struct SagaSystem: BankSystem {
 
     /// The cost of an operation without conflicts, for N participants *touched by the transaction*.
     ///
-    /// **A saga that completes** with N ≥ 2: request, a question and an answer for each step, reply are 2N + 2 delays
-    /// and 2N messages. The saga's record is forced, then each step's: N + 1 sync delays and syncs. That it has ended
-    /// is written with the next saga's record.
+    /// **A saga that completes** with N ≥ 2: request, a message and an answer for each step, reply are 2N + 2 delays
+    /// and 2N messages. The saga's record is forced, then each step's: N + 1 sync delays and syncs. The end record is
+    /// written with the next saga's record.
     ///
-    /// **A saga whose payer has too little**: if the payer's step comes first, its refusal is the end: 4 delays, 2
-    /// messages. It is remembered on disk, so 2 sync delays and syncs. If it comes last, N − 1 steps have to be
-    /// compensated: 2N steps and compensations less one, each with 2 delays, 2 messages and a sync.
+    /// **A saga whose payer has insufficient funds**: if the payer's step comes first, its refusal ends the saga: 4
+    /// delays, 2 messages. It is remembered on disk, so 2 sync delays and syncs. If it comes last, N − 1 steps have to
+    /// be compensated: 2N − 1 steps and compensations, each with 2 delays, 2 messages and a sync.
     ///
-    /// **One participant** does everything or nothing in one local transaction: 4 delays, 2 messages, one sync.
+    /// **One participant** commits atomically in one local transaction: 4 delays, 2 messages, one sync.
     ///
     /// **An audit** reads the present balances: 4 delays, 2 messages for each participant.
     public func costs(nodes: Int) -> [OperationCost] {

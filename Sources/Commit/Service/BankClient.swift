@@ -6,13 +6,11 @@ import Verification
 ///
 /// If the nodes can be asked for the outcome of a transfer, the client does so after it has lost the answer.
 ///
-/// A transaction counts as failed if it aborted because a participant is away, or if it never reached the coordinator.
-/// The client tells its user after a short pause. Otherwise users would send requests without end.
+/// A transaction counts as failed if it aborted because a participant is unavailable, or if it never reached the
+/// coordinator. The client reports the failure after a short pause, so that users don't retry in a tight loop.
 public struct BankClient<Node: ProtocolNode>: RetryingClient
 where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.Response == BankResponse {
-    /// Operations of users.
     public typealias Operation = BankOperation
-    /// Results of operations.
     public typealias Result = BankResult
     /// Makes the request that asks for the outcome of a transfer, given its id and the account that pays.
     public typealias Question = @Sendable (_ transfer: UInt64, _ payer: UInt32) -> Node.Request
@@ -20,7 +18,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
     /// A transaction under way.
     public struct Transaction: Sendable {
         enum Stage: Sendable {
-            /// No request of it can have had an effect so far.
+            /// No request for it can have had an effect so far.
             case new
             /// Its request may have reached a coordinator.
             case sent
@@ -30,7 +28,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
 
         let request: BankRequest
         var stage = Stage.new
-        /// Whether it was aborted because a participant is away, or never sent.
+        /// Whether it was aborted because a participant is unavailable, or never sent.
         var hasFailed = false
     }
 
@@ -38,15 +36,14 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
     public var requests: RequestTable<Transaction>
     private let question: Question?
 
-    /// A client of `members` that asks `preferred` first and gives an operation `timeoutNanoseconds`.
+    /// A client of `members` that asks `preferred` first and times operations out after `timeoutNanoseconds`.
     ///
-    /// - Parameter question: asks for the outcome of a transfer; nil where the nodes can't be asked.
+    /// - Parameter question: asks for the outcome of a transfer; nil if the nodes can't be asked.
     public init(members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, question: Question? = nil) {
         requests = RequestTable(members: members, preferred: preferred, timeoutNanoseconds: timeoutNanoseconds)
         self.question = question
     }
 
-    /// The request of an operation.
     public func content(for operation: BankOperation) -> Transaction { Transaction(request: BankRequest(operation)) }
 
     /// Whether the client can ask for the outcome instead of sending the request again.
@@ -72,14 +69,15 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
         effects.request(request, id: requests.sent(slot, to: server), to: server)
     }
 
-    /// The transaction has failed if there is only one coordinator. Otherwise the client asks the next one.
+    /// Handles a request that couldn't be sent. With a single coordinator the transaction fails. Otherwise the client
+    /// tries the next coordinator.
     public mutating func noteUnsent(_ slot: Int) {
         guard requests[slot].stage == .sent else { return }
         requests[slot].stage = .new
         requests[slot].hasFailed = requests.members.count == 1
     }
 
-    /// Ends the operation, at once or after a pause, or has its request sent again.
+    /// Completes the operation, immediately or after a pause, or schedules a resend.
     public mutating func receive(
         _ response: BankResponse, to slot: Int, from server: NodeID, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {
@@ -99,6 +97,5 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
 }
 
 extension BankRequest: RequestEnvelope {
-    /// The request itself.
     public typealias Content = BankRequest
 }

@@ -1,7 +1,7 @@
 import ProtocolKit
 import Verification
 
-/// Judges a bank's history: every transfer all or nothing, and no money made or lost.
+/// Checks a bank's history: every transfer is atomic, and no money is created or lost.
 ///
 /// The final balances show whether transfers were atomic. So the judge can drop a committed transfer at any time if it
 /// adds it to the opening balances. An aborted transfer can simply be dropped.
@@ -18,12 +18,11 @@ public struct BankJudge: HistoryJudge {
     private var audits = RunList<AuditRecord>()
     private var final: [Int64?]
     private var others = 0
-    /// The half-done transfers that audits have seen, where that is allowed.
+    /// The partial transfers that audits have seen, if the isolation level allows them.
     private var halfDone: HalfDoneTransfers
     /// Whether accounts couldn't be read because of a parked transaction.
     private var isParked = false
 
-    /// A judge of a run.
     public init(options: WorkloadOptions, promise: TransactionPromise) {
         self.promise = promise
         accounts = BankSource.accounts(options)
@@ -38,7 +37,6 @@ public struct BankJudge: HistoryJudge {
     /// Number of transfers and audits held.
     public var heldCount: Int { transfers.count + audits.count }
 
-    /// Records one ended operation.
     public mutating func record(
         client: Int, user: Int, note operation: BankOperation, completion: Completion<BankResult>, sent: UInt64,
         received: UInt64
@@ -81,10 +79,9 @@ public struct BankJudge: HistoryJudge {
         }
     }
 
-    /// Always.
     public static func canSettle(options: WorkloadOptions, promise: TransactionPromise) -> Bool { true }
 
-    /// Judges the audits, and keeps the transfers of unknown outcome.
+    /// Checks the audits so far, and drops the transfers whose outcome is known.
     public mutating func settle(budgetNanoseconds: UInt64) {
         let history = BankHistory(
             initialBalances: balances, finalBalances: nil, transfers: transfers.all, audits: audits.all)
@@ -94,7 +91,7 @@ public struct BankJudge: HistoryJudge {
             if verdict.isUnknown { return }
             if verdict.isViolated { wrongAudit = verdict }
         }
-        // One transfer and one audit stay, to show that there were some.
+        // Keep one transfer and one audit, so that the history doesn't look empty.
         let witness = history.transfers.lastIndex { $0.outcome == .committed }
         var kept: [TransferRecord] = []
         for (place, transfer) in history.transfers.enumerated() {
@@ -113,7 +110,7 @@ public struct BankJudge: HistoryJudge {
         audits = RunList(history.audits.suffix(1))
     }
 
-    /// `atomic` and, where an audit must find no transfer half done, `money-conserved`.
+    /// The verdicts on `atomic` and, if the isolation level hides partial transfers, on `money-conserved`.
     public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         let final = self.final.compactMap { $0 }
         var atomic = BankHistory(
@@ -143,6 +140,6 @@ public struct BankJudge: HistoryJudge {
         ]
     }
 
-    /// The half-done transfers that audits have seen; none where the promise hides them.
+    /// Statistics on the partial transfers that audits have seen; empty if the isolation level hides them.
     public var figures: [(name: String, value: Double)] { promise.isolation.hidesHalfDone ? [] : halfDone.figures }
 }

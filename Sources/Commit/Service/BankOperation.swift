@@ -2,9 +2,9 @@ import ProtocolKit
 
 /// A user's operation on a bank whose accounts are sharded over participants.
 public enum BankOperation: Hashable, Sendable {
-    /// Moves an amount from one account to each of `count` accounts from `to` on, or does nothing.
+    /// Atomically moves `amount` from one account to each of `count` accounts starting at `to`.
     case transfer(id: UInt64, from: UInt32, to: UInt32, count: UInt16 = 1, amount: Int64)
-    /// Reads all accounts at one instant: the sum of each participant's.
+    /// Reads all accounts at one instant and returns one sum per participant.
     case audit
     /// Reads a range of accounts at one instant.
     case balances(first: UInt32, count: UInt32)
@@ -24,7 +24,7 @@ public enum BankResult: Hashable, Sendable {
 
 /// Why a transaction aborted.
 public enum AbortReason: UInt8, CaseIterable, Hashable, Sendable {
-    /// The account would be overdrawn: a real vote of no.
+    /// The account would be overdrawn, so its participant votes no.
     case insufficientFunds = 1
     /// An account isn't open.
     case noSuchAccount
@@ -34,14 +34,14 @@ public enum AbortReason: UInt8, CaseIterable, Hashable, Sendable {
     case unavailable
     /// A reading participant lost its locks before the vote.
     case locksLost
-    /// An earlier transfer has used the id, or the id was given up.
+    /// An earlier transfer has used the id, or the id was cancelled.
     case duplicate
     /// The transfer that was asked about hasn't happened and won't.
     case notDone
-    /// An operator has decided so.
+    /// An operator aborted the transaction.
     case byHand
-    /// It is neither done nor undone, and waits for an operator (sagas and messages of an outbox). Until then the
-    /// accounts that it concerns can't be read by `BALANCES`.
+    /// A saga or an outbox message is partially done and waits for an operator. Until then `BALANCES` can't read its
+    /// accounts.
     case parked
 
     /// The word after `ABORTED`.
@@ -59,7 +59,7 @@ public enum AbortReason: UInt8, CaseIterable, Hashable, Sendable {
         }
     }
 
-    /// The counter of such aborts, beside the total; nil for a participant's refusal.
+    /// The event that counts aborts with this reason in addition to the total; nil for a participant's refusal.
     var event: ProtocolEvent? {
         switch self {
         case .insufficientFunds, .noSuchAccount, .duplicate, .notDone, .byHand, .parked: nil

@@ -10,17 +10,14 @@ import RESP
 /// | `TRANSFER id from to amount count` | the same; each of `count` accounts from `to` on gets the amount |
 /// | `AUDIT` | an array: the sum of each participant's accounts, all read at one instant |
 /// | `BALANCES first count` | an array of balances, all read at one instant |
-/// | `BALANCE account` | the same of one account |
+/// | `BALANCE account` | the same for one account |
 /// | `OPEN first count balance` | `COMMITTED` or `ABORTED reason`; accounts that are open stay as they are |
 ///
-/// A transfer's id is used once: the upper 32 bits name a user, whose transfers the lower 32 bits count. The newest 64
-/// of each user are known, so a second transfer with the same id is refused. The id 0 names nothing and can be used
-/// again.
+/// A transfer's id must be unique: the upper 32 bits identify the user, and the lower 32 bits are a sequence number.
+/// Each user's newest 64 ids are remembered, and duplicates are refused. The id 0 is anonymous and can be reused.
 public struct BankRequest: Hashable, Sendable {
-    /// The operation asked for.
     public let operation: BankOperation
 
-    /// A request for an operation.
     public init(_ operation: BankOperation) { self.operation = operation }
 }
 
@@ -29,12 +26,11 @@ extension BankRequest {
     public static let accountLimit: UInt32 = 1 << 24
     /// Largest amount and opening balance.
     public static let amountLimit: Int64 = 1 << 32
-    /// Most accounts read by one `BALANCES`, and paid by one `TRANSFER`.
+    /// The maximum number of accounts that one `BALANCES` reads or one `TRANSFER` pays.
     public static let rangeLimit: UInt32 = 1_000
 }
 
 extension BankRequest: ClientRequest {
-    /// Reads one of the commands.
     public init(_ command: RESPCommand) throws(CommandError) {
         if command.matches("TRANSFER") {
             guard command.count == 5 || command.count == 6 else {
@@ -83,7 +79,6 @@ extension BankRequest: ClientRequest {
         UInt32(try number(command, index, 0...Int64(accountLimit) - 1, "account (0 to 16777215)"))
     }
 
-    /// Appends the command.
     public func encode(into writer: inout ByteWriter) {
         switch operation {
         case .transfer(let id, let from, let to, let count, let amount):

@@ -6,7 +6,7 @@ import RESP
 public enum BankResponse: Hashable, Sendable {
     /// The transaction's outcome, or the balances read.
     case result(BankResult)
-    /// The transfer has no outcome yet, or none can be found out at the moment. The client should ask again.
+    /// The transfer has no outcome yet, or it can't be determined at the moment. The client should ask again.
     case pending
     /// Transactions in doubt, and those decided by hand.
     case doubts([DoubtfulTransaction])
@@ -18,10 +18,8 @@ extension BankResponse: ClientResponse {
     private static let committedWord: Bytes = "COMMITTED"
     private static let pendingWord: Bytes = "PENDING"
 
-    /// The answer that isn't one.
     public static func refusal(_ refusal: Refusal) -> Self { .refused(refusal) }
 
-    /// The refusal, if it is one.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }
@@ -54,7 +52,6 @@ extension BankResponse: ClientResponse {
         }
     }
 
-    /// Appends the value.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .result(.committed): writer.writeSimple("COMMITTED")

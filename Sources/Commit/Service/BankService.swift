@@ -2,20 +2,13 @@ import ProtocolKit
 
 /// A bank: transfers between accounts on different participants, and audits that must always find the same sum.
 public enum BankService: Service {
-    /// Operations of users.
     public typealias Operation = BankOperation
-    /// Results of operations.
     public typealias Result = BankResult
-    /// Atomicity and isolation.
     public typealias Promise = TransactionPromise
-    /// Makes the load.
     public typealias Source = BankSource
-    /// Judges the history.
     public typealias Judge = BankJudge
 
-    /// `bank`.
     public static let name = "bank"
-    /// The kinds of operations; see ``BankOperationKind``.
     public static let kinds = BankOperationKind.allCases.map(\.name)
     /// One audit in a hundred operations.
     public static let defaultMix = "transfer=99,audit=1"
@@ -45,7 +38,8 @@ public enum BankOperationKind: Int, CaseIterable, Sendable {
     case transfer
     /// Moves money between two accounts of one participant.
     case local
-    /// Pays seven accounts at once. With the payer's these are eight neighbours, so up to eight participants take part.
+    /// Pays seven accounts at once. Together with the payer's, these are eight consecutive accounts, so up to eight
+    /// participants take part.
     case payout
     /// Moves more than the payer has between two participants, so one of them votes no.
     case overdraft

@@ -3,15 +3,14 @@ import Workload
 
 /// A user that moves small amounts between accounts, and now and then audits the bank.
 ///
-/// Accounts are sharded by their number modulo the participants, of which there are at most eight. So whatever their
-/// number:
+/// Accounts are sharded by account number modulo the number of participants, which is at most eight. So in a cluster of
+/// any size:
 /// - accounts whose numbers differ by 1 modulo 840, the least common multiple of 2 to 8, are at different participants;
 /// - accounts whose numbers differ by a multiple of 840 are at the same participant;
-/// - eight neighbours are at all participants.
+/// - eight consecutive accounts cover all participants.
 ///
 /// A local transfer is between a customer's account and a second one, which is opened for loads that need it.
 public struct BankSource: OperationSource {
-    /// The opening balance of each account.
     public static let openingBalance: Int64 = 1_000
     /// Largest amount that a transfer moves.
     public static let largestAmount: Int64 = 100
@@ -29,7 +28,7 @@ public struct BankSource: OperationSource {
 
     /// The source of one user; a bank has at least two accounts.
     ///
-    /// - Precondition: the options' keys can be drawn (the plan has checked them).
+    /// - Precondition: the key distribution is valid, which the plan has checked.
     public init(user: Int, users: Int, options: WorkloadOptions) {
         customers = Self.customers(options)
         kinds = Self.kinds(options)
@@ -43,8 +42,8 @@ public struct BankSource: OperationSource {
         nextID = UInt64(Self.number(of: user, in: options)) << 32
     }
 
-    /// The upper half of the ids of a user's transfers. Other loads may have used ids on a foreign server. So with a
-    /// prefix for keys, users get other numbers.
+    /// The upper half of the ids of a user's transfers. It depends on the key prefix, to avoid ids that earlier runs
+    /// have used on an external server.
     private static func number(of user: Int, in options: WorkloadOptions) -> UInt32 {
         // FNV-1a; ids fit into a signed integer.
         let digest = (options.keyPrefix ?? "").utf8.reduce(UInt32(0)) { ($0 ^ UInt32($1)) &* 16_777_619 }
@@ -54,7 +53,7 @@ public struct BankSource: OperationSource {
     private static func kinds(_ options: WorkloadOptions) -> [BankOperationKind] {
         options.mix.shares.map { share in
             guard let kind = BankOperationKind.allCases.first(where: { $0.name == share.kind }) else {
-                preconditionFailure("'\(share.kind)' is no operation of a bank")
+                preconditionFailure("'\(share.kind)' is not a bank operation")
             }
             return kind
         }
@@ -78,7 +77,6 @@ public struct BankSource: OperationSource {
         return hasSecondAccounts(options) ? distance(customers) + customers : customers
     }
 
-    /// The next operation.
     public mutating func next() -> BankOperation {
         let kind = kinds[options.mix.next(&random)]
         if kind == .audit { return .audit }
@@ -108,12 +106,12 @@ public struct BankSource: OperationSource {
         return goesUp ? from + 1 + Self.stride * random.below(above) : from - 1 - Self.stride * random.below(below)
     }
 
-    /// Nothing: a transfer is one transaction.
+    /// Returns nil, because a transfer is a single transaction.
     public mutating func followUp(
         _ operation: BankOperation, _ completion: Completion<BankResult>
     ) -> (operation: BankOperation, delayNanoseconds: UInt64)? { nil }
 
-    /// All accounts opened by one transaction.
+    /// Opens all accounts in one transaction.
     public static func prologue(options: WorkloadOptions) -> [BankOperation] {
         [.open(first: 0, count: UInt32(accounts(options)), balance: openingBalance)]
     }

@@ -50,7 +50,7 @@ extension BankSystem where Node.Request == LongLivedRequest {
             kind: "audit", messageDelays: 4, messages: 2 * participants, syncDelays: 0, syncs: 0, disksBusy: 0)
     }
 
-    /// Short times and short logs, so that transactions turn back and checkpoints are written often.
+    /// Short timeouts and checkpoint intervals, which make rollbacks and checkpoints frequent.
     public static func rareOptions(seed: UInt64) -> VariantOptions {
         var random = SeededGenerator(seed: seed)
         var options: [(name: String, value: String)] = []

@@ -2,15 +2,14 @@ import ByteCoding
 import ProtocolKit
 import RESP
 
-/// A client's request to a node of a commit protocol: a request of the bank's, a question after a lost answer, or a
-/// command for operators while a coordinator is down.
+/// A client's request to a node of a commit protocol: a bank request, a query after a lost answer, or a command for
+/// operators while a coordinator is down.
 ///
 /// | command | answer | |---|---| | `OUTCOME id from` | to the coordinator: `COMMITTED`, `ABORTED not-done` or
 /// `PENDING` for a transfer of account `from` | | `INDOUBT` | to a participant: its transactions in doubt, and those
 /// that were decided by hand | | `RESOLVE transaction COMMIT` | to a participant: ends a transaction in doubt by hand;
 /// `ABORT` likewise | | `FORGET transaction` | to a participant: takes a contradiction off the list |
 public enum CommitRequest: Hashable, Sendable {
-    /// A request to the bank.
     case bank(BankRequest)
     /// Asks for the outcome of a transfer, and stops the transfer if that is still possible.
     case outcome(transfer: UInt64, payer: UInt32)
@@ -18,15 +17,13 @@ public enum CommitRequest: Hashable, Sendable {
     case inDoubt
     /// Decides a transaction in doubt by hand.
     case resolve(transaction: UInt64, commits: Bool)
-    /// Takes a transaction off the list whose decision by hand contradicted its outcome.
+    /// Removes a transaction from the list after its manual decision has contradicted the outcome.
     case forget(transaction: UInt64)
 }
 
 extension CommitRequest: RequestEnvelope {
-    /// A request to the bank.
     public init(carrying request: BankRequest) { self = .bank(request) }
 
-    /// Reads one of the commands.
     public init(_ command: RESPCommand) throws(CommandError) {
         if command.matches("OUTCOME") {
             guard command.count == 3 else { throw .wrongArguments(usage: "OUTCOME id from") }
@@ -59,7 +56,6 @@ extension CommitRequest: RequestEnvelope {
         return UInt64(number)
     }
 
-    /// Appends the command.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .bank(let request): request.encode(into: &writer)

@@ -4,7 +4,6 @@ import RESP
 
 /// A transaction in doubt at a participant, or one that was decided by hand, as `INDOUBT` lists it.
 public struct DoubtfulTransaction: Hashable, Sendable {
-    /// Its state.
     public enum Standing: String, CaseIterable, Sendable {
         /// The participant has voted yes and doesn't know the outcome. It keeps its locks.
         case inDoubt = "in-doubt"
@@ -20,15 +19,14 @@ public struct DoubtfulTransaction: Hashable, Sendable {
 
     /// The transaction's number, which `RESOLVE` takes.
     public var transaction: UInt64
-    /// Its state.
     public var standing: Standing
     /// The node that coordinates it.
     public var coordinator: Int
     /// How long ago this participant last asked for the outcome, or voted.
     public var milliseconds: UInt64
-    /// The client's command that asked for it.
+    /// The client command that started the transaction.
     public var command: String
-    /// The accounts that it locks here; empty for all of them, or for none once it is decided.
+    /// The accounts that it locks here. Empty if it locks the whole shard or has been decided.
     public var accounts: [UInt32]
 }
 

@@ -1,4 +1,4 @@
-/// The half-done transfers that audits have seen.
+/// Statistics on the partial transfers that audits have seen.
 struct HalfDoneTransfers: Sendable {
     /// The sum of all balances.
     let total: Int64
@@ -25,10 +25,10 @@ struct HalfDoneTransfers: Sendable {
         missed += Double(total - found)
     }
 
-    /// The share of audits with a wrong sum, and how long money is on its way on average.
+    /// The share of audits with a wrong sum, and how long money is in flight on average.
     ///
-    /// By Little's law, the money on its way is the rate at which money is moved, multiplied by the time that each
-    /// amount is on its way. An audit reads the participants at slightly different moments. That shifts its sum up as
+    /// By Little's law, the money in flight is the rate at which money is moved, multiplied by the time that each
+    /// amount is in flight. An audit reads the participants at slightly different moments. That shifts its sum up as
     /// often as down.
     var figures: [(name: String, value: Double)] {
         guard audits > 0 else { return [] }

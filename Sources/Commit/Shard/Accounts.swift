@@ -9,9 +9,9 @@ struct Accounts: Sendable {
     /// The participant's number; -1 for a node that keeps no accounts.
     let participant: Int
     let sharding: Sharding
-    /// Balances by place; nil where no account is open.
+    /// Balances by local index; nil for accounts that aren't open.
     private(set) var balances: [Int64?] = []
-    /// The place of an account whose balance has fallen below zero.
+    /// The index of an account whose balance has fallen below zero.
     private(set) var overdrawn: Int?
 
     init(of node: NodeID, _ sharding: Sharding) {
@@ -19,19 +19,19 @@ struct Accounts: Sendable {
         self.sharding = sharding
     }
 
-    /// The place of a payment's payer, if it is here.
+    /// The local index of the payer's account, if this participant keeps it.
     func payer(of payment: Payment) -> Int? {
         sharding.participant(of: payment.from) == participant ? sharding.place(of: payment.from) : nil
     }
 
-    /// The places of a payment's payees that are here.
+    /// The local indices of the payees' accounts that this participant keeps.
     func payees(of payment: Payment) -> Range<Int> {
         sharding.places(first: payment.to, count: UInt32(payment.count), at: participant)
     }
 
     private func balance(at place: Int) -> Int64? { place < balances.count ? balances[place] : nil }
 
-    /// Why a payment can't be made; nil where it can.
+    /// Why a payment can't be made, or nil if it can.
     func obstacle(to payment: Payment, _ signs: Signs = (-1, 1)) -> AbortReason? {
         if let place = payer(of: payment) {
             guard let balance = balance(at: place) else { return .noSuchAccount }
@@ -44,7 +44,7 @@ struct Accounts: Sendable {
         return nil
     }
 
-    /// Does work for which there is no obstacle.
+    /// Applies work that has already been validated.
     mutating func apply(_ work: Work, _ signs: Signs = (-1, 1)) {
         switch work {
         case .pay(let payment):
@@ -66,7 +66,7 @@ struct Accounts: Sendable {
         if balance &+ change < 0 { overdrawn = place }
     }
 
-    /// The balances of a range in order, or the sum of all for an empty range; nil where an account isn't open.
+    /// The balances of a range in order, or the sum of all for an empty range; nil if an account isn't open.
     func read(_ first: UInt32, _ count: UInt32) -> [Int64]? {
         guard count > 0 else { return [balances.reduce(0) { $0 &+ ($1 ?? 0) }] }
         var values: [Int64] = []
@@ -90,7 +90,7 @@ struct Accounts: Sendable {
     }
 }
 
-/// No account is overdrawn: a participant can do what it has promised.
+/// Checks that no account is overdrawn, which shows that participants can honour their yes votes.
 struct NoOverdraft<Node: ProtocolNode>: Invariant {
     let name = "no overdraft"
     let accounts: StoredField<Node, Accounts>

@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-/// A vote, and the acknowledgements of earlier outcomes that it carries along.
+/// A vote with piggybacked acknowledgements of earlier outcomes.
 public struct Ballot: Hashable, Sendable {
     var id: TransactionID
     var vote: Vote
@@ -11,7 +11,7 @@ public struct Ballot: Hashable, Sendable {
 /// A participant's answer to PREPARE.
 enum Vote: Hashable, Sendable {
     case yes
-    /// The participant had to decide, and has committed.
+    /// The decision was delegated to the participant, which has committed.
     case committed
     case no(AbortReason)
 }
@@ -31,13 +31,11 @@ extension ByteReader {
 }
 
 extension Ballot: WireCodable {
-    /// Appends the vote and the acknowledgements.
     public func encode(into writer: inout ByteWriter) {
         writer.write(id, vote)
         writer.write(acknowledged)
     }
 
-    /// Reads the vote and the acknowledgements.
     public init(from reader: inout ByteReader) throws(WireError) {
         (id, vote) = (try reader.read(), try reader.read())
         acknowledged = try reader.readTransactions()

@@ -4,21 +4,21 @@ import ProtocolKit
 /// A transaction's part at a participant.
 struct Branch: Sendable {
     enum State: Hashable, Sendable {
-        /// The place can be used for another branch.
+        /// The slot can be reused.
         case free
         /// It is about to take its locks, or holds them and is about to vote.
         case starting
-        /// It waits for locks. All that hold them are younger.
+        /// It waits for locks, all of which are held by younger transactions.
         case waiting
         /// It has read under locks that it keeps until its vote.
         case reading
-        /// It has voted yes and can't end by itself.
+        /// It has voted yes and can't decide unilaterally.
         case prepared
         /// It has voted yes and knows that all others have (three-phase commit).
         case committable
         /// An operator has decided it. The outcome isn't known yet.
         case decidedByHand(committed: Bool)
-        /// An operator has decided it, and the outcome was the other one.
+        /// An operator has decided it, and the actual outcome was the opposite.
         case contradicted(committedByHand: Bool)
     }
 
@@ -31,23 +31,23 @@ struct Branch: Sendable {
     let work: Work
     /// Whether it holds its locks.
     var holdsLocks = false
-    /// When it took them.
+    /// When it acquired its locks.
     var lockedAt = UInt64(0)
     /// Whether the node has been down since it voted.
     var isRecovered = false
-    /// The prepare record's.
+    /// The ticket of the prepare record.
     var ticket = Ticket.none
-    /// Names the locks of a reading branch.
+    /// Identifies the lock acquisition of a read-only branch.
     var stamp = UInt64(0)
     /// When it began, or when other nodes were last asked about it.
     var since: UInt64
     /// Whether the outcome is overdue.
     var isBlocked = false
-    /// When it voted yes, or until when its waiting has been counted.
+    /// The start of the waiting time that hasn't been counted yet; initially the time of the yes vote.
     var waitsSince = UInt64(0)
     /// How often other nodes were asked about it.
     var inquiries = 0
-    /// The nodes whose messages about it the protocol counts.
+    /// The nodes that have replied about this branch, for protocols that count replies.
     var heard = NodeSet()
 
     init(_ assignment: Assignment, at now: UInt64) {
@@ -78,7 +78,7 @@ struct Branch: Sendable {
 }
 
 extension Branch.State {
-    /// Its form in a checkpoint.
+    /// The state's encoding in a checkpoint.
     var code: UInt8 {
         switch self {
         case .decidedByHand(let committed): committed ? 2 : 1
@@ -87,7 +87,7 @@ extension Branch.State {
         }
     }
 
-    /// Reads the form in a checkpoint.
+    /// Decodes the state from a checkpoint.
     init(code: UInt8) throws(WireError) {
         switch code {
         case 0: self = .prepared

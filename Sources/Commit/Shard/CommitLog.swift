@@ -16,7 +16,7 @@ enum RecordKind: UInt8 {
     case execute
     /// The coordinator has begun a transaction with these participants.
     case begin
-    /// The coordinator has left the decision to one participant, the agent.
+    /// The coordinator has delegated the decision to one participant, the agent.
     case delegate
     /// An acceptor has promised or accepted something (Paxos Commit).
     case accept
@@ -28,7 +28,8 @@ enum RecordKind: UInt8 {
     case giveUp
 }
 
-/// A participant's record of work that it has promised, or done at once. It restores the transaction and its locks.
+/// A participant's record of work that it has prepared, or committed in one phase. It restores the transaction and its
+/// locks.
 struct WorkRecord: Hashable, Sendable {
     var age: TransactionID
     var participants: NodeSet
@@ -46,8 +47,7 @@ extension WorkRecord: WireCodable {
     }
 }
 
-/// A coordinator's record: the participants that have to acknowledge the outcome, and the one that decides, if one
-/// does.
+/// A coordinator's record: the participants that have to acknowledge the outcome, and the agent, if any.
 struct DecisionRecord: Hashable, Sendable {
     var participants: NodeSet
     var agent = NodeSet()
@@ -65,14 +65,14 @@ extension DecisionRecord: WireCodable {
 
 extension Recovery {
     /// The records that the checkpoint doesn't contain. A crash can leave a checkpoint together with the records that
-    /// it replaces. Redoing these would bring a finished transaction back.
+    /// it replaces. Replaying these would bring a finished transaction back.
     var logAfterCheckpoint: ArraySlice<LogRecord> {
         guard let mark = snapshot?.mark else { return log[...] }
         return log.drop { $0.index <= mark.index }
     }
 }
 
-/// Writes a node's log, and tells when a checkpoint is due.
+/// Writes a node's log, and tracks when a checkpoint is due.
 struct LogWriter: Sendable {
     private(set) var last = LogIndex.zero
     private var checkpoint = LogIndex.zero
@@ -100,7 +100,7 @@ struct LogWriter: Sendable {
         return effects.append(LogRecord(index: last, tag: id.rawValue, kind: kind.rawValue, payload: payload))
     }
 
-    /// Appends a record with the next one that is forced. A crash may lose it without harm.
+    /// Buffers a record until the next forced one. Losing it in a crash is harmless.
     mutating func appendLazily<Node: ProtocolNode>(
         _ kind: RecordKind, _ id: TransactionID, _ effects: inout Effects<Node>
     ) {
@@ -108,7 +108,7 @@ struct LogWriter: Sendable {
         if lazy.count >= Self.lazyLimit { flush(&effects) }
     }
 
-    /// Writes the records that wait for another one.
+    /// Writes the buffered records.
     mutating func flush<Node: ProtocolNode>(_ effects: inout Effects<Node>) {
         for (kind, id) in lazy {
             last = last.next
@@ -117,17 +117,17 @@ struct LogWriter: Sendable {
         lazy.removeAll(keepingCapacity: true)
     }
 
-    /// Whether no record waits for another one.
+    /// Whether no record is buffered.
     var isFlushed: Bool { lazy.isEmpty }
 
     /// Whether enough has been written since the last checkpoint.
     var isCheckpointDue: Bool { last.rawValue - checkpoint.rawValue >= interval }
 
-    /// Replaces the log by the state.
+    /// Writes `state` as a checkpoint and truncates the log.
     mutating func writeCheckpoint<Node: ProtocolNode>(
         _ state: borrowing ByteWriter, _ effects: inout Effects<Node>
     ) {
-        // The state contains them.
+        // The checkpoint already covers the buffered records.
         lazy.removeAll(keepingCapacity: true)
         effects.beginSnapshot(SnapshotMark(index: last, tag: 0))
         let region = state.readable
@@ -142,16 +142,17 @@ struct LogWriter: Sendable {
     }
 }
 
-/// The decisions that a participant remembers. So it doesn't prepare a transaction again whose assignment comes twice
-/// or late, and can answer others in doubt. It forgets a decision once the coordinator has no transaction under way
-/// that is as old.
+/// The decisions that a participant remembers.
+///
+/// They keep it from preparing a duplicate or late assignment, and let it answer other participants in doubt. A
+/// decision is forgotten once all transactions in progress at its coordinator are newer.
 struct DecidedTransactions: Sendable {
     private var outcomes: [UInt64: Bool] = [:]
     private var order = Queue<UInt64>()
     /// Nothing below this is prepared any more.
     private(set) var oldest = TransactionID.zero
 
-    /// Whether a transaction committed, or nil where it isn't remembered.
+    /// Whether a transaction committed, or nil if it isn't remembered.
     func outcome(of id: TransactionID) -> Bool? { outcomes[id.rawValue] }
 
     /// Remembers a decision. The first one stands.

@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-/// A node of a commit protocol, as shards and transaction tables need it.
+/// The requirements that shards and transaction tables place on a node of a commit protocol.
 protocol CommitNode: ProtocolNode where Message: CommitMessage, Request == CommitRequest, Response == BankResponse {}
 
 /// The messages that all commit protocols have in common.
@@ -28,10 +28,10 @@ protocol CommitMessage {
 /// a transfer. A single participant is read in one round.
 public enum ReadMessage: Hashable, Sendable {
     case read(Assignment)
-    /// The values, read under the locks that the stamp names.
+    /// The values, read under the locks that the stamp identifies.
     case values(id: UInt64, stamp: UInt64, values: [Int64])
     case prepare(id: UInt64, stamp: UInt64)
-    /// The locks of the stamp have lasted until now.
+    /// The read-only vote: the locks have been held continuously since the read.
     case readOnly(id: UInt64)
     case refuse(id: UInt64, AbortReason)
     /// The transaction has ended without this participant's vote.
@@ -39,7 +39,6 @@ public enum ReadMessage: Hashable, Sendable {
 }
 
 extension ReadMessage: WireCodable {
-    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .read(let assignment): writer.write(UInt8(1), assignment)
@@ -53,7 +52,6 @@ extension ReadMessage: WireCodable {
         }
     }
 
-    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 1:

@@ -3,11 +3,11 @@ import ProtocolKit
 /// How long a participant's transactions hold their locks, and how long they are blocked: prepared, with an outcome
 /// that is overdue.
 ///
-/// The sums are counted once for each pass of the event loop, so a transaction costs two additions here.
+/// The sums are reported once per pass of the event loop, so a transaction costs two additions here.
 struct LockMeter: Sendable {
-    /// The time of the step under way, in nanoseconds.
+    /// The time of the current step, in nanoseconds.
     private(set) var now = UInt64(0)
-    /// Since when each coordinator can be reached; nil while it can't.
+    /// When each coordinator became reachable; nil while it is unreachable.
     private var reachableSince: [UInt64?]
     private var released = UInt64(0)
     private var heldNanoseconds = UInt64(0)
@@ -42,7 +42,7 @@ struct LockMeter: Sendable {
 
     mutating func meetBlockedLock() { blockedLocksMet += 1 }
 
-    /// Counts the sums since the last report.
+    /// Reports the sums accumulated since the last report.
     mutating func report<Node: ProtocolNode>(_ effects: inout Effects<Node>) {
         Self.count(&released, .locksReleased, unit: 1, &effects)
         Self.count(&heldNanoseconds, .lockMicroseconds, unit: 1_000, &effects)
@@ -51,7 +51,7 @@ struct LockMeter: Sendable {
         Self.count(&blockedLocksMet, .blockedLockMet, unit: 1, &effects)
     }
 
-    /// Counts whole units and keeps the rest.
+    /// Reports whole units and keeps the remainder.
     private static func count<Node: ProtocolNode>(
         _ sum: inout UInt64, _ event: ProtocolEvent, unit: UInt64, _ effects: inout Effects<Node>
     ) {

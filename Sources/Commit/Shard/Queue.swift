@@ -1,4 +1,4 @@
-/// A first-in, first-out queue in an array, whose used-up front is given back now and then.
+/// A FIFO queue backed by an array, whose consumed prefix is reclaimed periodically.
 struct Queue<Element: Sendable>: Sendable {
     private var elements: [Element] = []
     private var head = 0
@@ -6,7 +6,7 @@ struct Queue<Element: Sendable>: Sendable {
     var count: Int { elements.count - head }
     var isEmpty: Bool { head == elements.count }
     var first: Element? { head < elements.count ? elements[head] : nil }
-    /// Everything that waits, first to last.
+    /// The queued elements, first to last.
     var all: ArraySlice<Element> { elements[head...] }
 
     mutating func append(_ element: Element) { elements.append(element) }
@@ -28,7 +28,7 @@ struct Queue<Element: Sendable>: Sendable {
 }
 
 extension Queue where Element: Comparable {
-    /// Adds an element behind all that aren't larger.
+    /// Inserts an element in sorted order, after any equal ones.
     mutating func insert(_ element: Element) {
         var place = elements.count
         while place > head, elements[place - 1] > element { place -= 1 }

@@ -1,11 +1,12 @@
 import ProtocolKit
 
-// Questions of clients that have lost an answer, and decisions of operators while a coordinator is down.
+// Outcome queries after a lost answer, and operators' heuristic decisions while a coordinator is down.
 
 extension Shard {
     // MARK: - Lost answers
 
-    /// Tells the outcome of a transfer. One that isn't promised yet is given up, so that the answer stays true.
+    /// Reports the outcome of a transfer. A transfer that isn't prepared yet is cancelled, so that the answer stays
+    /// true.
     mutating func sendStanding<Node: CommitNode>(
         of transfer: UInt64, _ index: Int, _ effects: inout Effects<Node>
     ) {
@@ -41,7 +42,7 @@ extension Shard {
 
     private static var mostListed: Int { 1_000 }
 
-    /// Answers an operator; clients of the bank are sent to a coordinator.
+    /// Answers an operator; clients of the bank are redirected to a coordinator.
     mutating func answer<Node: CommitNode>(
         _ request: CommitRequest, _ client: RequestToken, _ now: UInt64, _ effects: inout Effects<Node>
     ) {
@@ -93,8 +94,8 @@ extension Shard {
         compareWithHand(index, committed: committed)
     }
 
-    /// Compares a decision by hand with the outcome. If they differ, the branch stays on the list until a person takes
-    /// it off. This participant can't correct it by itself, since others have used the accounts meanwhile.
+    /// Compares a decision by hand with the outcome. If they differ, the branch stays on the list until an operator
+    /// removes it. This participant can't correct it by itself, since others have used the accounts meanwhile.
     mutating func compareWithHand(_ index: Int, committed: Bool) {
         let branch = branches[index]
         guard case .decidedByHand(let byHand) = branch.state else { return }
@@ -108,7 +109,7 @@ extension Shard {
         }
     }
 
-    /// Transactions in doubt and those decided by hand, in the order of their places.
+    /// Transactions in doubt and those decided by hand, in slot order.
     private func doubts(_ now: UInt64) -> [DoubtfulTransaction] {
         let listed = branches.lazy.compactMap { branch -> DoubtfulTransaction? in
             guard let standing = branch.state.standing else { return nil }
@@ -129,7 +130,7 @@ extension Shard {
 }
 
 extension Branch.State {
-    /// Its name in the list; nil where it isn't listed.
+    /// The state as `INDOUBT` lists it, or nil if it isn't listed.
     fileprivate var standing: DoubtfulTransaction.Standing? {
         switch self {
         case .prepared, .committable: .inDoubt
@@ -141,7 +142,7 @@ extension Branch.State {
 }
 
 extension Work {
-    /// The client's command that asks for it.
+    /// The client command that requests this work.
     fileprivate var command: String {
         switch self {
         case .pay(let payment):

@@ -1,7 +1,7 @@
 import ProtocolKit
 
 extension Work {
-    /// Whether it locks the whole shard: readers share it, an opening excludes all others.
+    /// Whether the work locks the whole shard: in shared mode to read, or exclusively to open accounts.
     var isShardWide: Bool {
         switch self {
         case .pay, .find: false
@@ -9,7 +9,7 @@ extension Work {
         }
     }
 
-    /// Whether two shard-wide works may hold the shard at once.
+    /// Whether two shard-wide transactions may hold the shard at once.
     func shares(with other: Work) -> Bool { isReading && other.isReading }
 }
 
@@ -18,9 +18,9 @@ extension Shard {
     enum Conflict {
         /// The locks are free.
         case none
-        /// All branches in the way are younger: the branch waits.
+        /// All conflicting branches are younger: the branch waits.
         case wait
-        /// A branch in the way is as old or older, or the locking rule is `no-wait`.
+        /// A conflicting branch is as old or older, or the locking rule is `no-wait`.
         case die
     }
 
@@ -34,10 +34,10 @@ extension Shard {
         return found
     }
 
-    /// Whether a branch in the way is blocked.
+    /// Whether a conflicting branch is blocked.
     func meetsBlocked(_ index: Int) -> Bool { findObstacle(of: index) { branches[$0].isBlocked } }
 
-    /// Whether a branch in the way of another one meets a condition.
+    /// Whether any branch that conflicts with the one at `index` satisfies `isFound`.
     @discardableResult
     private func findObstacle(of index: Int, _ isFound: (Int) -> Bool) -> Bool {
         let (id, work) = (branches[index].id, branches[index].work)
@@ -53,7 +53,7 @@ extension Shard {
         for place in accounts.payees(of: payment) {
             if let holder = holder(place), isFound(holder) { return true }
         }
-        // A request that waits for the shard is in the way too, or a steady stream of transfers would starve it.
+        // A request that waits for the shard counts as a conflict too, or a steady stream of transfers would starve it.
         return shardWide > 0
             && branches.indices.contains { other in
                 branches[other].work.isShardWide
@@ -102,8 +102,8 @@ extension Shard {
         if place < holders.count, holders[place] == Int32(index) { holders[place] = -1 }
     }
 
-    /// Gives waiting branches their locks, in order, as far as these are free. A branch dies if one in its way is older
-    /// now. A pass that has given locks away is followed by another.
+    /// Grants free locks to waiting branches, in order, until no more can be granted. A branch dies if it now conflicts
+    /// with an older one.
     mutating func wake() {
         var isSettled = waiting.isEmpty
         while !isSettled {
@@ -111,7 +111,7 @@ extension Shard {
             var round: [Int] = []
             swap(&round, &waiting)
             for index in round where branches[index].state == .waiting {
-                // The branch isn't in its own way.
+                // Keep the branch from conflicting with itself.
                 if branches[index].work.isShardWide { shardWide -= 1 }
                 branches[index].state = .starting
                 switch conflict(of: index) {

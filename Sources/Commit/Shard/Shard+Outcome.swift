@@ -1,10 +1,10 @@
 import ProtocolKit
 
-/// The ends of transactions, for the protocols.
+/// The operations with which protocols prepare and end transactions.
 extension Shard {
-    /// Promises to follow the outcome: a vote of yes may leave once the record is durable.
+    /// Logs the prepare record. The yes vote may be sent once the record is durable.
     ///
-    /// - Returns: the record's ticket; that of the first record where the branch is prepared already.
+    /// - Returns: the record's ticket, or the original ticket if the branch is already prepared.
     mutating func prepare<Node: ProtocolNode>(_ index: Int, _ effects: inout Effects<Node>) -> Ticket {
         if branches[index].isPrepared { return branches[index].ticket }
         let ticket = log.append(.prepare, branches[index].id, payload: branches[index].record.encoded(), &effects)
@@ -16,7 +16,7 @@ extension Shard {
         return ticket
     }
 
-    /// Does the work without a vote. It has happened once the record is durable.
+    /// Commits in one phase, without a vote. The commit is final once the record is durable.
     mutating func execute<Node: ProtocolNode>(_ index: Int, _ effects: inout Effects<Node>) -> Ticket {
         let branch = branches[index]
         executed = log.append(.execute, branch.id, payload: branch.record.encoded(), &effects)
@@ -27,7 +27,7 @@ extension Shard {
         return executed
     }
 
-    /// Does the work that a branch has promised, or gives it up, and releases its locks.
+    /// Commits or aborts a prepared branch, and releases its locks.
     ///
     /// The record isn't forced. If a crash loses it, the branch is in doubt again, and the participant asks for the
     /// outcome.
@@ -38,7 +38,7 @@ extension Shard {
         wake()
     }
 
-    /// Follows an outcome that another node has told.
+    /// Applies an outcome received from another node.
     ///
     /// - Parameter renounces: whether a participant that hasn't voted must promise never to vote yes, since it
     ///   acknowledges aborts.
@@ -62,7 +62,7 @@ extension Shard {
     /// Promises never to vote yes on a transaction that this participant hasn't voted on.
     ///
     /// The participant may also have ended the transaction long ago and forgotten it. If the coordinator has forgotten
-    /// it too, a delayed inquiry gets the presumed outcome. The promise is then no decision.
+    /// it too, a delayed inquiry gets the presumed outcome. In that case the promise doesn't count as a decision.
     ///
     /// - Returns: the record's ticket. No other node may be told before the record is durable.
     mutating func renounce<Node: ProtocolNode>(_ id: TransactionID, _ effects: inout Effects<Node>) -> Ticket {
@@ -75,12 +75,12 @@ extension Shard {
         return ticket
     }
 
-    /// A transaction's outcome; nil where this participant doesn't know it.
+    /// A transaction's outcome, or nil if this participant doesn't know it.
     func outcome(of id: TransactionID) -> Bool? {
         decided.indices.contains(id.coordinator) ? decided[id.coordinator].outcome(of: id) : nil
     }
 
-    /// Whether this participant has neither voted on a transaction nor may have forgotten that it did.
+    /// Whether this participant is certain that it hasn't voted on a transaction.
     func canRenounce(_ id: TransactionID) -> Bool {
         guard decided.indices.contains(id.coordinator), id >= decided[id.coordinator].oldest else { return false }
         return numbers[id.rawValue] == nil && outcome(of: id) == nil
@@ -93,19 +93,19 @@ extension Shard {
         remove(index)
     }
 
-    /// Does work whose transaction has committed.
+    /// Applies the work of a committed transaction.
     mutating func commit(_ work: Work) {
         apply(work)
         remember(work)
     }
 
-    /// Does work for which there is no obstacle. The accounts that it opens can be locked.
+    /// Applies validated work, and extends the lock table to any new accounts.
     mutating func apply(_ work: Work) {
         accounts.apply(work)
         growHolders()
     }
 
-    /// Makes room for the holder of each account.
+    /// Extends the lock table to cover all accounts.
     mutating func growHolders() {
         let missing = accounts.balances.count - holders.count
         if missing > 0 { holders.append(contentsOf: repeatElement(-1, count: missing)) }
@@ -121,7 +121,7 @@ extension Shard {
     // MARK: - Acknowledgements
 
     /// Tells the coordinator that this participant won't ask for an outcome again, once its record is durable. The
-    /// message travels with the next vote of yes, or leaves after a short while.
+    /// message is piggybacked on the next yes vote, or sent alone after a short while.
     mutating func acknowledge<Node: CommitNode>(
         _ id: TransactionID, _ now: UInt64, _ effects: inout Effects<Node>
     ) {
@@ -135,11 +135,11 @@ extension Shard {
         }
     }
 
-    /// Acknowledgements for a vote of yes to carry. The vote waits for the last record. The records of the acknowledged
-    /// outcomes lie before it, so they are durable when the vote leaves.
+    /// Removes and returns the acknowledgements to piggyback on a yes vote. The vote waits for the last log record, so
+    /// the earlier outcome records are durable when it is sent.
     mutating func takeAcknowledgements(for id: TransactionID, after ticket: Ticket, last: Ticket) -> [UInt64] {
         var carried: [UInt64] = []
-        // A vote that is given again has its old ticket, and outcomes may wait to be written since then.
+        // A repeated vote keeps its old ticket, which doesn't cover outcomes logged since then.
         if ticket == last, log.isFlushed { swap(&carried, &acknowledgements[id.coordinator]) }
         return carried
     }

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 
 extension Shard {
-    /// Replaces the log by balances, remembered decisions and prepared branches, once it is long enough.
+    /// Checkpoints the balances, remembered decisions and prepared branches, if a checkpoint is due.
     mutating func writeCheckpointIfDue<Node: ProtocolNode>(_ effects: inout Effects<Node>) {
         guard log.isCheckpointDue else { return }
         var writer = ByteWriter(capacity: 64 + 8 * accounts.balances.count)

@@ -1,17 +1,17 @@
 import ProtocolKit
 
 /// The accounts that a participant keeps, under strict two-phase locking, with the transactions that work on them and
-/// the log that brings both back.
+/// the log that restores both.
 ///
-/// A shard doesn't depend on the commit protocol. The protocol hands transactions in with ``begin(_:_:)``, gets each
+/// A shard doesn't depend on the commit protocol. The protocol submits transactions with ``begin(_:_:)``, gets each
 /// one's ``Answer`` from ``nextAnswer(_:)``, and then calls ``prepare(_:_:)``, ``end(_:committed:_:)`` or
 /// ``execute(_:_:)`` as its paper says.
 ///
-/// A transaction takes its locks when it comes, and keeps them until its outcome is known (a reader: until its vote). A
+/// A transaction takes its locks on arrival, and keeps them until its outcome is known (a reader: until its vote). A
 /// payment locks its accounts. A reading or opening transaction locks the shard. Under `no-wait` a conflict is a
-/// refusal. Under `wait-die` a transaction waits if it is older than all in its way, and dies otherwise (Rosenkrantz,
-/// Stearns & Lewis 1978). So no cycle of waits can arise. A retry keeps the transaction's age, so in the end it is the
-/// oldest.
+/// refusal. Under `wait-die` a transaction waits if it is older than all conflicting ones, and dies otherwise
+/// (Rosenkrantz, Stearns & Lewis 1978). So no deadlock can arise. A retry keeps the transaction's age, so it eventually
+/// becomes the oldest.
 struct Shard: Sendable {
     /// The state of a transaction that the protocol has to deal with.
     enum Answer: Sendable {
@@ -19,7 +19,7 @@ struct Shard: Sendable {
         case ready(Int)
         /// The branch can't do its work, and is forgotten.
         case refused(TransactionID, deciders: NodeSet, AbortReason)
-        /// The transaction was decided before, and has come again.
+        /// The request is a duplicate of a transaction that is already decided.
         case decided(TransactionID, deciders: NodeSet, committed: Bool)
         /// A reading branch has its locks.
         case readable(Int)
@@ -34,7 +34,7 @@ struct Shard: Sendable {
     var branches: [Branch] = []
     var numbers: [UInt64: Int] = [:]
     var free: [Int] = []
-    /// Waiting branches in their order.
+    /// Waiting branches in order of arrival.
     var waiting: [Int] = []
     /// How many branches hold the shard or wait for it.
     var shardWide = 0
@@ -49,16 +49,16 @@ struct Shard: Sendable {
     /// Decisions about each coordinator's transactions.
     var decided: [DecidedTransactions]
     var log: LogWriter
-    /// Acknowledgements that wait for a vote to travel with, by coordinator.
+    /// Acknowledgements waiting to be piggybacked on a vote, by coordinator.
     var acknowledgements: [[UInt64]]
     var isAcknowledging = false
     var isTicking = false
     var stamps = UInt64(0)
-    /// The record of the last branch that was executed at once. Later reads may depend on it.
+    /// The ticket of the last one-phase commit. Later reads may depend on it.
     var executed = Ticket.none
     /// Decisions of this participant's own, whose records aren't durable yet.
     private var undurable = Queue<(ticket: Ticket, decision: Decision)>()
-    /// Promises and decisions of this step, for the invariants of a simulation.
+    /// Yes votes and decisions of this step, for the invariants of a simulation.
     var promisedNow: [TransactionID] = []
     private(set) var decidedNow: [Decision] = []
 
@@ -84,14 +84,13 @@ struct Shard: Sendable {
     var sharding: Sharding { accounts.sharding }
     var branchCount: Int { numbers.count }
 
-    /// Begins a step of the node.
     mutating func beginStep(at now: UInt64) {
         meter.beginStep(at: now)
         promisedNow.removeAll(keepingCapacity: true)
         decidedNow.removeAll(keepingCapacity: true)
     }
 
-    /// Notes a decision, which counts once its record is durable: a crash before makes it undone.
+    /// Notes a decision. It counts only once its record is durable, because an earlier crash would undo it.
     mutating func note(_ decision: Decision, after ticket: Ticket) {
         if ticket == .none { decidedNow.append(decision) } else { undurable.append((ticket, decision)) }
     }
@@ -105,7 +104,7 @@ struct Shard: Sendable {
 
     // MARK: - Transactions
 
-    /// Takes a transaction, new or repeated.
+    /// Handles a new or duplicate assignment.
     mutating func begin(_ assignment: Assignment, _ now: UInt64) {
         let (id, coordinator) = (assignment.id, assignment.id.coordinator)
         guard decided.indices.contains(coordinator) else { return }
@@ -122,7 +121,8 @@ struct Shard: Sendable {
         lock(index)
     }
 
-    /// Repeats the vote, no earlier than the first one, or the values read under the same locks.
+    /// Answers a duplicate: repeats the vote once the prepare record is durable, or the values read under the same
+    /// locks.
     private mutating func answerAgain(_ index: Int) {
         if branches[index].isPrepared {
             answers.append(.ready(index))
@@ -148,7 +148,7 @@ struct Shard: Sendable {
         }
     }
 
-    /// Finds out whether the work can be done, under the branch's locks.
+    /// Checks whether the work can be done, under the branch's locks.
     mutating func work(_ index: Int) {
         switch branches[index].work {
         case .read, .find:
@@ -162,7 +162,7 @@ struct Shard: Sendable {
         }
     }
 
-    /// Why a payment can't be made; nil where it can.
+    /// Why a payment can't be made, or nil if it can.
     private func obstacle(to payment: Payment) -> AbortReason? {
         let isRepeated = accounts.payer(of: payment) != nil && transfers.isSpent(payment.id)
         return isRepeated ? .duplicate : accounts.obstacle(to: payment)
@@ -197,7 +197,7 @@ struct Shard: Sendable {
         return index
     }
 
-    /// Forgets a branch, letting its locks go and leaving the queue.
+    /// Removes a branch, releases its locks and takes it off the wait queue.
     mutating func remove(_ index: Int) {
         releaseLocks(index)
         endWaiting(index)
@@ -220,9 +220,9 @@ struct Shard: Sendable {
 
     // MARK: - Overdue outcomes
 
-    /// Forgets branches that have promised nothing and whose coordinator has fallen silent.
+    /// Drops unprepared branches whose coordinator has gone silent.
     ///
-    /// - Returns: the branches that have been in doubt for long. Other nodes should be asked about them.
+    /// - Returns: the branches that have been in doubt for too long. Other nodes should be asked about them.
     mutating func patrol<Node: ProtocolNode>(_ now: UInt64, _ effects: inout Effects<Node>) -> [Int] {
         var doubtful: [Int] = []
         var hasRemoved = false
@@ -244,7 +244,7 @@ struct Shard: Sendable {
         return doubtful
     }
 
-    /// The outcome of a branch is overdue.
+    /// Marks a branch whose outcome is overdue as blocked.
     private mutating func block<Node: ProtocolNode>(_ index: Int, _ effects: inout Effects<Node>) {
         branches[index].isBlocked = true
         blocked += 1
@@ -252,7 +252,7 @@ struct Shard: Sendable {
         effects.count(.accountBlocked, times: UInt64(lockedAccounts(index)))
     }
 
-    /// A branch isn't in doubt any more.
+    /// Stops counting a branch as blocked.
     mutating func endWaiting(_ index: Int) {
         guard branches[index].isBlocked else { return }
         countWaiting(index)

@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-/// Which participant keeps an account, and where. Participants are the nodes after the coordinators.
+/// Maps accounts to participants and local indices. Participants are the nodes after the coordinators.
 struct Sharding: Sendable {
     let participants: Int
     /// How many nodes coordinate; the first participant is the node after them.
@@ -13,7 +13,7 @@ struct Sharding: Sendable {
 
     func place(of account: UInt32) -> Int { Int(account) / participants }
 
-    /// The places of a range's accounts at a participant.
+    /// The local indices of a range's accounts at a participant.
     func places(first: UInt32, count: UInt32, at participant: Int) -> Range<Int> {
         // The number of accounts below a bound that the participant keeps.
         func below(_ bound: Int) -> Int { (bound - participant + participants - 1) / participants }
@@ -31,7 +31,7 @@ struct Sharding: Sendable {
     /// Checks that participants from a log are participants of this cluster.
     func check(_ participants: NodeSet) throws(WireError) {
         guard participants.isSubset(of: all) else {
-            throw .invalid(what: "participant: the log is that of a cluster with more nodes")
+            throw .invalid(what: "participant: the log belongs to a cluster with more nodes")
         }
     }
 
@@ -60,7 +60,7 @@ struct Sharding: Sendable {
 
     func node(of participant: Int) -> NodeID { NodeID(UInt32(coordinators + participant)) }
 
-    /// The participant that a node is; nil for a coordinator and for a node that doesn't exist.
+    /// A node's participant number; nil for a coordinator and for a node that doesn't exist.
     func participant(at node: NodeID) -> Int? {
         let participant = Int(node.rawValue) - coordinators
         return (0..<participants).contains(participant) ? participant : nil

@@ -1,7 +1,7 @@
 import ProtocolKit
 
-/// A transaction's number: its coordinator, that node's durable incarnation, and a counter. So none is ever given
-/// twice, and later transactions of a coordinator have larger numbers.
+/// A transaction's number: its coordinator, that node's durable incarnation, and a counter. Numbers are never reused,
+/// and later transactions of a coordinator have larger numbers.
 struct TransactionID: Identifier {
     let rawValue: UInt64
     init(_ rawValue: UInt64) { self.rawValue = rawValue }
@@ -15,6 +15,6 @@ struct TransactionID: Identifier {
 
     /// The node that began the transaction.
     var coordinator: Int { Int(rawValue >> 60) }
-    /// Which of its starts the coordinator was on.
+    /// The coordinator's incarnation when it began the transaction.
     var incarnation: UInt64 { rawValue >> 40 & 0xF_FFFF }
 }

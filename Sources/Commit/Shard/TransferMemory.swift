@@ -1,18 +1,18 @@
 import ByteCoding
 import ProtocolKit
 
-/// The outcomes of the latest transfers that a participant has paid for. So a client that lost the answer can ask for
-/// it, and a transfer with a used id is refused.
+/// The outcomes of recent transfers from this participant's accounts. They are used to answer clients that lost a
+/// reply, and to refuse duplicate ids.
 ///
-/// The upper half of an id names the user, the lower half counts the user's transfers. A window has the newest 64
-/// numbers of each user, as IPsec's has for repeated packets (RFC 4303, section 3.4.3). The id 0 names no transfer.
+/// The upper half of an id identifies the user, and the lower half is a sequence number. A sliding window holds each
+/// user's newest 64 numbers, like IPsec's anti-replay window (RFC 4303, section 3.4.3). The id 0 is anonymous.
 struct TransferMemory: Sendable {
-    /// The state of an id. The raw value travels as the value read.
+    /// The state of an id. The raw value is sent as the result of a read.
     enum Standing: Int64 {
         /// No transfer has used it.
         case unused
         case committed
-        /// It was given up before it was used, and can't be used any more.
+        /// It was cancelled before it was used, and can't be used any more.
         case givenUp
         /// A transfer that uses it is in doubt.
         case pending
@@ -25,7 +25,7 @@ struct TransferMemory: Sendable {
         var number: UInt32
         /// The largest lower half so far.
         var newest: UInt32
-        /// Of the newest 64 ids those that have committed, and those that were given up; bit 0 is the newest.
+        /// Bitmaps of the committed and the cancelled ids in the window; bit 0 is the newest.
         var committed = UInt64(0)
         var givenUp = UInt64(0)
 
@@ -34,10 +34,10 @@ struct TransferMemory: Sendable {
 
     private var users: [User] = []
     private var places: [UInt32: Int] = [:]
-    /// The user whose place the next new user takes, once there are as many as are kept.
+    /// The slot to evict next, once the limit is reached.
     private var next = 0
     private var hasForgotten = false
-    /// Most users that are kept.
+    /// The maximum number of users to remember.
     private let limit: Int
 
     init(limit: Int = 1 << 16) { self.limit = limit }
@@ -56,7 +56,7 @@ struct TransferMemory: Sendable {
         return users[place].committed & bit != 0 ? .committed : users[place].givenUp & bit != 0 ? .givenUp : .unused
     }
 
-    /// Whether a transfer mustn't use an id.
+    /// Whether an id can no longer be used.
     func isSpent(_ id: UInt64) -> Bool {
         guard id != 0, places[Self.split(id).user] != nil else { return false }
         return standing(of: id) != .unused

@@ -6,9 +6,9 @@ enum Work: Hashable, Sendable {
     case pay(Payment)
     /// Open those accounts of a range that aren't open.
     case open(first: UInt32, count: UInt32, balance: Int64)
-    /// Read a range; an empty one means: the sum of all.
+    /// Read a range of accounts, or the sum of all accounts if the range is empty.
     case read(first: UInt32, count: UInt32)
-    /// Find out the outcome of a transfer, and give it up if no participant has promised it.
+    /// Look up the outcome of a transfer, and cancel the transfer if it isn't prepared.
     case find(transfer: UInt64, payer: UInt32)
 
     var isReading: Bool {
@@ -19,7 +19,7 @@ enum Work: Hashable, Sendable {
     }
 }
 
-/// One account pays the same amount to each account of a range, which it isn't in itself.
+/// A payment of the same amount to each account of a range, from an account outside that range.
 struct Payment: Hashable, Sendable {
     var from: UInt32
     /// The first account that is paid.
@@ -34,32 +34,30 @@ struct Payment: Hashable, Sendable {
     /// The amount that the payer loses.
     var total: Int64 { amount * Int64(count) }
 
-    /// Whether it pays to itself, which makes no sense.
+    /// Whether the payer is among the payees, which is invalid.
     var isToItself: Bool { from >= to && from - to < UInt32(count) }
 }
 
 /// A participant's part in a transaction, as the coordinator hands it out.
 public struct Assignment: Hashable, Sendable {
     var id: TransactionID
-    /// Orders transactions for wait-die, and stays through retries.
+    /// The timestamp for wait-die, which is kept across retries.
     var age: TransactionID
-    /// The smallest number that the coordinator still has under way: participants forget decisions below it and take no
-    /// assignment below it.
+    /// The smallest number still in progress at the coordinator. Participants forget decisions and ignore assignments
+    /// below it.
     var oldest: TransactionID
     /// All participants of the transaction.
     var participants: NodeSet
-    /// The nodes that the vote goes to; none where the participant decides by itself.
+    /// The nodes that the vote goes to; empty if the participant decides by itself.
     var deciders: NodeSet
     var work: Work
 }
 
 extension Assignment: WireCodable {
-    /// Appends the parts.
     public func encode(into writer: inout ByteWriter) {
         writer.write(id, age, oldest, participants.bits, deciders.bits, work)
     }
 
-    /// Reads the parts.
     public init(from reader: inout ByteReader) throws(WireError) {
         (id, age, oldest) = (try reader.read(), try reader.read(), try reader.read())
         (participants, deciders) = (try reader.readNodes(), try reader.readNodes())
@@ -68,12 +66,12 @@ extension Assignment: WireCodable {
 }
 
 extension NodeSet {
-    /// The first sixteen nodes or participants, as they are coded.
+    /// The wire format of the set, which covers the first sixteen nodes or participants.
     var bits: UInt16 { UInt16(truncatingIfNeeded: rawValue) }
 }
 
 extension ByteReader {
-    /// Reads a set that was coded by its ``NodeSet/bits``.
+    /// Reads a set that was encoded as its ``NodeSet/bits``.
     mutating func readNodes() throws(WireError) -> NodeSet { NodeSet(rawValue: UInt64(try read(UInt16.self))) }
 }
 

@@ -3,19 +3,16 @@ import Verification
 
 /// Three-phase commit over a sharded bank: one coordinator and the participants.
 public struct ThreePhaseCommitSystem: BankSystem {
-    /// The server side.
     public typealias Node = ThreePhaseCommit
 
     let settings: ThreePhaseOptions
 
-    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "3pc", family: .commit,
         summary: "three-phase commit over sharded accounts: doesn't block, and needs bounded delays",
         source: "Skeen 1981; Bernstein, Hadzilacos & Goodman 1987, section 7.5", options: ThreePhaseOptions.self,
         defaultNodes: 4, nodeRange: 2...9)
 
-    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try ThreePhaseOptions(options, mutation: mutation, for: Self.descriptor)
     }
@@ -31,15 +28,15 @@ public struct ThreePhaseCommitSystem: BankSystem {
             tolerated: 0, links: .reliable, clocks: .steady, delays: settings.isTimingBounded ? .bounded : .any)
     }
 
-    /// Equal for all nodes once everything is decided and told.
+    /// Equal for all nodes once all outcomes are decided and delivered.
     public static func replicaState(of node: Node) -> ReplicaState? { node.roles.quietState }
 
     /// The cost of an operation without conflicts, for N participants touched.
     ///
     /// **A commit**: request, PREPARE, vote, PRE-COMMIT, answer and reply are 6 delays; these and COMMIT are 5N
     /// messages. The prepare records are forced before the votes and the commit record before the reply: 2 sync delays.
-    /// The begin record has to be on disk before PRE-COMMIT leaves, two delays later, so no message waits for it: N + 2
-    /// syncs.
+    /// The begin record has to be on disk before PRE-COMMIT is sent, two delays later, so no message waits for it: N +
+    /// 2 syncs.
     ///
     /// **An abort** because one of N votes no: 4 delays; N PREPARE, N votes, N − 1 ABORT; the begin record and N − 1
     /// prepare records, none of which the reply waits for.
@@ -57,7 +54,6 @@ public struct ThreePhaseCommitSystem: BankSystem {
         return committed + [aborted, .reading(all)]
     }
 
-    /// Where the coordinator and the participants can be killed.
     public static var crashPoints: [CrashPoint] {
         [
             CrashPoint("prepare-sent", "coordinator: PREPARE has left, no vote is in"),
@@ -73,7 +69,6 @@ public struct ThreePhaseCommitSystem: BankSystem {
         ]
     }
 
-    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<ThreePhaseCommit>] {
         .ofCommitProtocols(\.roles.participant.shard)
     }

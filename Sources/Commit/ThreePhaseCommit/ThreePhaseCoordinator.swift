@@ -3,8 +3,8 @@ import ProtocolKit
 
 /// The coordinator of three-phase commit.
 ///
-/// It writes two records of a transaction: one when it begins, which must be durable before PRE-COMMIT leaves, and one
-/// when it commits, which must be durable before the outcome is told. No others are needed:
+/// It writes two records per transaction: one when it begins, which must be durable before PRE-COMMIT is sent, and one
+/// when it commits, which must be durable before the outcome is announced. No others are needed:
 /// - An unknown transaction has aborted, since no participant commits without a PRE-COMMIT.
 /// - The participants may have ended a transaction while the coordinator was down. So after a restart it asks them
 ///   about those that it has begun and not ended. Once all say that they have been down too, or have forgotten the
@@ -81,8 +81,8 @@ struct ThreePhaseCoordinator: CoordinatorRole {
         _ ballot: Ballot, _ participant: Int, _ now: UInt64, _ effects: inout Effects<ThreePhaseCommit>
     ) {
         guard let place = table.numbers[ballot.id.rawValue] else {
-            // The participant has been told, unless this node has restarted since. Then the answer need not wait for
-            // its question.
+            // The participant was already sent the outcome, unless this node has restarted since. In that case, send it
+            // without waiting for an inquiry.
             if ballot.vote == .yes, ballot.id.incarnation != table.incarnation {
                 inform(ballot.id.rawValue, participant, &effects)
             }
@@ -102,7 +102,7 @@ struct ThreePhaseCoordinator: CoordinatorRole {
         }
     }
 
-    /// A transaction that waits for answers of this kind.
+    /// The transaction's index, if it is in the `confirming` state and expects this answer.
     private func confirming(_ id: UInt64, _ participant: Int, isRecovered: Bool) -> Int? {
         guard let place = table.numbers[id], table.transactions[place].state == .confirming,
             table.transactions[place].isRecovered == isRecovered,
@@ -126,7 +126,7 @@ struct ThreePhaseCoordinator: CoordinatorRole {
         sendAgain(place, &effects)
     }
 
-    /// Tells the participants that may have prepared, and forgets the transaction: an unknown one has aborted.
+    /// Sends ABORT to the participants that may have prepared, and forgets the transaction (presumed abort).
     private mutating func abort(
         _ place: Int, _ reason: AbortReason, refuser: NodeSet = [], _ now: UInt64,
         _ effects: inout Effects<ThreePhaseCommit>
@@ -138,7 +138,7 @@ struct ThreePhaseCoordinator: CoordinatorRole {
 
     // MARK: - Doubt
 
-    /// The answer to a participant in doubt. An undecided transaction isn't answered: the participant asks again.
+    /// Answers a participant in doubt. If the transaction is undecided, nothing is sent and the participant asks again.
     private mutating func inform(_ id: UInt64, _ participant: Int, _ effects: inout Effects<ThreePhaseCommit>) {
         guard let place = table.numbers[id] else {
             return effects.send(.abort(id: id), to: table.sharding.node(of: participant))
@@ -146,7 +146,7 @@ struct ThreePhaseCoordinator: CoordinatorRole {
         if table.transactions[place].isDecided { sendAgain(place, participant, &effects) }
     }
 
-    /// Takes a participant's answer about a transaction that was begun before this node went down. Participants that
+    /// Handles a participant's answer about a transaction that was begun before this node went down. Participants that
     /// were up all the time end it by themselves.
     private mutating func take(
         _ doubt: Doubt, _ id: UInt64, _ participant: Int, _ now: UInt64, _ effects: inout Effects<ThreePhaseCommit>
@@ -177,7 +177,7 @@ struct ThreePhaseCoordinator: CoordinatorRole {
         }
     }
 
-    /// Restores the commits that some haven't acknowledged, and the transactions that participants may have ended.
+    /// Restores the unacknowledged commits, and the transactions that participants may have ended.
     mutating func recover(
         _ recovery: Recovery, _ now: UInt64, _ effects: inout Effects<ThreePhaseCommit>
     ) throws(WireError) {

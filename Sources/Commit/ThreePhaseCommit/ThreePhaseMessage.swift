@@ -5,21 +5,19 @@ import ProtocolKit
 public enum ThreePhaseMessage: Hashable, Sendable {
     /// PREPARE with the work to be done.
     case prepare(Assignment)
-    /// A vote, and the acknowledgements of earlier outcomes that it carries along.
+    /// A vote with piggybacked acknowledgements of earlier outcomes.
     case vote(Ballot)
     /// PRE-COMMIT: all have voted yes.
     case preCommit(id: UInt64)
     /// The answer to PRE-COMMIT.
     case preCommitted(id: UInt64)
-    /// COMMIT.
     case commit(id: UInt64)
-    /// ABORT.
     case abort(id: UInt64)
     /// Acknowledgements of outcomes whose records are durable.
     case acknowledge([UInt64])
     /// Asks for the state of a transaction.
     case inquire(id: UInt64)
-    /// The answer where the outcome isn't known.
+    /// The answer to an inquiry if the outcome isn't known.
     case state(id: UInt64, Doubt)
     /// Part of a reading transaction.
     case read(ReadMessage)
@@ -40,7 +38,6 @@ public enum Doubt: UInt8, WireCase, Hashable, Sendable {
 extension ThreePhaseMessage: CommitMessage {}
 
 extension ThreePhaseMessage: WireCodable {
-    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .prepare(let assignment): writer.write(UInt8(1), assignment)
@@ -58,7 +55,6 @@ extension ThreePhaseMessage: WireCodable {
         }
     }
 
-    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 1: self = .prepare(try reader.readWork())

@@ -1,6 +1,5 @@
 import ProtocolKit
 
-/// The options of three-phase commit.
 struct ThreePhaseOptions: SystemOptions {
     enum Timing: String, CaseIterable {
         case bounded
@@ -22,11 +21,11 @@ struct ThreePhaseOptions: SystemOptions {
         fault = options.plantedFault()
     }
 
-    /// How long a participant that has voted waits for a message before it takes the coordinator for dead. The
+    /// How long a participant that has voted waits for a message before it assumes that the coordinator has failed. The
     /// coordinator ends each phase within 1.25 vote time-outs.
     func patience(rank: Int) -> UInt64 { UInt64(2 + rank) * bank.voteTimeout }
 
-    /// The longest time in which participants that are up answer.
+    /// The upper bound on the response time of a live participant.
     var answerTime: UInt64 { bank.voteTimeout / 2 }
 }
 
@@ -36,7 +35,7 @@ enum ThreePhaseFault: String, PlantedFault {
     case forgetPrepare = "forget-prepare: a participant votes yes before its prepare record is durable"
 }
 
-// The rules that planted faults leave out.
+// The rules that planted faults disable.
 extension ThreePhaseOptions {
     var needsAllVotes: Bool { fault != .commitOnMissingVote }
     var forcesPrepares: Bool { fault != .forgetPrepare }

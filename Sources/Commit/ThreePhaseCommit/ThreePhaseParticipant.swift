@@ -8,7 +8,8 @@ import ProtocolKit
 /// committable, all have voted yes. Then it sends PRE-COMMIT, waits for the answers, and commits. If all
 ///    are uncertain, none can have committed, and it aborts.
 ///
-/// The participant with the lowest number begins. Each further one waits longer, in case those before it have crashed.
+/// The participant with the lowest number begins. Each subsequent one waits longer, in case those before it have
+/// crashed.
 ///
 /// A participant that has been down since its vote takes no part: it may have lost the last messages, and the others
 /// may have ended the transaction without it. It asks until one of them knows the outcome.
@@ -88,7 +89,7 @@ struct ThreePhaseParticipant: ParticipantRole {
 
     // MARK: - Termination
 
-    /// Tells another node the state of a transaction. If this participant hasn't voted yet, it ends the transaction.
+    /// Tells another node the state of a transaction. If this participant hasn't voted yet, it aborts the transaction.
     private mutating func answer(
         _ id: TransactionID, _ node: NodeID, _ effects: inout Effects<ThreePhaseCommit>
     ) {
@@ -123,8 +124,8 @@ struct ThreePhaseParticipant: ParticipantRole {
         tell(index, .inquire(id: shard.branches[index].id.rawValue), &effects)
     }
 
-    /// Takes the next step towards the end of a transaction whose coordinator is silent: asks, then sends PRE-COMMIT if
-    /// a participant is committable, then decides. Before each step all that are up have had the time to answer.
+    /// Runs the next step of the termination protocol: asks for states, sends PRE-COMMIT if a participant is
+    /// committable, then decides. Each step waits long enough for all live participants to answer.
     private mutating func terminate(_ index: Int, _ now: UInt64, _ effects: inout Effects<ThreePhaseCommit>) {
         let waited = now - min(now, shard.branches[index].since)
         let id = shard.branches[index].id.rawValue

@@ -15,28 +15,26 @@ import ProtocolKit
 /// lock is kept between the phases, and other transactions can use the account meanwhile. Until the confirmation the
 /// money is missing from their sums.
 ///
-/// Source: Pardon & Pautasso, "Atomic Distributed Transactions: a RESTful Design", WWW Companion 2014. Participants
-/// there end a reservation by themselves after a time. Here the coordinator has a log, and asks until every participant
-/// has answered.
+/// Source: Pardon & Pautasso, "Atomic Distributed Transactions: a RESTful Design", WWW Companion 2014. In the paper,
+/// reservations expire at the participants. Here the coordinator has a log, and asks until every participant has
+/// answered.
 ///
-/// Networks repeat, lose and delay messages. So a confirm or cancel may come twice, a cancel may come without its try,
-/// and a try may come after its cancel. Users of Seata's TCC mode know these three traps. ``Ledger`` has the rules
+/// Networks duplicate, lose and delay messages. So a confirm or cancel may come twice, a cancel may come without its
+/// try, and a try may come after its cancel. These three pitfalls are known from Seata's TCC mode. ``Ledger`` guards
 /// against them.
 public struct TryConfirmCancel: LongLivedNode, Sendable {
     var coordinator: ReservationCoordinator
 
-    /// Handles one input.
     public mutating func step(
         _ input: Input<TryConfirmCancel>, at now: Now, effects: inout Effects<TryConfirmCancel>
     ) {
         coordinator.step(input, at: now, effects: &effects)
     }
 
-    /// The node's state, for `INFO`.
     public var status: NodeStatus { coordinator.table.status }
 }
 
-/// Has all participants reserve at the same time, and then all confirm or all cancel.
+/// Asks all participants to reserve in parallel, and then to confirm or to cancel.
 ///
 /// The coordinator doesn't record that everything is reserved. After a restart it tries again, and the participants
 /// repeat their answers.
@@ -69,8 +67,7 @@ struct ReservationCoordinator: LongLivedCoordinator {
         table.ask(place, for: .cancel, others, now, &effects)
     }
 
-    /// The decision to cancel is recorded, since the coordinator couldn't find out again that a reservation was
-    /// overdue.
+    /// Logs the decision to cancel, because a timeout can't be reconstructed after a restart.
     mutating func turnBack(_ place: Int, _ now: UInt64, _ effects: inout Effects<TryConfirmCancel>) -> Bool {
         guard table.transactions[place].kind == .try else { return false }
         table.transactions[place].kind = .cancel

@@ -3,7 +3,6 @@ import Verification
 
 /// TCC over a sharded bank: one coordinator and the participants.
 public struct TryConfirmCancelSystem: BankSystem {
-    /// The server side.
     public typealias Node = TryConfirmCancel
 
     struct Options: SystemOptions {
@@ -18,12 +17,10 @@ public struct TryConfirmCancelSystem: BankSystem {
 
     let settings: LongLivedOptions
 
-    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "tcc", family: .commit, summary: "try, confirm or cancel: money is reserved without locks",
         source: "Pardon & Pautasso, WWW Companion 2014", options: Options.self, defaultNodes: 4, nodeRange: 2...9)
 
-    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).shared
     }
@@ -39,7 +36,6 @@ public struct TryConfirmCancelSystem: BankSystem {
     /// Equal for all nodes once everything is confirmed or cancelled.
     public static func replicaState(of node: Node) -> ReplicaState? { node.coordinator.table.quietState }
 
-    /// Where the coordinator and the participants can be killed.
     public static var crashPoints: [CrashPoint] {
         [
             CrashPoint("begun", "coordinator: the transaction's record goes to the disk, no participant knows of it"),
@@ -49,7 +45,6 @@ public struct TryConfirmCancelSystem: BankSystem {
         ]
     }
 
-    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<TryConfirmCancel>] {
         [InvariantCheck(NoOverdraft(accounts: StoredField(\TryConfirmCancel.coordinator.table.ledger.accounts)))]
     }
@@ -60,8 +55,8 @@ public struct TryConfirmCancelSystem: BankSystem {
     /// and the answers to them are 4N messages. The transaction's record is forced, then all reservations at the same
     /// time: 2 sync delays. With the confirmations there are 2N + 1 syncs.
     ///
-    /// **One that aborts** because one of N can't reserve: the refusal is on disk before it is answered, and the N − 1
-    /// others cancel: 4N − 2 messages and 2N syncs.
+    /// **A transaction that aborts** because one of N can't reserve: the refusal is on disk before it is answered, and
+    /// the N − 1 others cancel: 4N − 2 messages and 2N syncs.
     ///
     /// **One participant** needs no reservation: 4 delays, 2 messages, one sync.
     ///

@@ -18,11 +18,10 @@ import ProtocolKit
 /// Sources: Gray, "Notes on Data Base Operating Systems", 1978; presumptions and the read-only vote: Mohan, Lindsay &
 /// Obermarck, "Transaction Management in the R* Distributed Database Management System", TODS 11(4), 1986.
 ///
-/// It survives crashes of any node, and lost, repeated and reordered messages. But it blocks: while the coordinator is
-/// down, participants that have voted yes keep their locks and wait, unless another participant knows the outcome or
-/// hasn't voted.
+/// The protocol tolerates crashes of any node, and lost, duplicated and reordered messages. But it blocks: while the
+/// coordinator is down, participants that have voted yes keep their locks and wait, unless another participant knows
+/// the outcome or hasn't voted.
 public struct TwoPhaseCommit: CommitNode, Sendable {
-    /// Messages between nodes.
     public typealias Message = TwoPhaseMessage
 
     var roles: CommitRoles<TwoPhaseCoordinator, TwoPhaseParticipant>
@@ -34,13 +33,11 @@ public struct TwoPhaseCommit: CommitNode, Sendable {
             participant: { TwoPhaseParticipant(shard: $0, settings: settings) })
     }
 
-    /// Handles one input.
     public mutating func step(
         _ input: Input<TwoPhaseCommit>, at now: Now, effects: inout Effects<TwoPhaseCommit>
     ) {
         roles.step(input, at: now, effects: &effects)
     }
 
-    /// The node's state, for `INFO`.
     public var status: NodeStatus { roles.status }
 }

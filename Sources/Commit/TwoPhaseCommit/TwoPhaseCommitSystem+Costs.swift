@@ -4,27 +4,28 @@ extension TwoPhaseCommitSystem {
     /// The cost of an operation without conflicts, for N participants *touched by the transaction*.
     ///
     /// **A commit** with N ≥ 2: request, PREPARE, vote, reply are 4 delays; N PREPARE, N votes and N COMMIT are 3N
-    /// messages. The prepare records are forced at once, then the commit record: 2 sync delays, N + 1 syncs (Gray &
-    /// Lamport 2006, section 4). With `presumed=commit` the participants' names are forced before PREPARE leaves: 3 and
-    /// N + 2.
+    /// messages. The prepare records are forced in parallel, then the commit record: 2 sync delays, N + 1 syncs (Gray &
+    /// Lamport 2006, section 4). With `presumed=commit` the list of participants is forced before PREPARE is sent: 3
+    /// and N + 2.
     ///
-    /// **Acknowledgements** are behind the reply. They travel with the next vote, and the record of the outcome is
-    /// written with the next prepare record, so they cost nothing here. With `acknowledge=at-once` each is a message
+    /// **Acknowledgements** don't delay the reply. They are piggybacked on the next vote, and the record of the outcome
+    /// is written with the next prepare record, so they cost nothing here. With `acknowledge=at-once` each is a message
     /// and a sync of its own, as in the papers: 4N messages and 2N + 1 syncs. A commit that is presumed isn't
     /// acknowledged.
     ///
     /// **An abort** because one of N votes no: the reply needs no other vote, so it takes 4 delays. N PREPARE, N votes,
     /// and N − 1 ABORT to those that have prepared are 3N − 1 messages. With `presumed=abort` no message waits for a
-    /// disk, and only the N − 1 prepare records are synced. Otherwise the refusal is forced, and then the coordinator's
-    /// abort record where nothing is presumed, or before both the participants' names where a commit is.
+    /// disk, and only the N − 1 prepare records are synced. Otherwise two records are forced in sequence: the refusal
+    /// and then the coordinator's abort record with `presumed=nothing`, or the list of participants and then the
+    /// refusal with `presumed=commit`.
     ///
-    /// **One participant** decides alone: request, PREPARE, vote, reply; 2 messages; one record, a refusal's too.
+    /// **One participant** decides alone: request, PREPARE, vote, reply; 2 messages; one record, even for a refusal.
     ///
     /// **A last agent** decides once the others are prepared: 2 delays more, and a sync for the coordinator's record of
-    /// it. It is sent one message and sends one, the others three each: 3N − 1. An abort doesn't get as far as the
+    /// it. The agent exchanges two messages and the others three each: 3N − 1. An abort doesn't get as far as the
     /// agent.
     ///
-    /// **A reading transaction** has no second phase and writes nothing: request, READ, values, PREPARE, vote, reply;
+    /// **A read-only transaction** has no second phase and writes nothing: request, READ, values, PREPARE, vote, reply;
     /// 4N messages. One participant is read in one round.
     public func costs(nodes: Int) -> [OperationCost] {
         let all = nodes - 1

@@ -1,11 +1,11 @@
 import ByteCoding
 import ProtocolKit
 
-/// The coordinator: collects votes, decides, and tells the participants.
+/// The coordinator: collects votes, decides, and notifies the participants.
 ///
 /// A participant in doubt may ask about a transaction that the coordinator has forgotten. The presumed answer decides
 /// which records are needed (Mohan, Lindsay & Obermarck 1986, section 3):
-/// - **presumed abort**: only a commit is recorded. An abort is told to participants that may have prepared, and
+/// - **presumed abort**: only a commit is recorded. An abort is sent to participants that may have prepared, and
 ///   forgotten.
 /// - **presumed commit**: the participants are recorded before they are asked. A commit is recorded and forgotten. An
 ///   abort is kept until all have acknowledged it, but needs no record: after a crash, a transaction with a begin
@@ -30,7 +30,7 @@ struct TwoPhaseCoordinator: CoordinatorRole {
         effects.reach("prepare-sent")
     }
 
-    /// The last participant that isn't the payer's: the payer is the one that may have to vote no.
+    /// The last participant other than the payer's, which may have to vote no.
     private func lastAgent(_ place: Int) -> Int? {
         var candidates = table.transactions[place].participants
         if case .transfer(_, let from, _, _, _) = table.transactions[place].operation {
@@ -39,7 +39,7 @@ struct TwoPhaseCoordinator: CoordinatorRole {
         return table.standings.indices.last { candidates.contains($0) }
     }
 
-    /// Leaves the decision to the only participant, or to the last agent.
+    /// Delegates the decision to the only participant, or to the last agent.
     private mutating func delegate(_ place: Int, _ now: UInt64, _ effects: inout Effects<TwoPhaseCommit>) {
         let participants = table.transactions[place].participants
         guard let agent = table.transactions[place].agent ?? table.standings.indices.first(where: participants.contains)
@@ -96,8 +96,8 @@ struct TwoPhaseCoordinator: CoordinatorRole {
         _ vote: Vote, _ id: UInt64, _ participant: Int, _ now: UInt64, _ effects: inout Effects<TwoPhaseCommit>
     ) {
         guard let place = table.numbers[id] else {
-            // The participant has been told, unless this node has restarted since. Then the answer need not wait for
-            // its question.
+            // The participant was already sent the outcome, unless this node has restarted since. In that case, send it
+            // without waiting for an inquiry.
             if vote == .yes, TransactionID(id).incarnation != table.incarnation { inform(id, participant, &effects) }
             return
         }
@@ -137,7 +137,7 @@ struct TwoPhaseCoordinator: CoordinatorRole {
         table.sharding.send(.commit(id: id), to: told, after: forced, &effects)
     }
 
-    /// Tells the participants that may have prepared.
+    /// Sends ABORT to the participants that may have prepared.
     private mutating func abort(
         _ place: Int, _ reason: AbortReason, refuser: NodeSet = [], _ now: UInt64,
         _ effects: inout Effects<TwoPhaseCommit>
@@ -154,7 +154,7 @@ struct TwoPhaseCoordinator: CoordinatorRole {
             place, reason, awaiting: settings.acknowledgesAborts ? told : [], after: ticket, now, &effects)
     }
 
-    /// The answer to a participant in doubt. An undecided transaction isn't answered: the participant asks again.
+    /// Answers a participant in doubt. If the transaction is undecided, nothing is sent and the participant asks again.
     private mutating func inform(_ id: UInt64, _ participant: Int, _ effects: inout Effects<TwoPhaseCommit>) {
         guard let place = table.numbers[id] else {
             // The record that ended the transaction may not be durable yet.
@@ -167,7 +167,8 @@ struct TwoPhaseCoordinator: CoordinatorRole {
 
     // MARK: - Time and recovery
 
-    /// Gives up on votes that are overdue, and sends again what isn't answered. An agent's decision is awaited.
+    /// Aborts transactions whose votes are overdue, and resends unanswered messages. An agent's decision never times
+    /// out.
     mutating func tick(_ now: UInt64, _ effects: inout Effects<TwoPhaseCommit>) {
         for (place, delay) in table.tick(now, &effects) {
             guard delay == .expired, table.transactions[place].state == .voting else {
@@ -182,7 +183,7 @@ struct TwoPhaseCoordinator: CoordinatorRole {
         }
     }
 
-    /// Restores the outcomes that some haven't acknowledged, and the transactions that an agent decides.
+    /// Restores unacknowledged outcomes and delegated transactions.
     mutating func recover(
         _ recovery: Recovery, _ now: UInt64, _ effects: inout Effects<TwoPhaseCommit>
     ) throws(WireError) {

@@ -3,13 +3,11 @@ import ProtocolKit
 
 /// A message between nodes of two-phase commit.
 public enum TwoPhaseMessage: Hashable, Sendable {
-    /// PREPARE with the work to be done. Without deciders the participant decides, and tells the outcome.
+    /// PREPARE with the work to be done. Without deciders the participant decides, and reports the outcome.
     case prepare(Assignment)
-    /// A vote, and the acknowledgements of earlier outcomes that it carries along.
+    /// A vote with piggybacked acknowledgements of earlier outcomes.
     case vote(Ballot)
-    /// COMMIT.
     case commit(id: UInt64)
-    /// ABORT.
     case abort(id: UInt64)
     /// Acknowledgements of outcomes whose records are durable.
     case acknowledge([UInt64])
@@ -22,7 +20,6 @@ public enum TwoPhaseMessage: Hashable, Sendable {
 extension TwoPhaseMessage: CommitMessage {}
 
 extension TwoPhaseMessage: WireCodable {
-    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .prepare(let assignment): writer.write(UInt8(1), assignment)
@@ -37,7 +34,6 @@ extension TwoPhaseMessage: WireCodable {
         }
     }
 
-    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 1: self = .prepare(try reader.readWork())

@@ -1,10 +1,9 @@
 import ProtocolKit
 
-/// The options of two-phase commit.
 struct TwoPhaseOptions: SystemOptions {
     /// The coordinator's answer to a participant in doubt about an unknown transaction.
     enum Presumption: String, CaseIterable {
-        /// The transaction aborted. Aborts are recorded all the same.
+        /// An unknown transaction has aborted, but aborts are still logged.
         case nothing
         case abort
         case commit
@@ -24,11 +23,11 @@ struct TwoPhaseOptions: SystemOptions {
         bank = BankOptions(&options)
         presumption = options.choice(
             "presumed", default: Presumption.abort,
-            "the outcome that a participant is told of a forgotten transaction; decides which records are needed"
+            "the outcome presumed for a forgotten transaction; determines which log records are needed"
         )
         let acknowledgement = options.choice(
             "acknowledge", default: Acknowledgement.withVotes,
-            "when participants write down an outcome and acknowledge it: with their next vote, or at once")
+            "when participants log an outcome and acknowledge it: with their next vote, or at once")
         bank.acknowledgesAtOnce = acknowledgement == .atOnce
         hasLastAgent = options.toggle(
             "last-agent", default: false, "whether the last participant decides, which saves its two votes a message")
@@ -41,7 +40,7 @@ struct TwoPhaseOptions: SystemOptions {
 
     /// Whether an abort is recorded before others are told.
     var recordsAborts: Bool { presumption == .nothing }
-    /// Whether participants acknowledge aborts. They must where a forgotten abort would count as a commit.
+    /// Whether participants acknowledge aborts. They must if a forgotten abort would count as a commit.
     var acknowledgesAborts: Bool { presumption != .abort }
 }
 
@@ -50,12 +49,12 @@ enum TwoPhaseFault: String, PlantedFault {
     case commitOnMissingVote = "commit-on-missing-vote: the coordinator commits when a vote is overdue"
     case forgetPrepare = "forget-prepare: a participant votes yes before its prepare record is durable"
     case wrongPresumption =
-        "wrong-presumption: a participant that asks about an unknown transaction is told the opposite of what is presumed"
-    case releaseBeforeDecision = "release-before-decision: a participant lets its locks go when it votes"
+        "wrong-presumption: the coordinator presumes the wrong outcome for an unknown transaction"
+    case releaseBeforeDecision = "release-before-decision: a participant releases its locks when it votes"
     case replyBeforeForce = "reply-before-force: the client is told before the commit record is durable"
 }
 
-// The rules that planted faults leave out.
+// The rules that planted faults disable.
 extension TwoPhaseOptions {
     var needsAllVotes: Bool { fault != .commitOnMissingVote }
     var forcesPrepares: Bool { fault != .forgetPrepare }

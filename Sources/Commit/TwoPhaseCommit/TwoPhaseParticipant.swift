@@ -36,7 +36,7 @@ struct TwoPhaseParticipant: ParticipantRole {
                 effects.reach("prepared")
             }
         case .refused(let id, let deciders, let reason):
-            // The refusal has to last where this participant decides alone, and where a forgotten transaction counts as
+            // The refusal must be durable if this participant decides alone, or if a forgotten transaction counts as
             // committed: the answer to a late copy of PREPARE must not be a yes.
             let mustLast = deciders.isEmpty || settings.acknowledgesAborts
             send(.no(reason), id, after: mustLast ? shard.renounce(id, &effects) : .none, &effects)
@@ -81,7 +81,7 @@ struct TwoPhaseParticipant: ParticipantRole {
         shard.sharding.send(.inquire(id: id), to: shard.others(in: index), &effects)
     }
 
-    /// Tells another participant the outcome, if this one knows it. If it hasn't voted yet, it ends the transaction.
+    /// Tells another participant the outcome, if this one knows it. If it hasn't voted yet, it aborts the transaction.
     private mutating func inform(
         _ node: NodeID, of id: TransactionID, _ effects: inout Effects<TwoPhaseCommit>
     ) {
@@ -93,11 +93,11 @@ struct TwoPhaseParticipant: ParticipantRole {
         }
     }
 
-    /// Tells a coordinator that has restarted the outcome of a transaction that this participant was to decide.
+    /// Reports the outcome of a delegated transaction to a restarted coordinator.
     private mutating func reportAsAgent(_ id: TransactionID, _ effects: inout Effects<TwoPhaseCommit>) {
         guard shard.numbers[id.rawValue] == nil else { return }
         if shard.outcome(of: id) == true { return send(.committed, id, after: effects.lastTicket, &effects) }
-        // A commit would be remembered until the coordinator has it on disk.
+        // The transaction can't have committed: a commit is remembered until the coordinator has it on disk.
         let ticket = shard.canRenounce(id) ? shard.renounce(id, &effects) : effects.lastTicket
         send(.no(.unavailable), id, after: ticket, &effects)
     }
