@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// Adds the locks that stand on other services to a registry.
+/// Adds the locks that are built on other services to a registry.
 @inlinable
 public func registerLockServices<R: SystemRegistry>(_ registry: inout R) {
     registry.add(RaftLockSystem.self)

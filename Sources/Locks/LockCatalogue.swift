@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// Adds the locks by messages and the lock services to a registry.
+/// Adds the lock server and the message-passing locks to a registry.
 @inlinable
 public func registerLocks<R: SystemRegistry>(_ registry: inout R) {
     registry.add(LockServerSystem.self)

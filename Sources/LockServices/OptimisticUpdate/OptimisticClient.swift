@@ -5,23 +5,20 @@ import ProtocolKit
 import Workload
 
 /// Updates values of a replicated store without a lock: reads, computes, and writes only if nothing has changed
-/// meanwhile (Kung & Robinson 1981). Otherwise it begins again after a random pause.
+/// meanwhile (Kung & Robinson 1981). Otherwise it retries after a random pause.
 ///
-/// The update is to add to a number. The store could do that by itself. Here the client computes the new value, as it
-/// would while it holds a lock.
+/// The update is an increment. The store could do that by itself. Here the client computes the new value, as it would
+/// while it holds a lock.
 public struct OptimisticClient: ProtocolClient, Sendable {
-    /// A server of the store.
     public typealias Node = Raft<KeyValueStore>
-    /// Operations of users.
     public typealias Operation = KeyValueCommand
-    /// Results of operations.
     public typealias Result = KeyValueResponse
 
     private typealias Store = KeyValueClient<Node>
 
     private enum Stage: Sendable {
         case free
-        /// The store's own operation, as it is.
+        /// An operation that is passed to the store unchanged.
         case plain
         case reading
         /// The new value is on its way.
@@ -45,7 +42,7 @@ public struct OptimisticClient: ProtocolClient, Sendable {
     private let pause: RandomPause
     private let timeout: UInt64
     private var random = SeededGenerator(seed: 0)
-    /// The operations under way. Their places are the numbers of the store's operations.
+    /// The operations in progress. Their indices serve as operation IDs for the store's client.
     private var updates: ContiguousArray<Update> = []
     private var free: [Int] = []
 
@@ -57,7 +54,6 @@ public struct OptimisticClient: ProtocolClient, Sendable {
         self.comparesValues = comparesValues
     }
 
-    /// Handles one input.
     public mutating func step(
         _ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>
     ) {
@@ -138,7 +134,7 @@ public struct OptimisticClient: ProtocolClient, Sendable {
         ask(.invoke(OperationID(UInt64(place)), command), now, &effects)
     }
 
-    /// Another client was faster.
+    /// Schedules a retry after a failed compare-and-set.
     private mutating func beginAgain(_ place: Int, _ now: Now, _ effects: inout ClientEffects<Self>) {
         guard now.monotonic < updates[place].deadline else { return end(place, .failed(.timedOut), &effects) }
         updates[place].attempts += 1

@@ -3,7 +3,6 @@ import KeyValue
 import ProtocolKit
 import Verification
 
-/// The options of `optimistic-update`.
 struct OptimisticUpdateOptions: SystemOptions {
     let pause: RandomPause
     let fault: OptimisticUpdateFault?
@@ -23,32 +22,27 @@ enum OptimisticUpdateFault: String, PlantedFault {
 /// `acquire` and `release`. The store is `raft` with its default options.
 ///
 /// An update without contention costs a read and a compare-and-set: for N servers 8 delays, 4(N−1) messages, one sync
-/// delay and N syncs. Each update that gets in between costs the same once more.
+/// delay and N syncs. Each retry after a conflict costs the same again.
 public struct OptimisticUpdateSystem: ClusterSystem {
-    /// A server of the store.
     public typealias Node = Raft<KeyValueStore>
-    /// A client that computes new values itself.
     public typealias Client = OptimisticClient
-    /// The service that clients use. The numbers that they get show whether an update was lost.
+    /// The values that increments return reveal lost updates.
     public typealias ProvidedService = KeyValueService
 
     private let settings: OptimisticUpdateOptions
     private let store: RaftSystem
 
-    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "optimistic-update", family: .locks,
-        summary: "no lock: reads a replicated value, computes, writes if nothing has changed, or begins again",
+        summary: "no lock: reads a replicated value, computes, writes if nothing has changed, or retries",
         source: "Kung & Robinson, On optimistic methods for concurrency control, 1981",
         options: OptimisticUpdateOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
-    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try OptimisticUpdateOptions(options, mutation: mutation, for: Self.descriptor)
         store = try RaftSystem(options: VariantOptions())
     }
 
-    /// A server of the store.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node { store.makeNode(id, members: members) }
 
     /// A client of the store that adds by compare-and-set.
@@ -64,7 +58,6 @@ public struct OptimisticUpdateSystem: ClusterSystem {
 
     /// Reads, and updates of numbers.
     public static var operationKinds: [String] { ["get", "increment"] }
-    /// Updates only.
     public static var defaultMix: String { "increment" }
 
     /// A read's cost; an update's is that of a read and of a compare-and-set.
@@ -79,12 +72,9 @@ public struct OptimisticUpdateSystem: ClusterSystem {
         return [read, update]
     }
 
-    /// The store's.
     public func faultModel(nodes: Int) -> FaultModel { store.faultModel(nodes: nodes) }
 
-    /// The store's.
     public static func replicaState(of node: Node) -> ReplicaState? { RaftSystem.replicaState(of: node) }
 
-    /// The store's.
     public static var invariants: [InvariantCheck<Node>] { RaftSystem.invariants }
 }

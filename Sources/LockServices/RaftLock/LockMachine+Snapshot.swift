@@ -2,10 +2,10 @@ import ByteCoding
 import Locks
 import ProtocolKit
 
-/// Frozen locks on their way to disk or to a peer.
+/// An immutable copy of the locks, to be written to disk or sent to a peer.
 ///
-/// A chunk is a sequence of tagged items: first the state of all locks together, then the sessions, then the claims in
-/// the order of their arrival. Locks without claims aren't known.
+/// A chunk is a sequence of tagged items: first the global state, then the sessions, then the claims in the order of
+/// their arrival. Locks without claims aren't stored.
 public struct LockMachineSnapshot: StateSnapshot {
     fileprivate enum Tag: UInt8 { case common, session, claim }
 
@@ -102,7 +102,7 @@ extension LockMachine {
         leases.insert(claim, end: leaseEnd)
     }
 
-    /// A digest of sessions and claims. It doesn't depend on their places in the tables.
+    /// A digest of sessions and claims. It doesn't depend on their positions in the tables.
     public var digest: UInt64 {
         var digest = table.commonFence
         for session in sessions.all { digest &+= Self.digest(of: (session.id.rawValue, 0, 0, 0)) }

@@ -2,62 +2,56 @@ import ByteCoding
 import Locks
 import ProtocolKit
 
-/// Locks as a replicated state machine: queues in the order of the log, leases and sessions by replicated time, and a
-/// resource behind a fence.
+/// Locks as a replicated state machine, with queues in log order, leases and sessions on replicated time, and a fenced
+/// resource.
 ///
-/// - **Order.** A lock goes to the first of its queue, and a request's place there is its place in the log.
+/// - **Order.** A lock goes to the head of its queue, which is in log order.
 /// - **Tokens.** A grant's fencing token is the log position of its request. It is larger than that of every earlier
 ///   grant of the lock, whichever nodes have led since.
-/// - **Leases** run by replicated time, which stands still while no node leads and never runs faster than the leader's
-///   clock. So a lease lasts at least as long as its holder believes. A new leader grants every lease its full time
-///   again, since no client could renew one meanwhile.
-/// - **Sessions** bind requests that wait. When a session ends, so do its waits. Its holds last until their leases end,
-///   because the client may still be at work.
-/// - **Asking again.** A session numbers its requests. One that is sent again finds the wait or the grant that it has
-///   made.
+/// - **Leases** use replicated time, which stands still while no node leads and never runs faster than the leader's
+///   clock. So a lease lasts at least as long as its holder believes. A new leader restarts every lease, since no
+///   client could renew one meanwhile.
+/// - **Sessions** own the waiting requests. When a session ends, so do its waits. Its holds last until their leases
+///   end, because the client may still be working.
+/// - **Retries.** A session numbers its requests, so a resent request finds its existing wait or grant.
 public struct LockMachine: StateMachine {
-    /// Requests of clients.
     public typealias Request = RaftLockRequest
-    /// Answers and notices to clients.
     public typealias Response = RaftLockResponse
 
     /// Options that must be the same on all replicas. They are a part of the state and of its snapshots.
     struct Rules: Hashable, Sendable {
-        /// Most requests that wait for one lock.
+        /// The maximum number of waiters per lock.
         var queueLimit = UInt32(10_000)
-        /// The planted fault.
         var fault: RaftLockFault?
     }
 
-    /// Most requests that wait or hold, and how many of them a session may have.
+    /// Limits on waiting and granted requests, in total and per session.
     static let claimLimit = 1 << 18
     static let sessionClaimLimit = 4_096
 
     var rules: Rules
-    /// No log position is below 1, and so is no token.
+    /// Tokens are log positions, which start at 1.
     var table = LockTable(commonFence: 1)
-    /// By replicated milliseconds.
+    /// Expiry times are in replicated milliseconds.
     var leases = LeaseHeap()
     var sessions = LockSessions()
     /// The time that the replicas agree on, in milliseconds.
     public internal(set) var replicatedMilliseconds = UInt64(0)
     private var notices: [SessionNotice<RaftLockResponse>] = []
-    /// Grants since the start: only the planted fault `counted-tokens` makes tokens of them.
+    /// The number of grants since start-up. Used only by the planted fault `counted-tokens`.
     private var grants = UInt64(0)
 
-    /// Locks without claims.
     public init() { self.init(rules: Rules()) }
 
     init(rules: Rules) { self.rules = rules }
 
-    /// Yes: leases end.
+    /// True, because leases expire.
     public static var hasDeadlines: Bool { true }
-    /// Yes: grants.
+    /// True, because grants are pushed to sessions.
     public static var givesNotices: Bool { true }
     /// When the first lease or session may end.
     public var nextChange: UInt64 { min(leases.earliestEnd ?? .max, sessions.nextEnd) }
 
-    /// Applies a command.
     public mutating func apply(_ payload: Bytes, at index: LogIndex) -> RaftLockResponse {
         let now = replicatedMilliseconds
         switch RaftLockRequest(payload: payload).command {
@@ -75,7 +69,7 @@ public struct LockMachine: StateMachine {
         }
     }
 
-    /// A session's request, as the table of claims knows it.
+    /// The key of a session's request in the lock table.
     private static func token(_ session: SessionID, _ number: UInt64) -> RequestToken {
         RequestToken(connection: ConnectionID(session.rawValue), sequence: number)
     }
@@ -106,7 +100,7 @@ public struct LockMachine: StateMachine {
         }
     }
 
-    /// Takes a request for a lock. Without a session it can't wait, since the grant couldn't be pushed.
+    /// Handles a request for a lock. Without a session it can't wait, since the grant couldn't be pushed.
     private mutating func acquire(
         _ wish: LockWish, _ token: RequestToken, at index: LogIndex
     ) -> RaftLockResponse {
@@ -144,7 +138,7 @@ public struct LockMachine: StateMachine {
         return LockGrant(token: token, arrival: claim.arrival, waitedMicroseconds: waited * 1_000)
     }
 
-    /// Grants a lock to a claim that doesn't wait.
+    /// Grants a lock to a claim that isn't in the queue.
     private mutating func grant(_ index: Int32) -> LockGrant {
         let claim = table.claims[Int(index)]
         grants += 1
@@ -154,8 +148,8 @@ public struct LockMachine: StateMachine {
         return grant(of: claim, token: token, at: replicatedMilliseconds)
     }
 
-    /// Begins a holder's lease now. It ends a millisecond later than it is long, because replicated time may be behind
-    /// the leader's clock by a part of one.
+    /// Starts a holder's lease. One millisecond is added, because replicated time may lag the leader's clock by a
+    /// fraction of one.
     private mutating func beginLease(_ holder: Int32) {
         let claim = table.claims[Int(holder)]
         let start = rules.fault == .leaseFromRequest ? claim.arrivedAt : replicatedMilliseconds
@@ -163,7 +157,8 @@ public struct LockMachine: StateMachine {
         leases.insert(holder, end: start.saturatingSum(claim.leaseNanoseconds / 1_000_000 + 1))
     }
 
-    /// Grants a free lock to the first of its queue, and to the next ones that share it, and notifies their sessions.
+    /// Grants a free lock to the head of its queue, or to consecutive shared requests at the head, and notifies their
+    /// sessions.
     private mutating func grantNext(_ lock: Int32) {
         while true {
             let place = table.locks[Int(lock)]
@@ -208,12 +203,12 @@ public struct LockMachine: StateMachine {
             table.dequeue(index)
             table.remove(index)
         }
-        // Only now, or a lock would go to another of these claims. Claims that share a lock may have waited for one of
-        // them.
+        // Grant only after all these claims are removed, so that none of them gets a lock. Removing them may have
+        // unblocked shared requests.
         for lock in locks { grantNext(lock) }
     }
 
-    /// Moves replicated time forward: sessions and leases end.
+    /// Advances replicated time, and expires sessions and leases.
     public mutating func advance(toReplicatedMilliseconds time: UInt64) {
         guard time > replicatedMilliseconds else { return }
         replicatedMilliseconds = time
@@ -224,7 +219,7 @@ public struct LockMachine: StateMachine {
         while let end = leases.earliestEnd, end <= time, let holder = leases.earliestClaim { drop(holder) }
     }
 
-    /// Begins all leases anew, and gives all sessions their full time.
+    /// Restarts all leases and session timeouts.
     public mutating func leaderChanged() {
         for index in table.claims.indices where table.claims[index].state == .holding { beginLease(Int32(index)) }
         sessions.touchAll(now: replicatedMilliseconds)

@@ -1,9 +1,9 @@
 import ByteCoding
 import ProtocolKit
 
-/// The sessions of replicated locks. One that has been silent for its time-out, by replicated time, ends.
+/// The sessions of replicated locks. A session expires after being idle for its timeout, in replicated time.
 ///
-/// The search for silent sessions visits all of them. It happens only when one may have ended.
+/// Expiry scans all sessions, so it runs only when one may have expired.
 struct LockSessions: Sendable {
     struct Session: Hashable, Sendable {
         let id: SessionID
@@ -15,7 +15,7 @@ struct LockSessions: Sendable {
         fileprivate var end: UInt64 { lastActive.saturatingSum(UInt64(timeoutMilliseconds)) }
     }
 
-    /// Most sessions at once.
+    /// The maximum number of open sessions.
     static let limit = 65_536
 
     /// In the order of their identifiers, which only grow.
@@ -23,7 +23,7 @@ struct LockSessions: Sendable {
     /// No session ends before this replicated time.
     private(set) var nextEnd = UInt64.max
 
-    /// Opens a session that is named after the log position of its command; false where there are too many.
+    /// Opens a session whose ID is the log position of its command. Returns false if there are too many.
     mutating func open(_ id: SessionID, timeoutMilliseconds: UInt32, now: UInt64) -> Bool {
         guard all.count < Self.limit else { return false }
         add(Session(id: id, timeoutMilliseconds: timeoutMilliseconds, lastActive: now))
@@ -38,14 +38,14 @@ struct LockSessions: Sendable {
     /// Whether a session hasn't ended.
     func contains(_ id: SessionID) -> Bool { place(of: id) != nil }
 
-    /// A session has sent a command; false where it has ended.
+    /// Records a session's activity. Returns false if the session has expired.
     mutating func touch(_ id: SessionID, now: UInt64) -> Bool {
         guard let place = place(of: id) else { return false }
         all[place].lastActive = now
         return true
     }
 
-    /// Gives every session its full time again.
+    /// Restarts the timeout of every session.
     mutating func touchAll(now: UInt64) {
         for place in all.indices { all[place].lastActive = now }
     }
@@ -92,7 +92,7 @@ extension LockSessions {
 }
 
 extension UInt64 {
-    /// The sum, or the largest number where the sum is larger.
+    /// The sum, clamped to `UInt64.max`.
     func saturatingSum(_ other: UInt64) -> UInt64 {
         let (sum, isOver) = addingReportingOverflow(other)
         return isOver ? .max : sum

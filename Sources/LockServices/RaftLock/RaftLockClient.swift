@@ -6,24 +6,21 @@ import ProtocolKit
 ///
 /// - A request for a lock is answered at once, with the grant or with `QUEUED`. In the latter case the grant is pushed.
 /// - A pushed grant is lost if its connection ends, and late if its server is cut off from the others. So the client
-///   asks again after a lost connection and after a change of the leader. While it waits, it renews its session now and
-///   then. The answer, or its absence, shows a change of the leader.
+///   asks again after a lost connection and after a change of the leader. While it waits, it renews its session
+///   periodically. The answer, or its absence, reveals a change of the leader.
 /// - A request that has timed out is cancelled, and so is a late grant of it.
 public struct RaftLockClient: RetryingClient {
-    /// The servers.
     public typealias Node = Raft<LockMachine>
-    /// Operations of users.
     public typealias Operation = LockOperation
-    /// Results of operations.
     public typealias Result = LockResult
 
     /// An operation under way.
     public struct Errand: Sendable {
         fileprivate let request: LockRequest
-        /// The request's number and its session, where it takes a lock.
+        /// The request's number and its session, if it acquires a lock.
         fileprivate var number = UInt64(0)
         fileprivate var session = SessionID.none
-        /// How many sendings of it may have arrived.
+        /// How many copies of the request may have reached a server.
         fileprivate var sendings = 0
         /// Whether the server has answered `QUEUED`.
         fileprivate var isQueued = false
@@ -34,7 +31,7 @@ public struct RaftLockClient: RetryingClient {
     private static let aliveTimer = TimerID(3)
     private static let opening = RequestID(.max - 1)
     private static let keepingAlive = RequestID(.max - 2)
-    /// Most requests that are remembered after a time-out, in case their grants come.
+    /// How many timed-out requests are remembered in case their grants arrive late.
     private static let mostGivenUp = 64
 
     /// The operations under way.
@@ -51,17 +48,16 @@ public struct RaftLockClient: RetryingClient {
     private var keptAliveAt: NodeID?
     private var isAliveTimerSet = false
 
-    /// Its connections speak RESP3.
+    /// True, so connections use RESP3.
     public static var takesNotices: Bool { true }
 
-    /// A client of `members` that asks `preferred` first, gives an operation `timeoutNanoseconds`, and whose session
-    /// ends when it has been silent for a time.
+    /// Creates a client of `members` that asks `preferred` first. Its session expires after `sessionMilliseconds` of
+    /// inactivity.
     init(members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, sessionMilliseconds: UInt32) {
         requests = RequestTable(members: members, preferred: preferred, timeoutNanoseconds: timeoutNanoseconds)
         self.sessionMilliseconds = sessionMilliseconds
     }
 
-    /// Handles one input.
     public mutating func step(_ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>) {
         switch input {
         case .notice(.granted(let grant, let number), _): granted(grant, number, &effects)
@@ -75,13 +71,12 @@ public struct RaftLockClient: RetryingClient {
 
     // MARK: Operations
 
-    /// The request of an operation.
     public func content(for operation: LockOperation) -> Errand { Errand(request: LockRequest(operation)) }
 
-    /// Every request: the servers know one that they have had.
+    /// Always true, because the servers recognise duplicates.
     public func isRepeatable(_ content: Errand) -> Bool { true }
 
-    /// Sends a request to the server that seems to lead. One for a lock needs a session.
+    /// Sends a request to the presumed leader. An acquisition first needs a session.
     public mutating func send(_ slot: Int, _ now: Now, _ effects: inout ClientEffects<Self>) {
         if requests[slot].takesLock {
             guard session != .none else { return open(now, &effects) }
@@ -105,7 +100,7 @@ public struct RaftLockClient: RetryingClient {
         effects.request(.content(RaftLockRequest(command)), id: id, to: server ?? requests.server)
     }
 
-    /// Ends the operation, lets it wait for its grant, or has its request sent again.
+    /// Completes the operation, leaves it waiting for its grant, or schedules a resend.
     public mutating func receive(
         _ response: RaftLockResponse, to slot: Int, from server: NodeID, _ now: Now,
         _ effects: inout ClientEffects<Self>
@@ -135,7 +130,7 @@ public struct RaftLockClient: RetryingClient {
     private static func completion(of errand: Errand, _ number: Int64) -> Completion<LockResult> {
         switch errand.request {
         case .release where number == 0 && errand.sendings > 1:
-            // An earlier sending may have released it.
+            // An earlier copy of the request may have released the lock.
             .indeterminate(.disconnected)
         case .release: .answered(.released(number > 0))
         case .renew: .answered(.renewed(number > 0))
@@ -160,7 +155,7 @@ public struct RaftLockClient: RetryingClient {
         }
     }
 
-    /// Ends the operation, and the wait for a lock that may have begun.
+    /// Fails the operation, and cancels any wait that it may have started.
     public mutating func giveUp(
         _ slot: Int, _ error: OperationError, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {
@@ -188,8 +183,8 @@ public struct RaftLockClient: RetryingClient {
 
     // MARK: Servers
 
-    /// Leaves a server, unless a request has only waited there for a lock. The session's renewals show whether that
-    /// server still serves.
+    /// Switches to another server, unless the error is a timeout while requests are queued there. In that case session
+    /// renewals show whether the server is alive.
     public mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now) {
         let hasWaits = awaited.contains { requests[$0.slot].isQueued && requests.server(asked: $0.slot) == server }
         guard error != .timedOut || !hasWaits else { return }
@@ -198,7 +193,7 @@ public struct RaftLockClient: RetryingClient {
         if keptAliveAt == server { keptAliveAt = nil }
     }
 
-    /// Sends requests again that wait at a server that the client has left.
+    /// Resends the requests that are waiting at a server that the client no longer uses.
     private mutating func askElsewhere(_ now: Now, _ effects: inout ClientEffects<Self>) {
         for (_, slot) in awaited {
             guard let server = requests.server(asked: slot), server != requests.server else { continue }
@@ -208,8 +203,8 @@ public struct RaftLockClient: RetryingClient {
 
     // MARK: The session
 
-    /// Asks for a session. A server that hasn't answered after a tenth of an operation's time may be paused or cut off,
-    /// so the next one is asked.
+    /// Asks for a session. A server that hasn't answered after a tenth of an operation's timeout may be paused or cut
+    /// off, so the next one is asked.
     private mutating func open(_ now: Now, _ effects: inout ClientEffects<Self>) {
         requests.setRetry(now, &effects)
         if let openingAt {

@@ -15,21 +15,20 @@ import RESP
 /// was given up, else 0 | | `LOCK`, `RLOCK`, `TRYLOCK` without a session | the array, or null where the lock isn't free
 /// | | `RENEW`, `UNLOCK`, `FENCEDSET` | as a lock server answers (``LockRequest``) |
 enum RaftLockCommand: Hashable, Sendable {
-    /// Opens a session, which ends once it has been silent for a time.
+    /// Opens a session that expires after a period of inactivity.
     case open(timeoutMilliseconds: UInt32)
     /// Keeps a session alive.
     case keepAlive(SessionID)
-    /// A lock server's request, perhaps a session's.
+    /// A lock request, with or without a session.
     case lock(LockRequest, session: SessionID, number: UInt64)
     /// Ends the wait or the hold of a session's request.
     case withdraw(session: SessionID, number: UInt64)
 }
 
 extension RaftLockCommand {
-    /// Shortest and longest time after which a silent session ends, in milliseconds.
+    /// The allowed range of session timeouts, in milliseconds.
     static let timeouts: ClosedRange<UInt32> = 100...3_600_000
 
-    /// Reads a command.
     init(_ command: RESPCommand) throws(CommandError) {
         if command.matches("SESSION") {
             guard command.count > 3 else { throw .wrongArguments(usage: "SESSION session request command ...") }
@@ -70,7 +69,6 @@ extension RaftLockCommand {
         return UInt64(number)
     }
 
-    /// Appends the command.
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .open(let timeout):
@@ -110,18 +108,15 @@ extension LockRequest {
     }
 }
 
-/// A command to replicated locks in the binary form in which log and wire carry it: coded once, where it enters the
-/// cluster.
+/// A lock command in the binary format of the log and the wire. It is encoded once, when it enters the cluster.
 public struct RaftLockRequest: Hashable, Sendable {
-    /// The binary form.
     public let payload: Bytes
 
-    /// Takes the binary form over, unchecked.
+    /// Wraps an encoded command without validating it.
     public init(payload: Bytes) { self.payload = payload }
 }
 
 extension RaftLockRequest: ReplicatedRequest, RequestEnvelope {
-    /// The request itself.
     public typealias Content = RaftLockRequest
 
     /// Everything goes through the log.
@@ -135,10 +130,8 @@ extension RaftLockRequest: ReplicatedRequest, RequestEnvelope {
         }
     }
 
-    /// Reads a command.
     public init(_ command: RESPCommand) throws(CommandError) { self.init(try RaftLockCommand(command)) }
 
-    /// Appends the command.
     public func encode(into writer: inout ByteWriter) { command?.encode(into: &writer) }
 }
 
@@ -151,7 +144,7 @@ private enum Tag: UInt8 {
 }
 
 extension RaftLockRequest {
-    /// Codes a command in one allocation.
+    /// Encodes a command in one allocation.
     init(_ command: RaftLockCommand) {
         var writer = PayloadWriter()
         switch command {
@@ -165,7 +158,7 @@ extension RaftLockRequest {
         payload = Bytes(writer.bytes)
     }
 
-    /// The command; nil where the binary form is malformed.
+    /// The command; nil if the binary form is malformed.
     var command: RaftLockCommand? {
         payload.withUnsafeBytes { region in
             var reader = ByteReader(region)
@@ -224,7 +217,6 @@ private struct PayloadWriter {
 }
 
 extension RaftLockCommand {
-    /// Reads the binary form.
     init(from reader: inout ByteReader) throws(WireError) {
         let number = try reader.read(UInt8.self)
         guard let tag = Tag(rawValue: number) else { throw .unknownTag(what: "command", value: UInt64(number)) }

@@ -11,7 +11,7 @@ public enum RaftLockResponse: Hashable, Sendable {
     case queued
     /// The lock isn't free, and the request doesn't wait.
     case withdrawn
-    /// 1 or 0 for done or not, a session's number, or the number of the resource's decision, negative for a refusal.
+    /// 1 or 0 for success or failure, a session ID, or a fenced write's sequence number, negated if it was refused.
     case number(Int64)
     /// The request wasn't served.
     case refused(Refusal)
@@ -20,10 +20,8 @@ public enum RaftLockResponse: Hashable, Sendable {
 extension RaftLockResponse: ClientResponse {
     private static let queuedWord: Bytes = "QUEUED"
 
-    /// The answer that isn't one.
     public static func refusal(_ refusal: Refusal) -> Self { .refused(refusal) }
 
-    /// The refusal, if it is one.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }
@@ -45,7 +43,6 @@ extension RaftLockResponse: ClientResponse {
         }
     }
 
-    /// Appends the value.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .granted(let grant, let request):

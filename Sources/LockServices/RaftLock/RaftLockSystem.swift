@@ -5,7 +5,6 @@ import Replication
 import Verification
 import Workload
 
-/// The options of replicated locks.
 struct RaftLockOptions: SystemOptions {
     let raft: RaftOptions
     let rules: LockMachine.Rules
@@ -16,11 +15,11 @@ struct RaftLockOptions: SystemOptions {
         sessionMilliseconds = UInt32(
             options.integer(
                 "session-ms", 100...3_600_000, default: 5_000,
-                "a client that is silent for so many milliseconds loses its places in queues; it keeps its leases"))
+                "milliseconds of silence after which a client is removed from all queues; it keeps its leases"))
         let replica = ReplicaOptions(&options)
         let election = options.milliseconds(
             "election-ms", 10...60_000, default: 300,
-            "shortest election timeout in milliseconds; leases that end are noticed six times as often")
+            "shortest election timeout in milliseconds; lease expiry is checked six times per timeout")
         raft = RaftOptions(replica: replica, electionTimeout: election)
         rules = LockMachine.Rules(queueLimit: UInt32(queue), fault: options.plantedFault())
     }
@@ -28,43 +27,36 @@ struct RaftLockOptions: SystemOptions {
 
 /// Planted faults of the replicated locks, for tests of the checkers.
 enum RaftLockFault: String, PlantedFault {
-    case countedTokens = "counted-tokens: a token is a position in the log, not a count that a restart begins anew"
+    case countedTokens = "counted-tokens: a token is a position in the log, not a counter that a restart resets"
     case leaseFromRequest = "lease-from-request: a lease runs from the grant, not from the request's arrival"
     case anyoneReleases = "anyone-releases: only its owner releases a lock, and only under the grant's token"
     case waitsOutliveSessions = "waits-outlive-sessions: requests leave their queues when their session ends"
-    case lastFirst = "last-first: the first to come is served first"
+    case lastFirst = "last-first: the oldest request is served first"
     case noFence = "no-fence: the resource refuses stale tokens"
 }
 
-/// Locks on Raft: they outlast the failure of a minority of the servers.
+/// Locks replicated with Raft, which tolerate the failure of a minority of the servers.
 public struct RaftLockSystem: ClusterSystem {
-    /// A server.
     public typealias Node = Raft<LockMachine>
-    /// A client with a session.
     public typealias Client = RaftLockClient
-    /// The service that clients use.
     public typealias ProvidedService = LockService
 
     let options: RaftLockOptions
 
-    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "raft-lock", family: .locks,
         summary: "replicated locks: sessions, leases, first-in-first-out queues and fencing tokens on Raft's log",
         source: "Burrows, The Chubby lock service, OSDI 2006; Ongaro's thesis 2014, chapters 3 and 6",
         options: RaftLockOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
-    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         self.options = try RaftLockOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// A server before its start.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         Raft(id: id, members: members, options: options.raft, machine: LockMachine(rules: options.rules))
     }
 
-    /// A client before its start.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> Client {
@@ -73,10 +65,11 @@ public struct RaftLockSystem: ClusterSystem {
             sessionMilliseconds: options.sessionMilliseconds)
     }
 
-    /// A hold lasts as long as its lease, and its token fences off what comes later.
+    /// A hold lasts as long as its lease, and its token fences off late writes.
     public var promise: LockPromise { LockPromise(exclusion: .withinLeases, order: .arrival, isFenced: true) }
 
-    /// A minority of the servers may fail. Leases need clocks that run alike, and make clients a part of the algorithm.
+    /// A minority of the servers may fail. Leases need clocks that run at about the same rate, and make clients a part
+    /// of the algorithm.
     public func faultModel(nodes: Int) -> FaultModel {
         FaultModel(tolerated: (nodes - 1) / 2, clocks: .steady, replacesNodes: true, includesClients: true)
     }
@@ -93,10 +86,10 @@ public struct RaftLockSystem: ClusterSystem {
         }
     }
 
-    /// How far a server has applied; nil for one that has no part in the cluster, as far as it knows.
+    /// The server's applied state; nil if it doesn't consider itself a member.
     public static func replicaState(of node: Node) -> ReplicaState? { node.replicaState }
 
-    /// Snapshots after every few entries, sessions that end soon.
+    /// Frequent snapshots and short session timeouts.
     public static func rareOptions(seed: UInt64) -> VariantOptions {
         var random = SeededGenerator(seed: seed)
         var options: [(name: String, value: String)] = []
@@ -114,7 +107,7 @@ struct WaitsHaveSessions: Invariant {
     typealias Node = Raft<LockMachine>
 
     let name = "waits have sessions"
-    /// How far each node had applied when it was looked at.
+    /// Each node's applied index at its last check.
     private var looked: [LogIndex] = []
 
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {

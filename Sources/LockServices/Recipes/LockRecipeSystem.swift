@@ -2,13 +2,11 @@ import Locks
 import ProtocolKit
 import Replication
 
-/// Locks that clients make of a replicated store, as a system.
+/// A system in which clients build locks on a replicated store.
 public protocol LockRecipeSystem: ClusterSystem
 where Node == Recipe.Node, Client == RecipeClient<Recipe>, ProvidedService == LockService {
-    /// The clients' recipe.
     associatedtype Recipe: LockRecipe
 
-    /// The chosen options.
     var options: RecipeOptions { get }
 }
 
@@ -18,7 +16,6 @@ public struct RecipeOptions: SystemOptions {
     let electionTimeout: UInt64
     let fault: RecipeFault?
 
-    /// Declares the options, and takes the user's choice.
     public init(_ options: inout OptionReader) {
         replica = ReplicaOptions(&options)
         electionTimeout = options.milliseconds(
@@ -28,7 +25,6 @@ public struct RecipeOptions: SystemOptions {
 }
 
 extension LockRecipeSystem {
-    /// A client before its start.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> RecipeClient<Recipe> {
@@ -40,10 +36,9 @@ extension LockRecipeSystem {
     /// the store created the clients' nodes or keys, which is also that of the tokens.
     public var promise: LockPromise { LockPromise(exclusion: .withinLeases, order: .arrival, isFenced: true) }
 
-    /// The operations that the recipe has.
     public static var operationKinds: [String] { ["acquire", "release", "fenced-write"] }
 
-    /// No: the clients make the locks.
+    /// False, because the locks are implemented by the clients.
     public static var takesServiceCommands: Bool { false }
 
     /// A minority may fail. Sessions need clocks that run at about the same rate, and clients that keep them alive.

@@ -1,16 +1,16 @@
 import ProtocolKit
 
-/// Rules of the recipes, and of the store under them, that can be left out, for tests of the checkers.
+/// Planted faults for tests of the checkers. Each disables a rule of the recipes or of their store.
 enum RecipeFault: String, PlantedFault {
     // The client.
     case noSecondLook =
-        "no-second-look: a client that is told of its predecessor's end looks again whether it is the first"
+        "no-second-look: a client rechecks that it is first after its predecessor is deleted"
     case lateWatch = "late-watch: a client that finds its predecessor gone when it sets the watch looks again"
-    case keepWithdrawn = "keep-withdrawn: an acquisition that is given up takes its node back"
+    case keepWithdrawn = "keep-withdrawn: an abandoned acquisition deletes its node"
     case forgetLostReply =
         "forget-lost-reply: a client whose creation wasn't answered looks for the node before it creates another"
     // The store.
-    case loseWatches = "lose-watches: a session that watches a node is told of its end"
+    case loseWatches = "lose-watches: a session that watches a node is notified of its deletion"
     case endKeysWithConnection = "end-keys-early: a node lives as long as its session, whichever connection that uses"
     case noFence = "no-fence: the resource refuses stale tokens"
 }

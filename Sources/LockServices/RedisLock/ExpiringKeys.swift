@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-/// A key's value, and when the wall clock ends it.
+/// A key's value and its wall-clock expiry.
 struct ExpiringValue: Hashable, Sendable {
     var value: Bytes
     /// Nanoseconds since 1970.
@@ -10,9 +10,9 @@ struct ExpiringValue: Hashable, Sendable {
 
 /// The keys of a server. Each lasts until the server's wall clock has reached its expiry, as in Redis.
 ///
-/// An expired key is removed when it is asked for. All of them are removed whenever the number of keys has doubled.
+/// An expired key is removed when it is accessed. All expired keys are removed whenever the number of keys has doubled.
 struct ExpiringKeys: Sendable {
-    /// Most keys that are kept.
+    /// The maximum number of keys.
     static let limit = 1 << 20
     private static let firstSweep = 1 << 10
     /// The pause between two searches of a full table for expired keys.
@@ -25,7 +25,7 @@ struct ExpiringKeys: Sendable {
     /// Number of keys, expired ones that weren't removed yet included.
     var count: Int { entries.count }
 
-    /// A key's value and expiry; nil where there is no such key, or it has expired.
+    /// A key's value and expiry; nil if there is no such key, or it has expired.
     mutating func value(of key: Bytes, at wall: UInt64) -> ExpiringValue? {
         guard let entry = entries[key] else { return nil }
         guard entry.expiry <= wall else { return entry }
@@ -33,10 +33,8 @@ struct ExpiringKeys: Sendable {
         return nil
     }
 
-    /// Writes a key.
     mutating func set(_ key: Bytes, _ entry: ExpiringValue) { entries[key] = entry }
 
-    /// Removes a key.
     mutating func remove(_ key: Bytes) { entries[key] = nil }
 
     /// Whether one more key may be written.

@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-/// The changes of a server's keys on its disk.
+/// The on-disk log of changes to a server's keys.
 ///
 /// A record has the whole state of its key, so it is useless once the key has expired. Records are discarded in blocks,
 /// oldest first. So the log is as long as the records written within the longest lease.
@@ -16,7 +16,7 @@ struct KeyJournal: Sendable {
         var expiry = UInt64(0)
     }
 
-    /// Records of a block.
+    /// The number of records per block.
     static let blockCount = 1 << 10
 
     private var blocks: [Block] = []
@@ -24,7 +24,7 @@ struct KeyJournal: Sendable {
 
     /// Restores the keys that haven't expired.
     ///
-    /// - Throws: `WireError` for a record that no server has written.
+    /// - Throws: `WireError` for a malformed record.
     mutating func recover(_ log: [LogRecord], into keys: inout ExpiringKeys, at wall: UInt64) throws(WireError) {
         for record in log {
             last = record.index
@@ -67,7 +67,7 @@ struct KeyJournal: Sendable {
         last = last.next
         note(expiry: expiry)
         let ticket = effects.append(LogRecord(index: last, tag: expiry, kind: kind.rawValue, payload: payload))
-        // The last block stays: its end says where the log goes on after a restart.
+        // Keep the last block, which determines the next log index after a restart.
         while blocks.count > 1, blocks[0].expiry <= wall { effects.discardPrefix(through: blocks.removeFirst().end) }
         return ticket
     }

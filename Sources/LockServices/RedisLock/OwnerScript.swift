@@ -1,5 +1,5 @@
-/// A script that changes a key only while it holds the owner's value, so that a client can't end the lock of another
-/// one.
+/// A script that changes a key only while it holds the owner's value, so that a client can't release another client's
+/// lock.
 ///
 /// The first is published in "Distributed Locks with Redis". The second is its counterpart for extension.
 enum OwnerScript: CaseIterable {

@@ -6,21 +6,21 @@ import RESP
 ///
 /// | command | answer |
 /// |---|---|
-/// | `SET key value NX PX ms` | `OK`, or null where the key exists |
+/// | `SET key value NX PX ms` | `OK`, or null if the key exists |
 /// | `GET key` | the value, or null |
-/// | `DEL key` | 1, or 0 where there was no such key |
-/// | `PEXPIRE key ms` | 1, or 0 where there is no such key |
-/// | `PTTL key` | milliseconds until the key expires, or -2 where there is none |
+/// | `DEL key` | 1, or 0 if there was no such key |
+/// | `PEXPIRE key ms` | 1, or 0 if there is no such key |
+/// | `PTTL key` | milliseconds until the key expires, or -2 if there is none |
 /// | `EVAL script 1 key value` | deletes the key if it holds the value: 1 or 0 |
 /// | `EVAL script 1 key value ms` | sets the key's expiry if it holds the value: 1 or 0 |
 public enum RedisLockRequest: Hashable, Sendable {
-    /// Writes a key that doesn't exist, for a time.
+    /// Sets a key with a time to live, unless it exists.
     case set(key: Bytes, value: Bytes, milliseconds: Int64)
     /// Reads a key.
     case get(key: Bytes)
-    /// Deletes a key with any value.
+    /// Deletes a key regardless of its value.
     case delete(key: Bytes)
-    /// Sets the expiry of a key with any value.
+    /// Sets the expiry of a key regardless of its value.
     case expire(key: Bytes, milliseconds: Int64)
     /// Asks when a key expires.
     case remaining(key: Bytes)
@@ -28,7 +28,7 @@ public enum RedisLockRequest: Hashable, Sendable {
     case release(key: Bytes, value: Bytes)
     /// Sets the expiry of a key that holds this value.
     case extend(key: Bytes, value: Bytes, milliseconds: Int64)
-    /// Runs a script that was loaded before. There is none, so clients then send its text.
+    /// `EVALSHA`, which always fails because no scripts are cached. Clients then fall back to `EVAL`.
     case loadedScript
 
     /// Longest key in bytes.
@@ -38,7 +38,6 @@ public enum RedisLockRequest: Hashable, Sendable {
 }
 
 extension RedisLockRequest: ClientRequest {
-    /// Reads one of the commands.
     public init(_ command: RESPCommand) throws(CommandError) {
         if command.matches("SET") {
             self = try Self.readSet(command)
@@ -87,7 +86,7 @@ extension RedisLockRequest: ClientRequest {
             : .extend(key: key, value: value, milliseconds: try milliseconds(command, 5))
     }
 
-    /// The key of a command with so many words.
+    /// The key of a command that must have `count` words.
     private static func key(
         _ command: RESPCommand, of count: Int, usage: StaticString
     ) throws(CommandError) -> Bytes {
@@ -107,7 +106,6 @@ extension RedisLockRequest: ClientRequest {
         return number
     }
 
-    /// Appends the command.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .set(let key, let value, let milliseconds):

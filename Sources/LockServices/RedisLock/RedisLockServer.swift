@@ -14,22 +14,19 @@ import ProtocolKit
 public struct RedisLockServer: ProtocolNode, Sendable {
     /// It has no peers.
     public typealias Message = NoPeerMessage
-    /// Requests of clients.
     public typealias Request = RedisLockRequest
-    /// Answers to clients.
     public typealias Response = RedisLockResponse
 
     private let settings: RedisLockServerOptions
     private var keys = ExpiringKeys()
     private var journal = KeyJournal()
-    /// Until when nothing is served, on the monotonic clock.
+    /// The monotonic time until which all requests are refused.
     private var silentUntil = UInt64(0)
 
     init(settings: RedisLockServerOptions) {
         self.settings = settings
     }
 
-    /// Handles one input.
     public mutating func step(
         _ input: Input<RedisLockServer>, at now: Now, effects: inout Effects<RedisLockServer>
     ) {
@@ -53,7 +50,7 @@ public struct RedisLockServer: ProtocolNode, Sendable {
         guard settings.restart != .forget, hasForgotten, settings.restart == .delay || recovery.log.isEmpty else {
             return
         }
-        // A hundredth more, since clocks run apart.
+        // Add 1 % for clock drift.
         silentUntil = now.monotonic + settings.longestLease + settings.longestLease / 100
     }
 
@@ -97,7 +94,7 @@ public struct RedisLockServer: ProtocolNode, Sendable {
         write(key, ExpiringValue(value: value, expiry: now.wall + lease), .done, token, now, &effects)
     }
 
-    /// The nanoseconds of a time to live. One that is too long is refused.
+    /// Converts a time to live to nanoseconds, or refuses the request if it is too long.
     private func lease(
         _ milliseconds: Int64, _ token: RequestToken, _ effects: inout Effects<RedisLockServer>
     ) -> UInt64? {
@@ -118,9 +115,9 @@ public struct RedisLockServer: ProtocolNode, Sendable {
         effects.reply(answer, to: token, after: ticket)
     }
 
-    /// Deletes a key, if it holds the value where one is given.
+    /// Deletes a key. If a value is given, the key must hold it.
     ///
-    /// The answer doesn't wait for the disk: a deletion that a crash undoes is done once more by the key's expiry.
+    /// The answer doesn't wait for the disk: if a crash undoes the deletion, the key still expires.
     private mutating func remove(
         _ key: Bytes, ifHolding value: Bytes?, _ token: RequestToken, _ now: Now,
         _ effects: inout Effects<RedisLockServer>
@@ -133,7 +130,8 @@ public struct RedisLockServer: ProtocolNode, Sendable {
         effects.reply(.number(1), to: token)
     }
 
-    /// Sets a key's expiry, if it holds the value where one is given. One that isn't in the future deletes the key.
+    /// Sets a key's expiry. If a value is given, the key must hold it. An expiry that isn't in the future deletes the
+    /// key.
     private mutating func expire(
         _ key: Bytes, _ value: Bytes?, _ milliseconds: Int64, _ token: RequestToken, _ now: Now,
         _ effects: inout Effects<RedisLockServer>

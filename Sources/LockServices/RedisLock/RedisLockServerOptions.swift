@@ -2,7 +2,7 @@ import ProtocolKit
 
 /// The behaviour of a server after a restart.
 enum RestartRule: String, CaseIterable, Sendable {
-    /// It has forgotten all keys, and waits until all that it may have granted have expired: the specification's
+    /// It has forgotten all keys, and waits until all locks that it may have granted have expired: the specification's
     /// delayed restart.
     case delay
     /// It reads its keys from a log that is synced before a key is granted.
@@ -20,7 +20,7 @@ struct RedisLockServerOptions: Sendable {
     init(_ options: inout OptionReader) {
         restart = options.choice(
             "restart", default: RestartRule.delay,
-            "what a server does when it starts again: wait until former leases have ended, read a synced log, or forget"
+            "how a server restarts: wait until earlier leases have expired, replay a synced log, or forget its keys"
         )
         longestLease = options.milliseconds(
             "longest-lease", 1...3_600_000, default: 30_000, "longest lease in ms, which a delayed restart waits for")

@@ -1,6 +1,7 @@
 import ProtocolKit
 
-/// The simple lock on one Redis server: write a key that doesn't exist, delete it while it holds the own value.
+/// The simple lock on one Redis server: write a key that doesn't exist, delete it only if it still holds the client's
+/// value.
 ///
 /// Costs of one operation without contention: `acquire` and `release` take 2 delays each. With `restart=log` there is
 /// one sync for each, for which only `acquire` waits.
@@ -10,17 +11,14 @@ public struct RedisLockSystem: RedisLocks {
         init(_ options: inout OptionReader) { settings = RedisLocksSettings(&options, isAlone: true) }
     }
 
-    /// The chosen options.
     public let settings: RedisLocksSettings
 
-    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "redis-lock", family: .locks,
         summary: "locks on one Redis server: SET NX PX, a delete that checks the owner, random pauses",
         source: "Distributed Locks with Redis, redis.io: correct implementation with a single instance",
         options: Options.self, defaultNodes: 1, nodeRange: 1...1)
 
-    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).settings
     }

@@ -5,7 +5,6 @@ import Workload
 /// Locks on Redis servers, as a system.
 public protocol RedisLocks: ClusterSystem
 where Node == RedisLockServer, Client == RedlockClient, ProvidedService == LockService {
-    /// The chosen options of servers and clients.
     var settings: RedisLocksSettings { get }
 }
 
@@ -28,10 +27,10 @@ extension RedisLocks {
     public static var defaultMix: String { "acquire=1,release=1" }
     /// Real Redis servers can take the nodes' place.
     public static var runsOnRedis: Bool { true }
-    /// No: the clients make the locks of keys.
+    /// False, because the clients implement the locks with ordinary keys.
     public static var takesServiceCommands: Bool { false }
 
-    /// A hold lasts as long as its lease. No order is promised, and no token tells a late write from one in time.
+    /// A hold lasts as long as its lease. No order is promised, and there are no fencing tokens.
     public var promise: LockPromise { LockPromise(exclusion: .withinLeases, order: .any, isFenced: false) }
 
     /// A server. It knows nothing of the others.
@@ -39,7 +38,7 @@ extension RedisLocks {
         RedisLockServer(settings: settings.server)
     }
 
-    /// A client whose keys have short names.
+    /// A client without a key prefix.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> Client {
@@ -56,8 +55,9 @@ extension RedisLocks {
             servers: members, rules: settings.rules, timeoutNanoseconds: timeoutNanoseconds, keyPrefix: keyPrefix ?? "")
     }
 
-    /// A minority may be down. A server may only start again if it remembers its keys or waits until they have expired;
-    /// one that waits needs no disk. Clients count their leases, so they may be late but not have wrong clocks.
+    /// A minority may be down. A server may restart only if it remembers its keys or waits until they have expired; one
+    /// that waits needs no disk. Clients time their own leases, so they may be paused, but their clocks must run at the
+    /// right rate.
     public func faultModel(nodes: Int) -> FaultModel {
         let isSafe = settings.server.isSafeAfterRestart
         return FaultModel(

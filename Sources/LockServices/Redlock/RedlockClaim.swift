@@ -30,31 +30,31 @@ struct RedlockClaim: Sendable {
     var lease: UInt64
     /// When the user asked for the lock.
     var invoked: UInt64
-    /// When the operation's time is up.
+    /// When the operation times out.
     var deadline: UInt64
-    /// The key's value. Each attempt has another one, so late requests of earlier attempts have no effect.
+    /// The key's value. Each attempt uses a new one, so late requests of earlier attempts have no effect.
     var value = Bytes()
-    /// The number of the last question to all servers. Answers to earlier ones are ignored.
+    /// The number of the latest round of requests to all servers. Answers to earlier rounds are ignored.
     var round: UInt32 = 0
-    /// When that question was sent.
+    /// When that round began.
     var began: UInt64 = 0
-    /// When the claim needs attention without an answer.
+    /// The claim's next timer deadline.
     var due = UInt64.max
     var attempts = 0
     var extensionsLeft = 0
-    /// Until when the lock is surely held.
+    /// Until when the lock is guaranteed to be held.
     var validUntil: UInt64 = 0
 
-    /// The servers that have answered, that have agreed, that can't answer any more, and that have refused for good.
+    /// The servers that have answered, that have agreed, that can't answer any more, and that have refused permanently.
     var heard = NodeSet()
     var agreed = NodeSet()
     var lost = NodeSet()
     var refused = NodeSet()
 
-    /// Whether servers are asked.
+    /// Whether a round of requests is outstanding.
     var isAsking: Bool { stage == .acquiring || stage == .extending || stage == .releasing }
 
-    /// Begins a question to all servers.
+    /// Begins a round of requests to all servers.
     mutating func ask(_ next: Stage, at now: UInt64, until due: UInt64) {
         stage = next
         round &+= 1

@@ -4,7 +4,7 @@ import ProtocolKit
 import Workload
 
 /// The algorithm of "Distributed Locks with Redis": a client holds a lock while a majority of independent servers keep
-/// its value under the lock's name. With one server it is the simple lock of the same text.
+/// its value under the lock's name. With one server it is the simple lock from the same article.
 ///
 ///     client                        each server
 ///       ├─ SET key value NX PX lease ──▶│ all at once; a silent server is given up soon
@@ -13,22 +13,19 @@ import Workload
 ///       │   otherwise: delete the key everywhere, pause for a random time, begin again with another value
 ///       ├─ EVAL "delete my value" ─────▶│ to all servers, whatever they had answered
 ///
-/// - **Validity.** The lease counts from the moment before the first server was asked, on a clock that never jumps. The
-///   time that clocks may run apart is taken off.
-/// - **Extension.** A hold that goes on while a third of its lease is left is extended on all servers, as often as the
-///   options allow. It counts if a majority agrees in time.
+/// - **Validity.** The lease counts from the moment before the first server was asked, on a monotonic clock. An
+///   allowance for clock drift is subtracted.
+/// - **Extension.** A lock that is still held when a third of its lease is left is extended on all servers, as often as
+///   the options allow. It counts if a majority agrees in time.
 /// - **Order and tokens.** There are none: the client that asks at the right moment is next, and a resource can't tell
 ///   that a write comes too late.
 public struct RedlockClient: ProtocolClient, Sendable {
-    /// The servers.
     public typealias Node = RedisLockServer
-    /// Operations of users.
     public typealias Operation = LockOperation
-    /// Results of operations.
     public typealias Result = LockResult
 
     private static let timer = TimerID(1)
-    /// Most answers that a server may owe before it is left out.
+    /// The number of outstanding requests at which a server is skipped.
     private static let mostOwed = 1 << 14
 
     private let servers: [NodeID]
@@ -40,14 +37,14 @@ public struct RedlockClient: ProtocolClient, Sendable {
     private var freeClaims: [Int] = []
     /// The claims of the locks that are held.
     private var held: [LockHolder: Int] = [:]
-    /// How many answers each server owes.
+    /// The number of outstanding requests per server.
     private var owed: [Int]
-    /// When the timer comes due; `.max` while it isn't set.
+    /// When the timer fires; `.max` while it isn't set.
     private var timerDue = UInt64.max
 
     /// A client of independent servers.
     ///
-    /// - Parameter keyPrefix: the beginning of its keys' names.
+    /// - Parameter keyPrefix: the prefix of all keys.
     init(servers: [NodeID], rules: RedlockRules, timeoutNanoseconds: UInt64, keyPrefix: String) {
         self.servers = servers
         self.rules = rules
@@ -58,12 +55,11 @@ public struct RedlockClient: ProtocolClient, Sendable {
 
     private var quorum: Int { rules.quorum(of: servers.count) }
 
-    /// Handles one input.
     public mutating func step(
         _ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>
     ) {
         switch input {
-        // Two programs that were given the same seed don't draw the same values.
+        // Mix in the time, so that two processes with the same seed draw different values.
         case .start(let seed): random = SeededGenerator(seed: seed ^ now.wall)
         case .invoke(let id, let operation): begin(operation, id, now.monotonic, &effects)
         case .response(let response, let request, let server):
@@ -80,7 +76,7 @@ public struct RedlockClient: ProtocolClient, Sendable {
         switch operation {
         case .acquire(let lock, let owner, let milliseconds):
             let lease = UInt64(milliseconds) * 1_000_000
-            // Such a lock would be lost before it is held.
+            // Such a short lease would expire before the lock is acquired.
             guard lease > RedlockRules.drift(of: lease) else { return effects.complete(id, .failed(.rejected)) }
             let claim = RedlockClaim(
                 operation: id, holder: LockHolder(lock: lock, owner: owner), key: key(of: lock), lease: lease,
@@ -173,7 +169,7 @@ public struct RedlockClient: ProtocolClient, Sendable {
         if !claims[place].lost.isEmpty { settle(place, now, &effects) }
     }
 
-    /// Sends a request unless the server owes too many answers.
+    /// Sends a request unless the server has too many outstanding.
     private mutating func send(
         _ request: RedisLockRequest, _ id: RequestID, to server: Int, _ effects: inout ClientEffects<Self>
     ) -> Bool {
@@ -198,7 +194,7 @@ public struct RedlockClient: ProtocolClient, Sendable {
         settle(place, now, &effects)
     }
 
-    /// A connection is lost, and with it the missing answers.
+    /// Handles a lost connection, whose outstanding answers will never arrive.
     private mutating func lose(_ node: NodeID, _ now: UInt64, _ effects: inout ClientEffects<Self>) {
         guard let server = servers.firstIndex(of: node) else { return }
         owed[server] = 0
@@ -212,7 +208,7 @@ public struct RedlockClient: ProtocolClient, Sendable {
 
     /// Takes the next step as soon as the missing answers can't change it.
     ///
-    /// - Parameter isOver: whether the time for answers is up.
+    /// - Parameter isOver: whether the round has timed out.
     private mutating func settle(
         _ place: Int, _ now: UInt64, isOver: Bool = false, _ effects: inout ClientEffects<Self>
     ) {
@@ -242,7 +238,7 @@ public struct RedlockClient: ProtocolClient, Sendable {
         }
     }
 
-    /// The lock is held.
+    /// Completes a successful acquisition.
     private mutating func hold(_ place: Int, from start: UInt64, _ effects: inout ClientEffects<Self>) {
         let claim = claims[place]
         let drift = RedlockRules.drift(of: claim.lease)
@@ -257,8 +253,7 @@ public struct RedlockClient: ProtocolClient, Sendable {
         effects.complete(claim.operation, .answered(.granted(grant)))
     }
 
-    /// Notes how long a lock is held, and wakes the client while a third of the lease is left, if it may then be
-    /// extended.
+    /// Records a lock's validity. If extensions remain, schedules one for when a third of the lease is left.
     private mutating func planExtension(
         _ place: Int, validUntil end: UInt64, _ effects: inout ClientEffects<Self>
     ) {
@@ -281,8 +276,8 @@ public struct RedlockClient: ProtocolClient, Sendable {
         ask(place, .extending, request, now, &effects)
     }
 
-    /// Ends a failed attempt: deletes the key on all servers, and tries again after a random time. So clients that have
-    /// each got some of the servers don't collide again.
+    /// Ends a failed attempt: deletes the key on all servers, and tries again after a random time. The delay keeps
+    /// clients that have split the servers from colliding again.
     private mutating func retreat(_ place: Int, _ now: UInt64, _ effects: inout ClientEffects<Self>) {
         // A lone server that has refused has no key of this client.
         if rules.releasesAfterFailure, servers.count > 1 || claims[place].heard.isEmpty {
@@ -300,8 +295,8 @@ public struct RedlockClient: ProtocolClient, Sendable {
 
     // MARK: Time
 
-    /// Sets the one timer to the earliest due time of all claims. It may come too early, which saves most claims a
-    /// timer.
+    /// Moves the shared timer forward to `due` if that is earlier. The timer may fire needlessly, but most claims never
+    /// have to set it.
     private mutating func wake(at due: UInt64, _ effects: inout ClientEffects<Self>) {
         guard due < timerDue else { return }
         timerDue = due

@@ -2,10 +2,10 @@ import ProtocolKit
 
 /// The options of clients of Redis's locks.
 struct RedlockRules: Sendable {
-    /// How long a client waits for one of several servers, in nanoseconds; `.max` where there is one.
+    /// How long a client waits for one of several servers, in nanoseconds; `.max` with a single server.
     let serverTimeout: UInt64
     let pause: RandomPause
-    /// How often a hold is extended at most.
+    /// The maximum number of extensions per hold.
     let extensions: Int
     let fault: RedlockFault?
 
@@ -28,21 +28,20 @@ struct RedlockRules: Sendable {
 /// Planted faults of the algorithm, for tests of the checkers.
 enum RedlockFault: String, PlantedFault {
     case deleteUnchecked = "delete-unchecked: a key is deleted only while it holds the owner's value"
-    case fullValidity = "full-validity: the time that acquiring has taken is taken off the lease"
+    case fullValidity = "full-validity: the time spent acquiring is subtracted from the lease"
     case halfQuorum = "half-quorum: a lock needs a majority of the servers, N/2 + 1"
     case noRelease = "no-release: after a failed attempt the keys are deleted on all servers"
 }
 
-// The rules that planted faults leave out.
+// The rules that planted faults disable.
 extension RedlockRules {
     var checksOwner: Bool { fault != .deleteUnchecked }
     var takesOffElapsed: Bool { fault != .fullValidity }
     var releasesAfterFailure: Bool { fault != .noRelease }
 
-    /// How many of so many servers a lock needs.
+    /// The number of servers that must grant a lock.
     func quorum(of servers: Int) -> Int { fault == .halfQuorum ? servers / 2 : servers / 2 + 1 }
 
-    /// How far clocks may run apart during a lease, in nanoseconds: a hundredth and 2 ms, as the first implementations
-    /// had it.
+    /// The allowance for clock drift during a lease, in nanoseconds: 1 % plus 2 ms, as in the original implementations.
     static func drift(of lease: UInt64) -> UInt64 { lease / 100 + .milliseconds(2) }
 }

@@ -1,21 +1,23 @@
 import ProtocolKit
 
-/// Makes sure that no node takes part in an algorithm after it has lost its state.
+/// A start-up handshake that keeps a node out of the algorithm once it has lost its state.
 ///
-/// The algorithms keep nothing on disk, and the papers say nothing of crashes. After a crash a node has forgotten which
+/// The algorithms keep nothing on disk, and the papers don't cover crashes. After a crash a node has forgotten which
 /// nodes have its permission, and whether it had the token. If it took part as a new node, two nodes could be in the
-/// critical section at once. So nodes first tell each other how often they have been started. Once a node has an
-/// agreement with every other one, it accepts only these starts. A node that is started again later gets no agreement,
-/// and waits until all nodes have been started again. So a crash may stop the service, but never breaks the exclusion.
+/// critical section at once.
+///
+/// So nodes first exchange incarnation numbers. Once a node has completed the handshake with all peers, it accepts only
+/// those incarnations. A node that restarts later must wait until all nodes have restarted. A crash may therefore stop
+/// the service, but never violates mutual exclusion.
 struct Gathering: Sendable {
     private let site: Int
     let start: UInt64
-    /// The start of each node that this one has accepted; 0 for none yet.
+    /// The accepted incarnation of each peer; 0 for none yet.
     private var starts: [UInt64]
-    /// The nodes that have accepted this start.
+    /// The nodes that have accepted this node's incarnation.
     private var agreed: NodeSet
 
-    /// The state of node `site` of `sites`, which is on its start number `start`.
+    /// The state of node `site` of `sites`, in incarnation `start`.
     init(site: Int, sites: Int, start: UInt64) {
         self.site = site
         self.start = start
@@ -23,12 +25,12 @@ struct Gathering: Sendable {
         agreed = NodeSet(site)
     }
 
-    /// Whether the node has an agreement with every other one.
+    /// Whether the handshake with every peer is complete.
     var isComplete: Bool { agreed.count == starts.count }
 
-    /// Takes the number of another node's start, and the start of this node that the other one has accepted.
+    /// Records a peer's incarnation, and which incarnation of this node the peer has accepted.
     ///
-    /// - Returns: whether the node has accepted a new start, and has to tell the other one.
+    /// - Returns: whether the peer's incarnation is new, so that the peer needs a reply.
     mutating func join(_ peer: Int, start other: UInt64, knows own: UInt64) -> Bool {
         guard !isComplete, other >= starts[peer] else { return false }
         let isNew = other > starts[peer]
@@ -37,6 +39,6 @@ struct Gathering: Sendable {
         return isNew
     }
 
-    /// The start of another node that this one has accepted.
+    /// The accepted incarnation of a peer.
     func knownStart(of peer: Int) -> UInt64 { starts[peer] }
 }

@@ -49,7 +49,7 @@ extension LockMember {
         leases.insert(index, end: now.monotonic + claim.leaseNanoseconds)
         leases.arm(Self.leaseTimer, &effects)
         effects.count(.lockGranted)
-        // Requests of different nodes are never equal: the node's number is a part of theirs.
+        // The node number in the low bits makes arrival numbers unique across nodes.
         let arrival = places[Int(lock)].asked << 6 | UInt64(site)
         effects.reply(
             .granted(
@@ -67,7 +67,7 @@ extension LockMember {
         leave(lock, now, &effects)
     }
 
-    /// Ends claims: first the waiting ones, or a released lock would go to one of them.
+    /// Removes claims. Waiting ones go first, so that a released lock isn't granted to one of them.
     private mutating func withdraw(
         _ claims: [Int32], isAnswered: Bool, _ now: Now, _ effects: inout Effects<LockMember>
     ) {
@@ -84,7 +84,7 @@ extension LockMember {
         withdraw(table.claims(of: connection), isAnswered: false, now, &effects)
     }
 
-    /// Ends the holds whose leases are over.
+    /// Ends the holds whose leases have expired.
     mutating func expireLeases(_ now: Now, _ effects: inout Effects<LockMember>) {
         leases.armedEnd = nil
         while let end = leases.earliestEnd, let holder = leases.earliestClaim, end <= now.monotonic {

@@ -1,7 +1,8 @@
 import ProtocolKit
 
-/// A node of a lock by messages. Each client speaks to one node. The node asks the others for the critical section on
-/// behalf of its clients, one after the other.
+/// A node of a message-passing lock.
+///
+/// Each client talks to one node, which requests the critical section on behalf of its clients, one at a time.
 ///
 ///     client                  its node                              the other nodes
 ///       ├─ LOCK name owner ─────▶│ queues behind the node's clients      │
@@ -15,14 +16,11 @@ import ProtocolKit
 ///   is the node's time. So with any algorithm it is larger than that of every earlier grant of the lock.
 /// - **Leases and lost connections.** The papers' processes don't fail. Here a client may, so the node leaves the
 ///   critical section when the client's lease or its connection ends.
-/// - **Crashes of nodes** cost the service unless the algorithm can do without the node, and never the exclusion
-///   (``Gathering``).
+/// - **Node crashes** stop the service unless the algorithm can proceed without the node. They never violate mutual
+///   exclusion (``Gathering``).
 public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
-    /// Messages between nodes.
     public typealias Message = LinkMessage<MemberMessage<Algorithm.Message>>
-    /// Requests of clients.
     public typealias Request = LockRequest
-    /// Answers to clients.
     public typealias Response = LockResponse
 
     /// A lock as this node sees it.
@@ -37,15 +35,14 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
 
     static var leaseTimer: TimerID { TimerID(1) }
     static var linkTimer: TimerID { TimerID(2) }
-    /// Most requests of clients that wait or hold, most of them for one lock, and most locks that clients of one node
-    /// may name.
+    /// Limits per node: on waiting and granted requests, on waiters per lock, and on distinct locks.
     static var claimLimit: Int { 1 << 20 }
     static var queueLimit: Int { 10_000 }
     static var lockLimit: Int { 1 << 16 }
 
     let site: Int
     let sites: Int
-    /// The algorithm of an unused lock.
+    /// The algorithm's initial state, which is copied for each new lock.
     private let unused: Algorithm
     private let followsClocks: Bool
     var table = LockTable()
@@ -57,16 +54,17 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
     var gathering: Gathering
     private var links: ReliableLinks<MemberMessage<Algorithm.Message>>
     private var moves: Moves<Algorithm.Message>
-    /// Messages that came before this node had an agreement with all others.
+    /// Messages that arrived before the start-up handshake was complete.
     private var early: [(name: ShortName, content: Algorithm.Message, sender: Timestamp)] = []
     /// The locks whose critical section this node entered in the last step.
     private(set) var entered: [ShortName] = []
 
-    /// A node before its start.
+    /// Creates a node.
     ///
     /// - Parameters:
-    ///   - unused: the node's part in the algorithm, for an unused lock.
-    ///   - followsClocks: whether the logical clock moves on to the time of arriving messages; false is a planted fault.
+    ///   - unused: the algorithm's initial state at this node.
+    ///   - followsClocks: whether the logical clock advances to the time of arriving messages; false is a planted
+    ///     fault.
     init(_ id: NodeID, nodes: Int, unused: Algorithm, followsClocks: Bool = true) {
         site = Int(id.rawValue)
         sites = nodes
@@ -77,7 +75,6 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
         moves = Moves(site: site, sites: nodes)
     }
 
-    /// Handles one input.
     public mutating func step(_ input: Input<LockMember>, at now: Now, effects: inout Effects<LockMember>) {
         entered.removeAll(keepingCapacity: true)
         if let (message, peer) = links.receive(input, at: now, effects: &effects) {
@@ -93,7 +90,7 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
         }
     }
 
-    /// Whether a message only serves the links, or the beginning.
+    /// Whether a message belongs to the link layer or the start-up handshake, not to the algorithm.
     public static func isLinkOverhead(_ message: Message) -> Bool {
         if case .content(.about, _) = message.purpose { false } else { true }
     }
@@ -101,7 +98,7 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
     // MARK: The other nodes
 
     private mutating func start(_ recovery: Recovery, _ now: Now, _ effects: inout Effects<LockMember>) {
-        // Tokens grow from one start of all nodes to the next.
+        // Keep tokens increasing across restarts of the whole cluster.
         clock = (recovery.incarnation - 1) << 40
         gathering = Gathering(site: site, sites: sites, start: recovery.incarnation)
         links = ReliableLinks(nodes: sites, incarnation: recovery.incarnation, timer: Self.linkTimer)
@@ -133,8 +130,8 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
         }
     }
 
-    /// Keeps a message of a node that is ready before this one. Such a node waits for an answer, so it sends only a few
-    /// messages for each lock.
+    /// Buffers a message from a peer that completed the handshake first. Such a node waits for an answer, so it sends
+    /// only a few messages for each lock.
     private mutating func keep(
         _ name: ShortName, _ content: Algorithm.Message, _ sender: Timestamp, _ effects: inout Effects<LockMember>
     ) {
@@ -145,7 +142,7 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
         }
     }
 
-    /// Begins once all nodes take part: handles the messages and requests that have waited for that.
+    /// Handles the buffered messages and requests once the handshake is complete.
     private mutating func begin(_ now: Now, _ effects: inout Effects<LockMember>) {
         for (name, content, sender) in early { receive(name, content, sender, now, &effects) }
         early = []
@@ -162,14 +159,14 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
 
     // MARK: The critical section
 
-    /// The number of a lock. A new lock gets a new algorithm.
+    /// The number of a lock. A new lock gets its own instance of the algorithm.
     mutating func number(of name: ShortName) -> Int32 {
         let lock = table.number(making: name)
         if Int(lock) == places.count { places.append(Place(algorithm: unused)) }
         return lock
     }
 
-    /// Whether there is room for further messages. Those to a node that is down have to wait.
+    /// Whether the send buffers have room. They fill up while a peer is down.
     var hasRoom: Bool {
         (0..<sites).allSatisfy { $0 == site || links.room(for: NodeID(UInt32($0))) > links.bound / 2 }
     }
@@ -191,7 +188,7 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
         ask(for: lock, now, &effects)
     }
 
-    /// Lets the algorithm handle an event, which is one tick of the clock, and carries its moves out.
+    /// Advances the clock, passes an event to the algorithm, and executes the resulting moves.
     private mutating func perform(
         _ lock: Int32, _ now: Now, _ effects: inout Effects<LockMember>,
         _ event: (inout Algorithm, inout Moves<Algorithm.Message>) -> Void
@@ -215,7 +212,6 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
         table.number(of: name).map { places[Int($0)].stage == .inside } ?? false
     }
 
-    /// The node's state, for `INFO`.
     public var status: NodeStatus {
         NodeStatus(
             role: gathering.isComplete ? "member" : "joining", isLeader: gathering.isComplete,

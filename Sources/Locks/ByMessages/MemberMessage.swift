@@ -1,19 +1,19 @@
 import ByteCoding
 import ProtocolKit
 
-/// A message between nodes of a lock by messages, over their reliable links.
+/// A message between nodes of a message-passing lock, over their reliable links.
 public enum MemberMessage<Content: WireCodable & Sendable>: Sendable {
-    /// The sender is on start `own`, and has accepted the receiver's start `other`, 0 for none yet (``Gathering``).
+    /// The handshake (``Gathering``): the sender's incarnation, and the receiver's as far as the sender has accepted
+    /// one (otherwise 0).
     case joining(own: UInt64, other: UInt64)
-    /// A message of the algorithm about one lock, and when it was sent by the sender's logical clock.
+    /// A message of the algorithm about one lock, with the sender's logical time.
     case about(ShortName, time: UInt64, Content)
 }
 
 extension MemberMessage: WireCodable {
-    /// The latest logical time that is taken from a peer: the clock, and the numbers made of it, can't overflow.
+    /// The largest logical time accepted from a peer, so that the clock and the numbers derived from it can't overflow.
     static var latestTime: UInt64 { 1 << 56 }
 
-    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .joining(let own, let other): writer.write(UInt8(0), own, other)
@@ -21,7 +21,6 @@ extension MemberMessage: WireCodable {
         }
     }
 
-    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 0: self = .joining(own: try reader.read(), other: try reader.read())

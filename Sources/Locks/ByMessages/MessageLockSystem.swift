@@ -1,28 +1,27 @@
 import ProtocolKit
 
-/// A lock by messages as a system. Each client speaks to one node.
+/// A system that runs a message-passing lock. Each client talks to one node.
 public protocol MessageLockSystem: ClusterSystem
 where Node == LockMember<Algorithm>, Client == LockClient<Node>, ProvidedService == LockService {
     /// The algorithm that the nodes run.
     associatedtype Algorithm: MutualExclusion
 
-    /// In which order nodes enter.
+    /// The order in which nodes enter the critical section.
     var order: LockPromise.Order { get }
 }
 
 extension MessageLockSystem {
-    /// The usual numbers of nodes. A runtime has connections for 64.
+    /// The default range of cluster sizes. A runtime supports up to 64 nodes.
     static var nodeRange: ClosedRange<Int> { 2...64 }
 
-    /// No resource is behind these locks.
+    /// These locks guard no resource, so there is no fenced write.
     public static var operationKinds: [String] { ["acquire", "release"] }
     /// Every grant is released.
     public static var defaultMix: String { "acquire=1,release=1" }
-    /// None, unless the algorithm has one.
+    /// No order is guaranteed by default.
     public var order: LockPromise.Order { .any }
 
-    /// A client's lock is its own until it is released, or until its lease or its connection ends. Tokens are logical
-    /// times.
+    /// A client holds a lock until it releases it, or until its lease or its connection ends. Tokens are logical times.
     public var promise: LockPromise { LockPromise(exclusion: .whileConnected, order: order, isFenced: true) }
 
     /// No node may crash. The links are made reliable by the nodes themselves.
@@ -40,16 +39,15 @@ extension MessageLockSystem {
             losesLocksWithConnection: true)
     }
 
-    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<Node>] { [InvariantCheck(OneInside<Algorithm>())] }
 
     /// The costs of an entry and its release, if another node was in the critical section last and none wants to enter.
     /// Nothing is written to a disk.
     ///
     /// - Parameters:
-    ///   - delays: message delays between nodes, one after the other, from the request to the entry.
-    ///   - request: messages between nodes because of the request.
-    ///   - release: messages between nodes because of the release.
+    ///   - delays: sequential message delays between nodes, from the request to the entry.
+    ///   - request: messages between nodes caused by the request.
+    ///   - release: messages between nodes caused by the release.
     static func costs(delays: Int, request: Int, release: Int) -> [OperationCost] {
         [("acquire", delays, request), ("release", 0, release)].map { kind, delays, messages in
             OperationCost(
@@ -58,7 +56,7 @@ extension MessageLockSystem {
     }
 }
 
-/// A planted fault, and no other option.
+/// The options of a system whose only option is a planted fault.
 struct FaultOption<Fault: PlantedFault>: SystemOptions {
     let fault: Fault?
 

@@ -1,36 +1,35 @@
 import ByteCoding
 import ProtocolKit
 
-/// An algorithm for mutual exclusion by messages, as one node runs it for one lock.
+/// A message-passing mutual exclusion algorithm, as one node runs it for one lock.
 ///
-/// It relies on the assumptions of its paper: links lose nothing and keep the order, and no node crashes.
-/// ``LockMember`` handles links and clients, so a conforming type has the paper's rules only.
+/// It relies on the assumptions of its paper: links are reliable and FIFO, and no node crashes. ``LockMember`` handles
+/// links and clients, so a conforming type implements only the paper's rules.
 public protocol MutualExclusion: Sendable {
     /// Messages between nodes. Each message carries the time at which it was sent, so a request needs no other
     /// timestamp.
     associatedtype Message: WireCodable & Sendable
 
-    /// The node wants to enter the critical section. It is outside, and has no other request under way.
+    /// Requests the critical section. The node is outside it and has no pending request.
     mutating func request(_ moves: inout Moves<Message>)
 
     /// The node leaves the critical section.
     mutating func release(_ moves: inout Moves<Message>)
 
-    /// A message of another node has arrived.
+    /// Handles a message from another node.
     ///
     /// - Parameter sender: the node, and when it sent the message.
     mutating func receive(_ message: Message, from sender: Timestamp, _ moves: inout Moves<Message>)
 }
 
-/// The time of an event by a node's logical clock, and the node. Of two events at the same time, that of the node
-/// with the lower number counts as the earlier one (Lamport 1978), so that all nodes agree on the order.
+/// A Lamport timestamp: a logical time and a node number. The lower node number wins ties, which gives a total order
+/// (Lamport 1978).
 public struct Timestamp: Hashable, Comparable, Sendable, BitwiseCopyable {
     /// The logical time.
     public var time: UInt64
     /// The node's number.
     public var site: Int
 
-    /// Whether an event comes before another.
     public static func < (left: Timestamp, right: Timestamp) -> Bool {
         (left.time, left.site) < (right.time, right.site)
     }

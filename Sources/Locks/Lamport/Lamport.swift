@@ -15,7 +15,6 @@ import ProtocolKit
 /// An entry costs 3(N − 1) messages and, without contention, two message delays. The next node enters one delay after a
 /// release. The order of entries is that of the requests' timestamps.
 public struct Lamport: MutualExclusion {
-    /// Messages between nodes.
     public enum Message: UInt8, WireCase, Sendable {
         /// The sender wants to enter (rule 1).
         case request
@@ -27,7 +26,7 @@ public struct Lamport: MutualExclusion {
 
     private let site: Int
     private let fault: LamportFault?
-    /// The request queue: when each node has asked; 0 for a node that hasn't.
+    /// The request queue, as the timestamp of each node's request; 0 for none.
     private var requests: [UInt64]
     /// When the last message of each node was sent.
     private var heard: [UInt64]
@@ -40,7 +39,7 @@ public struct Lamport: MutualExclusion {
         heard = requests
     }
 
-    /// Rule 1: the request goes to all nodes, and into the own queue.
+    /// Rule 1: broadcasts the request and queues it locally.
     public mutating func request(_ moves: inout Moves<Message>) {
         requests[site] = moves.now.time
         isWaiting = true
@@ -48,7 +47,7 @@ public struct Lamport: MutualExclusion {
         enterIfFirst(&moves)
     }
 
-    /// Rule 3: the request leaves the own queue, and a release goes to all nodes.
+    /// Rule 3: removes the request from the local queue and broadcasts a release.
     public mutating func release(_ moves: inout Moves<Message>) {
         requests[site] = 0
         moves.sendToOthers(.release)
@@ -67,7 +66,7 @@ public struct Lamport: MutualExclusion {
         enterIfFirst(&moves)
     }
 
-    /// Rule 5: the own request is before all others in the queue, and no earlier one can still be on its way.
+    /// Rule 5: enters if this node's request is first in the queue and no earlier one can still be in flight.
     private mutating func enterIfFirst(_ moves: inout Moves<Message>) {
         guard isWaiting else { return }
         let own = Timestamp(time: requests[site], site: site)
@@ -86,5 +85,5 @@ enum LamportFault: String, PlantedFault {
     case enterUnheard =
         "enter-unheard: a node enters only once every other one has sent something later than its request (rule 5)"
     case queueByArrival = "queue-by-arrival: the queue is in the order of timestamps, not of arrival"
-    case frozenClock = "frozen-clock: a node's clock moves on to the time of what it receives (rule IR2)"
+    case frozenClock = "frozen-clock: a node's clock advances to the timestamp of each message (rule IR2)"
 }

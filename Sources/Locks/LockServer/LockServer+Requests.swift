@@ -49,7 +49,7 @@ extension LockServer {
         effects.reply(.refused(.overloaded), to: token)
     }
 
-    /// Grants a lock to a claim that doesn't wait.
+    /// Grants a lock to a claim that isn't in the queue.
     private mutating func grant(_ index: Int32, _ now: UInt64, _ effects: inout Effects<LockServer>) {
         let claim = table.claims[Int(index)]
         assert(graceEnd == nil, "nothing is granted while former leases may run")
@@ -68,8 +68,8 @@ extension LockServer {
             after: ticket)
     }
 
-    /// Grants a free lock to the first of its queue, and to the next ones that share it. Forgets a lock that is neither
-    /// held nor awaited.
+    /// Grants a free lock to the head of its queue, or to consecutive shared requests at the head. Forgets the lock if
+    /// it is idle.
     mutating func grantNext(_ lock: Int32, _ now: UInt64, _ effects: inout Effects<LockServer>) {
         guard graceEnd == nil else { return }
         while true {
@@ -136,7 +136,7 @@ extension LockServer {
         return !own.isEmpty
     }
 
-    /// The resource behind the fence: refuses a token below the largest it has accepted, and one that was never
+    /// Writes to the fenced resource, which refuses a token that is below the largest it has accepted or was never
     /// granted.
     private mutating func fencedWrite(
         _ name: ShortName, _ grant: UInt64, _ token: RequestToken, _ effects: inout Effects<LockServer>
@@ -166,11 +166,11 @@ extension LockServer {
                 table.untie(index)
             }
         }
-        // Only now, or a lock would go to another claim of the lost connection.
+        // Grant only after all claims are removed, so that no lock goes to the lost connection.
         for lock in locks { grantNext(lock, now, &effects) }
     }
 
-    /// Ends the holds whose leases are over.
+    /// Ends the holds whose leases have expired.
     mutating func expireLeases(_ now: UInt64, _ effects: inout Effects<LockServer>) {
         leases.armedEnd = nil
         while let end = leases.earliestEnd, let claim = leases.earliestClaim, end <= now {

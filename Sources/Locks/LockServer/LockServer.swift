@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// A lock server: one node with a queue for each lock, leases, fencing tokens and a resource behind a fence.
+/// A lock server: one node with a queue for each lock, leases, fencing tokens and a fenced resource.
 ///
 ///     client                       server
 ///       ├─ LOCK name owner lease ─────▶│ queues behind the holder
@@ -8,31 +8,31 @@ import ProtocolKit
 ///       ├─ FENCEDSET name token ──────▶│ the resource refuses stale tokens
 ///       ├─ UNLOCK name owner token ───▶│ the next in the queue is granted
 ///
-/// - **Mutual exclusion and order.** A lock is granted to the first of its queue (first come, first served by arrival)
-///   when it is free: released by its owner, given up with its connection, or its lease over (Gray & Cheriton 1989).
-/// - **Leases.** The server counts a lease from the grant. A client counts it from its request's sending, plus the wait
-///   that the grant reports. So for the client it never ends later than for the server, however long messages take.
+/// - **Mutual exclusion and order.** A free lock is granted to the head of its queue (first come, first served). A lock
+///   becomes free when its owner releases it, when it is lost with its connection, or when its lease expires (Gray &
+///   Cheriton 1989).
+/// - **Leases.** The server counts a lease from the grant. A client counts it from when it sent the request, plus the
+///   wait that the grant reports. So for the client it never ends later than for the server, however long messages
+///   take.
 /// - **Fencing.** Each grant carries a larger token than all before, across restarts too (Kleppmann 2016, "How to do
 ///   distributed locking"). The guarded resource refuses a token below the largest it has accepted. It forgets that
-///   largest token with a crash and then refuses every token of former incarnations, which it can't rank any more. In
-///   the same way one common fence takes the place of those of idle locks (``LockTable``).
+///   largest token in a crash and then refuses every token of earlier incarnations, which it can't rank any more. In
+///   the same way one common fence replaces the fences of idle locks (``LockTable``).
 /// - **Restart.** Holders are not kept on disk. Instead the server grants no lock after a restart until the longest
-///   lease of the former incarnation has passed. Requests queue meanwhile.
-/// - **Lost connections.** A client whose connection is lost may still be at work under its lock. So its locks stay
+///   lease of the previous incarnation has passed. Requests queue meanwhile.
+/// - **Lost connections.** A client whose connection is lost may still be in its critical section. So its locks stay
 ///   held until their leases end, unless `disconnect=release` is chosen.
-/// - **Disk.** One hard state of 16 bytes, written once in a thousand tokens and when a longer lease than any before is
+/// - **Disk.** One hard state of 16 bytes, written once per thousand tokens and when a longer lease than any before is
 ///   granted (see `TokenReserve`); no log.
 public struct LockServer: ProtocolNode, Sendable {
     /// It has no peers.
     public typealias Message = NoPeerMessage
-    /// Requests of clients.
     public typealias Request = LockRequest
-    /// Answers to clients.
     public typealias Response = LockResponse
 
     static let leaseTimer = TimerID(1)
     static let graceTimer = TimerID(2)
-    /// Most claims, and most locks.
+    /// The limit on the number of claims, and on the number of locks.
     static let tableLimit = 1 << 20
 
     let settings: LockServerOptions
@@ -40,21 +40,20 @@ public struct LockServer: ProtocolNode, Sendable {
     var leases = LeaseHeap()
     var tokens = TokenReserve(recovered: LockHardState())
     var arrivals = UInt64(0)
-    /// The end of the wait for the former incarnation's leases; nil once it is over.
+    /// The end of the grace period for the previous incarnation's leases; nil once it is over.
     var graceEnd: UInt64?
     var staleWritesRefused = UInt64(0)
     var staleWritesAccepted = UInt64(0)
     var writesTried = UInt64(0)
-    /// The resource's decisions so far, above the incarnation.
+    /// The sequence number of the resource's last decision, with the incarnation in the high bits.
     var decisions = UInt64(0)
-    /// Locks that once expired: only the planted fault `grant-twice` looks at them.
+    /// Locks whose lease has ever expired. Used only by the planted fault `grant-twice`.
     var expiredOnce: Set<Int32> = []
 
     init(settings: LockServerOptions) {
         self.settings = settings
     }
 
-    /// Handles one input.
     public mutating func step(_ input: Input<LockServer>, at now: Now, effects: inout Effects<LockServer>) {
         switch input {
         case .request(let request, let token): handle(request, token, now.monotonic, &effects)
@@ -99,7 +98,6 @@ public struct LockServer: ProtocolNode, Sendable {
         for lock in table.locks.indices { grantNext(Int32(lock), now, &effects) }
     }
 
-    /// The server's state, for `INFO`.
     public var status: NodeStatus {
         NodeStatus(
             role: "lock-server", isLeader: true,

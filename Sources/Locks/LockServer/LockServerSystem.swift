@@ -1,6 +1,5 @@
 import ProtocolKit
 
-/// The options of the lock server.
 struct LockServerOptions: SystemOptions {
     enum Disconnect: String, CaseIterable {
         case release, lease
@@ -14,7 +13,7 @@ struct LockServerOptions: SystemOptions {
         queueLimit = options.integer("queue", 1...1_000_000, default: 10_000, "most requests that wait for one lock")
         let disconnect = options.choice(
             "disconnect", default: Disconnect.lease,
-            "when a lost connection's locks are free: at their leases' end, or at once, though holders may be at work")
+            "when a lost connection's locks are freed: on lease expiry, or at once although they may be in use")
         releasesOnDisconnect = disconnect == .release
         fault = options.plantedFault()
     }
@@ -22,16 +21,16 @@ struct LockServerOptions: SystemOptions {
 
 /// Planted faults of the lock server, for tests of the checkers.
 enum LockServerFault: String, PlantedFault {
-    case grantTwice = "grant-twice: a lock whose lease has once expired is granted without asking who holds it"
+    case grantTwice = "grant-twice: after one expired lease, a lock is granted even while it is heldhout asking who holds it"
     case tokensInMemory = "tokens-in-memory: fencing tokens start again at 1 after a crash"
     case ignoreOwner = "ignore-owner: anyone may release a lock, with any token"
-    case lifo = "lifo: the last to come is served first"
+    case lifo = "lifo: the newest request is served first"
     case noWaitAfterRestart =
         "no-wait-after-restart: locks are granted at once after a restart, while former leases run"
     case noFence = "no-fence: the resource accepts stale tokens"
 }
 
-// The rules that planted faults leave out.
+// The rules that planted faults disable.
 extension LockServerOptions {
     var asksForHolders: Bool { fault != .grantTwice }
     var keepsTokens: Bool { fault != .tokensInMemory }
@@ -43,34 +42,28 @@ extension LockServerOptions {
 
 /// One lock server and its clients.
 ///
-/// Costs of one operation without contention, client counted (nothing is sent between nodes):
+/// Costs of one operation without contention, including the client's messages (nothing is sent between nodes):
 /// - `acquire`, shared or without waiting, and `renew`: 2 delays, no sync. The hard state reserves 1,000 tokens at a
 ///   time, half a block ahead. So a grant waits for the disk only if half a block is used up within one sync, or if its
 ///   lease is longer than any since the start, as that of the first grant is.
 /// - `release`: 2 delays; `fenced-write`: 2 delays: the resource's state isn't kept on disk.
 public struct LockServerSystem: ClusterSystem {
-    /// The server side.
     public typealias Node = LockServer
-    /// The client side.
     public typealias Client = LockClient<Node>
-    /// The service that clients use.
     public typealias ProvidedService = LockService
 
     let settings: LockServerOptions
 
-    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "lock-server", family: .locks,
         summary: "one server, a first-in-first-out queue for each lock, leases and fencing tokens",
         source: "leases: Gray & Cheriton, SOSP 1989; fencing: Kleppmann, How to do distributed locking, 2016",
         options: LockServerOptions.self, defaultNodes: 1, nodeRange: 1...1)
 
-    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try LockServerOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// The server.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> LockServer {
         LockServer(settings: settings)
     }
@@ -84,13 +77,13 @@ public struct LockServerSystem: ClusterSystem {
             losesLocksWithConnection: settings.releasesOnDisconnect)
     }
 
-    /// A hold lasts as long as its lease, or its connection, and its token fences off what comes later.
+    /// A hold lasts as long as its lease, or its connection, and its token fences off late writes.
     public var promise: LockPromise {
         LockPromise(
             exclusion: settings.releasesOnDisconnect ? .whileConnected : .withinLeases, order: .arrival, isFenced: true)
     }
 
-    /// A lone server: it may crash and come back. Leases make clients a part of it.
+    /// The single server may crash and restart. Clients are part of the fault model because they track leases.
     public func faultModel(nodes: Int) -> FaultModel {
         FaultModel(tolerated: 0, clocks: .steady, includesClients: true)
     }
@@ -102,7 +95,6 @@ public struct LockServerSystem: ClusterSystem {
         }
     }
 
-    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<LockServer>] { [InvariantCheck(LeaseHeldByHolder())] }
 }
 

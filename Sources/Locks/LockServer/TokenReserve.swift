@@ -5,7 +5,7 @@ import ProtocolKit
 struct LockHardState: Hashable, Sendable {
     /// No token above this has been given out.
     var tokensThrough = UInt64(0)
-    /// No lease longer than this runs, in nanoseconds.
+    /// An upper bound on the length of all active leases, in nanoseconds.
     var longestLease = UInt64(0)
 }
 
@@ -16,14 +16,14 @@ extension LockHardState: WireCodable {
 
     init(from reader: inout ByteReader) throws(WireError) {
         (tokensThrough, longestLease) = (try reader.read(), try reader.read())
-        // Tokens and times are counted on from here.
+        // Leave headroom, because tokens and times are added to these values.
         guard max(tokensThrough, longestLease) <= UInt64.max >> 2 else {
             throw .invalid(what: "number of tokens or lease")
         }
     }
 }
 
-/// Fencing tokens in strictly increasing order, across restarts too, for a sync in a thousand grants.
+/// Issues strictly increasing fencing tokens, even across restarts, at the cost of one sync per thousand grants.
 ///
 /// A block of tokens is reserved on disk before its first one is granted, and the next block once half of it is used
 /// up. So under a steady load no grant waits for the disk. A restart skips the rest of the block. The same hard state
@@ -38,7 +38,7 @@ struct TokenReserve: Sendable {
     private var underWay: [(state: LockHardState, ticket: Ticket)] = []
     private var longestGranted = UInt64(0)
 
-    /// A reserve after what was recovered.
+    /// Creates a reserve that continues after the recovered state.
     init(recovered: LockHardState) {
         next = recovered.tokensThrough + 1
         written = recovered
@@ -50,7 +50,7 @@ struct TokenReserve: Sendable {
         write(through: next - 1 + Self.block, lease: written.longestLease, &effects)
     }
 
-    /// The leases of the former incarnation have passed: the next write may forget the longest of them.
+    /// Notes that the previous incarnation's leases have expired, so the next write needn't cover them.
     mutating func formerLeasesPassed() {
         written.longestLease = 0
         durable.longestLease = 0
@@ -76,7 +76,7 @@ struct TokenReserve: Sendable {
         }
         guard token > durable.tokensThrough || lease > durable.longestLease else { return .none }
         let needed = underWay.first { $0.state.tokensThrough >= token && $0.state.longestLease >= lease }
-        guard let needed else { preconditionFailure("what isn't durable is being written") }
+        guard let needed else { preconditionFailure("a pending write covers the token and the lease") }
         return needed.ticket
     }
 

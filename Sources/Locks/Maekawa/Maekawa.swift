@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-/// Maekawa's algorithm. A node enters with the votes of its quorum, of which any two have a node in common.
+/// Maekawa's algorithm. A node enters with the votes of its quorum, and any two quorums intersect.
 ///
 ///     the node that wants to enter       each other node of its quorum
 ///       ├── REQUEST ──────────────────────▶│ gives its vote, if it has it
@@ -10,21 +10,19 @@ import ProtocolKit
 ///       ├── RELEASE ──────────────────────▶│ gives its vote to the earliest request that waits
 ///
 /// Two nodes could each have votes that the other needs. So a node that has given its vote to a request, and then gets
-/// an earlier one, asks for the vote back (INQUIRE). The voter that lacks another vote returns it (RELINQUISH). It
-/// knows that from a FAILED: that another node of its quorum has an earlier request.
+/// an earlier one, asks for the vote back (INQUIRE). The requester returns it (RELINQUISH) if it has received a FAILED,
+/// which means that another node of its quorum prefers an earlier request.
 ///
-/// Source: Maekawa, "A √N Algorithm for Mutual Exclusion in Decentralized Systems", ACM TOCS 3(2), 1985, with the
-/// repair of Sanders, "The Information Structure of Distributed Mutual Exclusion Algorithms", ACM TOCS 5(3), 1987:
-/// FAILED is also sent to a request that was the earliest to wait and no longer is. Without it nodes can wait for each
-/// other for ever.
+/// Source: Maekawa, "A √N Algorithm for Mutual Exclusion in Decentralized Systems", ACM TOCS 3(2), 1985, with the fix
+/// by Sanders, "The Information Structure of Distributed Mutual Exclusion Algorithms", ACM TOCS 5(3), 1987: FAILED is
+/// also sent to a request that was the earliest to wait and no longer is. Without it nodes can deadlock.
 ///
 /// An entry with a quorum of K nodes, itself included, costs 3(K − 1) messages and two message delays without
-/// contention. The next node enters two delays after a release, or one where no third node votes for both.
+/// contention. The next node enters two delays after a release, or one if no third node votes for both.
 ///
 /// With contention a request causes up to three more messages at each node: INQUIRE, RELINQUISH, and a second LOCKED
 /// for the vote that was returned; or one FAILED. So entries cost at most 6(K − 1) on average.
 public struct Maekawa: MutualExclusion {
-    /// Messages between nodes.
     public enum Message: UInt8, WireCase, Sendable {
         /// The sender wants to enter.
         case request
@@ -42,10 +40,10 @@ public struct Maekawa: MutualExclusion {
 
     private let quorum: [Int]
     private let fault: MaekawaFault?
-    /// Messages of the node to itself, as a member of its own quorum.
+    /// Messages from the node to itself, as a member of its own quorum.
     private var own: [(message: Message, sender: Timestamp)] = []
 
-    // The own request.
+    // The node as a requester.
     private var isWaiting = false
     /// The nodes whose votes it has.
     private var votes = NodeSet()
@@ -54,8 +52,8 @@ public struct Maekawa: MutualExclusion {
     /// The nodes that want their votes back, in case the request can't succeed now.
     private var inquiries = NodeSet()
 
-    // The own vote.
-    /// The request that has it.
+    // The node as a voter.
+    /// The request that holds this node's vote.
     private var elected: Timestamp?
     private var hasInquired = false
     /// The other requests, earliest first.
@@ -81,7 +79,7 @@ public struct Maekawa: MutualExclusion {
         receiveOwn(&moves)
     }
 
-    /// Handles a message, and those that the node has for itself because of it.
+    /// Handles a message, and then any messages that the node has sent to itself.
     public mutating func receive(_ message: Message, from sender: Timestamp, _ moves: inout Moves<Message>) {
         take(message, from: sender, &moves)
         receiveOwn(&moves)
@@ -109,7 +107,7 @@ public struct Maekawa: MutualExclusion {
         }
     }
 
-    // MARK: The own request
+    // MARK: Requesting
 
     private mutating func addVote(of site: Int, _ moves: inout Moves<Message>) {
         votes.insert(site)
@@ -127,9 +125,9 @@ public struct Maekawa: MutualExclusion {
         send(.relinquish, to: site, &moves)
     }
 
-    // MARK: The own vote
+    // MARK: Voting
 
-    /// A request has come. Of those that wait, only the earliest may hope: all others have been told that they failed.
+    /// Votes for a request or queues it. All queued requests except possibly the earliest have been sent FAILED.
     private mutating func consider(_ request: Timestamp, _ moves: inout Moves<Message>) {
         guard let elected, fault != .voteTwice else { return elect(request, &moves) }
         let first = queue.first

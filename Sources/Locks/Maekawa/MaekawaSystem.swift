@@ -3,12 +3,10 @@ import ProtocolKit
 /// Maekawa's lock, with quorums of √N nodes in a row and √N in a column. An entry costs 3(K − 1) messages for K = 2√N −
 /// 1.
 public struct MaekawaSystem: MessageLockSystem {
-    /// The algorithm that the nodes run.
     public typealias Algorithm = Maekawa
 
     private let settings: FaultOption<MaekawaFault>
 
-    /// Name, source, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "maekawa", family: .locks,
         summary: "a node enters with the votes of its row and column in a square of nodes",
@@ -16,12 +14,11 @@ public struct MaekawaSystem: MessageLockSystem {
             + "repaired by Sanders, ACM TOCS 5(3), 1987",
         options: FaultOption<MaekawaFault>.self, defaultNodes: 4, nodeRange: 4...64)
 
-    /// The system and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// Refuses numbers of nodes that make no square.
+    /// Rejects node counts that aren't perfect squares.
     public func check(nodes: Int) throws(OptionError) {
         let side = Self.side(of: nodes)
         guard side * side != nodes else { return }
@@ -30,16 +27,15 @@ public struct MaekawaSystem: MessageLockSystem {
             system: Self.descriptor.name)
     }
 
-    /// The largest number whose square isn't above a number of nodes.
+    /// The integer square root of the node count.
     private static func side(of nodes: Int) -> Int { Int(Double(nodes).squareRoot()) }
 
-    /// The row and the column of a node: any two have a node in common.
+    /// A node's row and column. Any two such quorums intersect.
     static func quorum(of site: Int, nodes: Int) -> [Int] {
         let side = side(of: nodes)
         return (0..<nodes).filter { $0 / side == site / side || $0 % side == site % side }
     }
 
-    /// A node.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> LockMember<Maekawa> {
         let quorum = Self.quorum(of: Int(id.rawValue), nodes: members.count)
         return LockMember(id, nodes: members.count, unused: Maekawa(quorum: quorum, fault: settings.fault))

@@ -1,14 +1,14 @@
 import ByteCoding
 import ProtocolKit
 
-/// Raymond's algorithm. The nodes are a tree, and each knows in which direction the token is.
+/// Raymond's algorithm. The nodes form a tree, and each knows in which direction the token is.
 ///
 ///     the node that wants to enter      nodes on the way       the node that has the token
 ///       ├── REQUEST ─────────────────────▶├── REQUEST ───────────▶│ once it has left:
 ///       │◀── PRIVILEGE ───────────────────┤◀── PRIVILEGE ─────────┤
 ///
-/// A node asks its neighbour in that direction once, however many others it asks for, and queues its neighbours'
-/// requests and its own in the order of arrival.
+/// A node queues its own and its neighbours' requests in order of arrival. It sends a single request towards the token
+/// on behalf of all of them.
 ///
 /// Source: Raymond, "A Tree-Based Algorithm for Distributed Mutual Exclusion", ACM TOCS 7(1), 1989, section 2.
 ///
@@ -25,7 +25,7 @@ public struct Raymond: MutualExclusion {
 
     private let site: Int
     private let fault: RaymondFault?
-    /// The neighbour in whose direction the token is (HOLDER); the node itself where it has the token.
+    /// The neighbour in whose direction the token is (HOLDER); the node itself if it has the token.
     private var holder: Int
     /// The neighbours that have asked, and the node itself, in the order of arrival (REQUEST_Q).
     private var queue: [Int] = []
@@ -39,19 +39,19 @@ public struct Raymond: MutualExclusion {
         holder = tree.parent(of: site)
     }
 
-    /// The node queues itself.
+    /// Queues this node's own request.
     public mutating func request(_ moves: inout Moves<Message>) {
         queue.append(site)
         goOn(&moves)
     }
 
-    /// The token is free for the next in the queue.
+    /// Frees the token for the next request in the queue.
     public mutating func release(_ moves: inout Moves<Message>) {
         isInside = false
         goOn(&moves)
     }
 
-    /// A neighbour is queued, or the token is here.
+    /// Queues a neighbour's request, or takes the token.
     public mutating func receive(_ message: Message, from sender: Timestamp, _ moves: inout Moves<Message>) {
         switch message {
         case .request: queue.append(sender.site)
@@ -83,7 +83,7 @@ public struct Raymond: MutualExclusion {
     }
 }
 
-/// The tree that the nodes are: each has as many children as there are, in the order of the nodes' numbers.
+/// A complete tree with up to `children` children per node, numbered breadth-first.
 struct RaymondTree: Sendable {
     let children: Int
 
@@ -92,13 +92,13 @@ struct RaymondTree: Sendable {
 
     /// Number of links between two nodes.
     func distance(_ one: Int, _ other: Int) -> Int {
-        // Numbers grow from the root on, so the higher one is never above the lower one.
+        // In breadth-first order, the node with the higher number is never closer to the root.
         one == other ? 0 : 1 + distance(parent(of: max(one, other)), min(one, other))
     }
 }
 
 /// Planted faults, for tests of the checkers.
 enum RaymondFault: String, PlantedFault {
-    case keepToken = "keep-token: a node that has sent the token doesn't have it any more, so there is one"
+    case keepToken = "keep-token: a node that has sent the token no longer has it, so the token is unique"
     case neverAskBack = "never-ask-back: a node that sends the token on while others wait asks for it back"
 }

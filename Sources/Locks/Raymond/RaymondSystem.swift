@@ -1,6 +1,5 @@
 import ProtocolKit
 
-/// The options of Raymond's lock.
 struct RaymondOptions: SystemOptions {
     let tree: RaymondTree
     let fault: RaymondFault?
@@ -15,30 +14,26 @@ struct RaymondOptions: SystemOptions {
 
 /// Raymond's lock. An entry costs 2d messages, where the token is d links away.
 public struct RaymondSystem: MessageLockSystem {
-    /// The algorithm that the nodes run.
     public typealias Algorithm = Raymond
 
     private let settings: RaymondOptions
 
-    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "raymond", family: .locks, summary: "a token in a tree of nodes that know in which direction it is",
         source: "Raymond, A Tree-Based Algorithm for Distributed Mutual Exclusion, ACM TOCS 7(1), 1989",
         options: RaymondOptions.self, defaultNodes: 3, nodeRange: nodeRange)
 
-    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try RaymondOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// A node.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> LockMember<Raymond> {
         LockMember(
             id, nodes: members.count,
             unused: Raymond(site: Int(id.rawValue), tree: settings.tree, fault: settings.fault))
     }
 
-    /// Two messages where the token is at a neighbour, as it is between the first two clients.
+    /// Two messages if the token is at a neighbour, as it is between the first two clients.
     public func costs(nodes: Int) -> [OperationCost] {
         let distance = settings.tree.distance(0, 1)
         return Self.costs(delays: 2 * distance, request: 2 * distance, release: 0)

@@ -1,7 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
-/// The algorithm of Ricart and Agrawala. A node enters once every other one has said that it may.
+/// The algorithm of Ricart and Agrawala. A node enters once every other one has given permission.
 ///
 ///     the node that wants to enter       each other node
 ///       ├── REQUEST ──────────────────────▶│ answers at once, unless its own request is earlier
@@ -12,7 +12,6 @@ import ProtocolKit
 /// An entry costs 2(N − 1) messages and, without contention, two message delays. The next node enters one delay after a
 /// release. The order of entries is that of the requests' timestamps.
 public struct RicartAgrawala: MutualExclusion {
-    /// Messages between nodes.
     public enum Message: UInt8, WireCase, Sendable {
         /// The sender wants to enter.
         case request
@@ -21,9 +20,9 @@ public struct RicartAgrawala: MutualExclusion {
     }
 
     private let fault: RicartAgrawalaFault?
-    /// The own request, until the node has left the critical section.
+    /// This node's request, until the node has left the critical section.
     private var own: Timestamp?
-    /// How many replies the own request lacks.
+    /// The number of replies still missing.
     private var missing = 0
     /// The nodes whose requests are answered on leaving.
     private var deferred = NodeSet()
@@ -38,7 +37,7 @@ public struct RicartAgrawala: MutualExclusion {
         if missing == 0 { moves.enter() }
     }
 
-    /// Answers the requests that have waited.
+    /// Sends the deferred replies.
     public mutating func release(_ moves: inout Moves<Message>) {
         own = nil
         guard fault != .forgetDeferred else { return }
@@ -46,7 +45,7 @@ public struct RicartAgrawala: MutualExclusion {
         deferred = NodeSet()
     }
 
-    /// Answers a request or puts it off, or counts a reply.
+    /// Answers or defers a request, or counts a reply.
     public mutating func receive(_ message: Message, from sender: Timestamp, _ moves: inout Moves<Message>) {
         switch message {
         case .request:
@@ -70,8 +69,8 @@ public struct RicartAgrawala: MutualExclusion {
 
 /// Planted faults, for tests of the checkers.
 enum RicartAgrawalaFault: String, PlantedFault {
-    case replyToLater = "reply-to-later: a node that waits puts off its reply to a later request"
-    case ignoreNodeNumbers = "ignore-node-numbers: of requests at the same time, that of the lower node is the earlier"
-    case forgetDeferred = "forget-deferred: a node that leaves sends the replies that it has put off"
-    case frozenClock = "frozen-clock: a node's clock moves on to the time of what it receives"
+    case replyToLater = "reply-to-later: a waiting node defers its reply to a later request"
+    case ignoreNodeNumbers = "ignore-node-numbers: the lower node number wins a tie between timestamps"
+    case forgetDeferred = "forget-deferred: a node that leaves sends its deferred replies"
+    case frozenClock = "frozen-clock: a node's clock advances to the timestamp of each message"
 }

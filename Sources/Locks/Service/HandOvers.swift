@@ -1,10 +1,11 @@
-/// Times from a release to the next holder: all of them, or every second, every fourth and so on of a long run.
+/// Samples of the time from a release to the next grant. Long runs keep only every second sample, then every fourth,
+/// and so on.
 struct HandOvers: Sendable {
     private static let limit = 1 << 16
 
     private var times: [UInt64] = []
     private var count = 0
-    /// One of so many is kept.
+    /// One sample in `stride` is kept.
     private var stride = 1
 
     mutating func add(_ nanoseconds: UInt64) {
@@ -16,6 +17,6 @@ struct HandOvers: Sendable {
         times = times.indices.filter { $0.isMultiple(of: 2) }.map { times[$0] }
     }
 
-    /// The median in nanoseconds; nil where no lock went from one user to another that was waiting.
+    /// The median in nanoseconds; nil if no lock went from one user to another that was waiting.
     var median: UInt64? { times.isEmpty ? nil : times.sorted()[times.count / 2] }
 }

@@ -1,15 +1,14 @@
 import ProtocolKit
 
-/// The running leases by their ends: a binary heap that knows each claim's place in it. So a released lock's lease is
-/// removed at once, and the heap never outgrows the locks held.
+/// The active leases, in an indexed binary heap ordered by expiry. A lease is removed as soon as its lock is released,
+/// so the heap never outgrows the number of holds.
 package struct LeaseHeap: Sendable {
     private var items: [(end: UInt64, claim: Int32)] = []
-    /// Each claim's place; -1 for a claim without a lease.
+    /// Each claim's index in the heap; -1 for a claim without a lease.
     private var places = GrowingArray(of: Int32(-1))
-    /// The time that the timer of leases is set to; nil once it has come due.
+    /// The deadline of the lease timer; nil once it has fired.
     var armedEnd: UInt64?
 
-    /// No leases.
     package init() {}
 
     /// The end of the lease that ends first, by the owner's clock.
@@ -20,14 +19,15 @@ package struct LeaseHeap: Sendable {
 
     package var count: Int { items.count }
 
-    /// Sets a timer to the first lease's end, unless it is set earlier. So a release in time costs no timer.
+    /// Sets the timer to the earliest expiry, unless it will fire sooner anyway. A timely release therefore needs no
+    /// timer operation.
     mutating func arm<Node: ProtocolNode>(_ timer: TimerID, _ effects: inout Effects<Node>) {
         guard let end = earliestEnd, armedEnd.map({ end < $0 }) ?? true else { return }
         armedEnd = end
         effects.setTimer(timer, at: end)
     }
 
-    /// When a claim's lease ends; nil where it has none.
+    /// When a claim's lease ends; nil if it has none.
     package func end(of claim: Int32) -> UInt64? {
         let place = Int(places[Int(claim)])
         return place < 0 ? nil : items[place].end

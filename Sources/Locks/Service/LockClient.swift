@@ -5,17 +5,15 @@ import ProtocolKit
 ///
 /// - Answers come in the order of the requests on a connection (RESP2), so a wait for a lock holds up the answers
 ///   behind it. With several waits on each connection, a grant could be stuck behind a wait for a lock whose grant is
-///   stuck in the same way on another connection. So a client has only one `LOCK` under way. Releases needn't wait for
-///   it.
+///   stuck in the same way on another connection. So a client has only one `LOCK` outstanding. Releases needn't wait
+///   for it.
 /// - After a `LOCK` that has timed out the client sends a `CANCEL`, so that a late grant doesn't block the lock until
 ///   its lease ends.
-/// - Where locks are lost with their connection, releases and writes with tokens of an ended connection fail at once.
-/// - No request that may have had its effect is sent again.
+/// - If locks are lost with their connection, releases and writes with tokens from a closed connection fail at once.
+/// - A request that may have taken effect is never resent.
 public struct LockClient<Node: ProtocolNode>: RetryingClient
 where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.Response == LockResponse {
-    /// Operations of users.
     public typealias Operation = LockOperation
-    /// Results of operations.
     public typealias Result = LockResult
 
     /// The operations under way.
@@ -27,7 +25,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
     /// Tokens up to here were lost with their connection.
     private var lostTokens = UInt64(0)
 
-    /// A client of `members` that asks `preferred` first and gives an operation `timeoutNanoseconds`.
+    /// A client of `members` that asks `preferred` first and times operations out after `timeoutNanoseconds`.
     public init(
         members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, losesLocksWithConnection: Bool = false
     ) {
@@ -55,7 +53,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
         effects.request(Node.Request(carrying: requests[slot]), id: requests.sent(slot, to: server), to: server)
     }
 
-    /// Ends the operation, or has its request sent again.
+    /// Completes the operation or schedules a resend.
     public mutating func receive(
         _ response: LockResponse, to slot: Int, from server: NodeID, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {
@@ -69,7 +67,8 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
         }
     }
 
-    /// Ends the operation, and cancels an acquisition. The next one is sent after a while, since it may be overdue too.
+    /// Fails the operation, and cancels it if it is an acquisition. The next acquisition is sent after a delay, since
+    /// it may be overdue too.
     public mutating func giveUp(
         _ slot: Int, _ error: OperationError, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {
@@ -77,7 +76,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
         case .acquire(let name, let owner, _), .acquireShared(let name, let owner, _),
             .tryAcquire(let name, let owner, _):
             if error == .timedOut, let server = requests.server(asked: slot) {
-                // The connection keeps order, so the cancellation meets the request and not the next one.
+                // The connection is FIFO, so the cancellation applies to this request and not to the next one.
                 let cancellation = Node.Request(carrying: .cancel(name: name, owner: owner))
                 effects.request(cancellation, id: .unlisted, to: server)
             }
@@ -88,7 +87,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
         requests.fail(slot, error, &effects)
     }
 
-    /// Asks the next server; locks may be lost with the connection.
+    /// Switches to the next server; locks may be lost with the connection.
     public mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now) {
         if error == .disconnected, losesLocksWithConnection { lostTokens = largestToken }
         requests.turnAway(from: server)
@@ -96,7 +95,6 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
 }
 
 extension LockRequest: RequestEnvelope {
-    /// The request itself.
     public typealias Content = LockRequest
 
     /// The request of a user's operation: locks are named `lock:n`, owners `user:n`.
@@ -126,7 +124,7 @@ extension LockRequest: RequestEnvelope {
         }
     }
 
-    /// The result that an answer means; nil where it can't be the answer to this request.
+    /// Converts a response to a result, or returns nil if the response doesn't match this request.
     func result(of response: LockResponse) -> LockResult? {
         switch (self, response) {
         case (.acquire, .granted(let grant)), (.acquireShared, .granted(let grant)), (.tryAcquire, .granted(let grant)):

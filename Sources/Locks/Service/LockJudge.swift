@@ -3,21 +3,19 @@ import Verification
 
 /// Judges a lock service's history: mutual exclusion, fencing, first come first served.
 ///
-/// A hold counts for as long as the client could be sure of it. It begins with the grant's arrival. It ends with the
-/// release's sending, answered or not, or with the lease, if that ends earlier. The client knows the lease's end as the
-/// request's sending, plus the wait at the server, plus the lease, less a thousandth for clocks that run apart. If a
-/// lock may be lost with its connection, a hold only counts if the release was answered and the lock was still the
-/// client's.
+/// A hold counts only while the client could be sure of it: from when the grant arrives until the release is sent or
+/// the lease expires, whichever is first. The client computes the expiry as the request's send time, plus the wait at
+/// the server, plus the lease, minus 0.1 % for clock drift. If a lock may be lost with its connection, a hold counts
+/// only if the server confirms that the client still held the lock at the release.
 ///
-/// Users may go on after that time, because they were paused. Then such a user and the next holder are both in their
-/// critical sections, which no lock with leases can prevent. These overlaps break no promise. ``figures`` has them, and
-/// the decisions of the guarded resource about the late writes.
+/// A paused user may continue after that time and overlap with the next holder, which no lease-based lock can prevent.
+/// Such overlaps aren't violations. ``figures`` reports them, and how the guarded resource treated the late writes.
 ///
 /// While no lock is held or waited for, all earlier holds can be judged and dropped. Only the highest token and the
-/// latest arrival of each lock bind later grants, and the highest token that the resource has accepted binds later
-/// writes.
+/// latest arrival of each lock constrain later grants, and the highest token that the resource has accepted constrains
+/// later writes.
 public struct LockJudge: HistoryJudge {
-    /// A hold, in 64 bytes for two operations or more.
+    /// A hold, which summarises two or more operations in 64 bytes.
     private struct Hold: Sendable {
         var requested: UInt64
         var granted: UInt64
@@ -51,7 +49,7 @@ public struct LockJudge: HistoryJudge {
     private var writes = RunList<Write>()
     /// The findings about the holds and writes that were dropped.
     private var settled = LockFindings()
-    /// How many of the kept holds and writes are counted there.
+    /// How many of the kept holds and writes are counted in `settled`.
     private var settledHere = (holds: 0, writes: 0)
     /// Number of operations recorded.
     public private(set) var count = 0
@@ -63,10 +61,8 @@ public struct LockJudge: HistoryJudge {
     private var longestWait = UInt64(0)
     private let promise: LockPromise
 
-    /// A judge of a run.
     public init(options: WorkloadOptions, promise: LockPromise) { self.promise = promise }
 
-    /// Records one ended operation.
     public mutating func record(
         client: Int, user: Int, note operation: LockOperation, completion: Completion<LockResult>, sent: UInt64,
         received: UInt64
@@ -93,7 +89,7 @@ public struct LockJudge: HistoryJudge {
         }
     }
 
-    /// How long a client can be sure of a lease, though its clock may run slower than the server's.
+    /// How long a client can be sure of a lease, given that its clock may run slower than the server's.
     private static func sureNanoseconds(_ leaseMilliseconds: UInt32) -> UInt64 { UInt64(leaseMilliseconds) * 999_000 }
 
     private mutating func begin(
@@ -109,13 +105,12 @@ public struct LockJudge: HistoryJudge {
             lock: lock, user: owner, isShared: isShared)
     }
 
-    /// Number of holds and writes held.
+    /// The number of holds and writes kept in memory.
     public var heldCount: Int { holds.count + lateHolds.count + writes.count }
 
-    /// Always.
     public static func canSettle(options: WorkloadOptions, promise: LockPromise) -> Bool { true }
 
-    /// Judges the holds and writes, and keeps those of each lock that bind later ones.
+    /// Judges the holds and writes, and keeps those of each lock that constrain later ones.
     public mutating func settle(budgetNanoseconds: UInt64) {
         guard let findings = findings(budgetNanoseconds), !findings.isUndecided else { return }
         settled = findings
@@ -138,8 +133,8 @@ public struct LockJudge: HistoryJudge {
         settledHere = (holds.count, writes.count)
     }
 
-    /// How long a lock took from a release to a waiting user, as the two users saw it; the longest wait; how many users
-    /// got a lock while another was still in its critical section; and how many stale writes the guarded resource got.
+    /// The median hand-over time as users saw it, the longest wait, the number of overlapping critical sections, and
+    /// the numbers of stale writes.
     public var figures: [(name: String, value: Double)] {
         var figures: [(name: String, value: Double)] = []
         if let median = allHandOvers.median { figures.append(("hand_over_ns", Double(median))) }
@@ -181,7 +176,7 @@ public struct LockJudge: HistoryJudge {
         return count
     }
 
-    /// `mutual-exclusion` and, where it is promised, `fencing` and `first-come-first-served`.
+    /// `mutual-exclusion` and, if they are promised, `fencing` and `first-come-first-served`.
     public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         let locks = locks.count
         if let findings = findings(budgetNanoseconds) { return findings.properties(locks: locks, promise) }
@@ -193,7 +188,7 @@ public struct LockJudge: HistoryJudge {
 
     private var locks: Set<UInt32> { Set(holds.lazy.map(\.lock)).union(writes.lazy.map(\.lock)) }
 
-    /// The locks by the numbers that the checkers take; nil where there are too many.
+    /// Maps locks to the checkers' 16-bit numbers; nil if there are too many locks.
     private var numbers: [UInt32: UInt16]? {
         let locks = locks.sorted()
         guard locks.count <= 1 << 16 else { return nil }
@@ -202,7 +197,7 @@ public struct LockJudge: HistoryJudge {
         return numbers
     }
 
-    /// The findings about all records, settled or not; nil where there are too many locks.
+    /// The findings about all records, settled or not; nil if there are too many locks.
     private func findings(_ budgetNanoseconds: UInt64) -> LockFindings? {
         guard let numbers else { return nil }
         let clock = ContinuousClock()
@@ -224,7 +219,8 @@ public struct LockJudge: HistoryJudge {
     /// connection at an unknown time.
     private func isCertain(_ hold: Hold) -> Bool { hold.wasKept || promise.exclusion != .whileConnected }
 
-    /// Holds in the checker's form; `isLosable` marks them so that overlaps are left to the other property.
+    /// Converts holds for the checker. With `isLosable` it ignores overlaps, which `mutual-exclusion` checks
+    /// separately.
     private func records(
         of holds: some Collection<Hold>, _ numbers: [UInt32: UInt16], tokens: Bool, arrivals: [UInt32]?,
         isLosable: Bool

@@ -1,12 +1,11 @@
 import ProtocolKit
 
-/// The promise of a lock.
+/// The guarantees of a lock.
 public struct LockPromise: ServicePromise {
-    /// When at most one client holds the lock.
+    /// The conditions under which mutual exclusion holds.
     public enum Exclusion: String, Sendable {
-        /// Always.
         case always
-        /// While clocks run at about the same rate. A hold ends with its lease, even if the holder is still at work.
+        /// While clocks run at about the same rate. A hold ends with its lease, even if the holder is still working.
         case withinLeases
         /// While the lease and the connection last. A client learns late that its connection is lost, and another may
         /// hold the lock meanwhile.
@@ -19,20 +18,16 @@ public struct LockPromise: ServicePromise {
         case any
         /// In the order of their requests' arrival.
         case arrival
-        /// Clients of one node in the order of their requests' arrival there, and nodes in the order in which they
-        /// asked. A node asks for one client after the other.
+        /// FIFO among the clients of one node, and in request order among nodes. A node requests the lock for one
+        /// client at a time.
         case amongNodes
     }
 
-    /// When the lock excludes others.
     public var exclusion: Exclusion
-    /// The order in which waiting clients are served.
     public var order: Order
-    /// Whether every grant comes with a token that is larger than those before, by which a resource refuses late
-    /// writes.
+    /// Whether grants carry increasing fencing tokens, with which a resource can refuse late writes.
     public var isFenced: Bool
 
-    /// A promise of its parts.
     public init(exclusion: Exclusion, order: Order, isFenced: Bool) {
         self.exclusion = exclusion
         self.order = order

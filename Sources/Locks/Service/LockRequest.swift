@@ -16,7 +16,7 @@ import RESP
 public enum LockRequest: Hashable, Sendable {
     /// Waits for a lock and takes it.
     case acquire(name: ShortName, owner: ShortName, leaseMilliseconds: UInt32)
-    /// Waits for a lock and takes it together with others that share it.
+    /// Waits for a lock and acquires it in shared mode.
     case acquireShared(name: ShortName, owner: ShortName, leaseMilliseconds: UInt32)
     /// Takes a lock if it is free.
     case tryAcquire(name: ShortName, owner: ShortName, leaseMilliseconds: UInt32)
@@ -37,10 +37,9 @@ extension LockRequest {
 }
 
 extension LockRequest: ClientRequest {
-    /// Reads one of the commands.
     public init(_ command: RESPCommand) throws(CommandError) { try self.init(command, from: 0) }
 
-    /// Reads the command that begins with an argument of a longer one.
+    /// Parses a command that is embedded in a longer one, starting at argument `base`.
     package init(_ command: RESPCommand, from base: Int) throws(CommandError) {
         guard command.count > base else { throw .wrongArguments(usage: "a command is missing") }
         let arguments = Arguments(command: command, base: base)
@@ -108,7 +107,6 @@ extension LockRequest: ClientRequest {
         }
     }
 
-    /// Appends the command.
     public func encode(into writer: inout ByteWriter) {
         writer.writeArrayHeader(wordCount)
         encodeWords(into: &writer)
@@ -123,7 +121,7 @@ extension LockRequest: ClientRequest {
         }
     }
 
-    /// Appends the words without their number.
+    /// Appends the words without the array header.
     package func encodeWords(into writer: inout ByteWriter) {
         switch self {
         case .acquire(let name, let owner, let lease): writer.write("LOCK", name, owner, UInt64(lease))

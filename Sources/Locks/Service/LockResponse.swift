@@ -4,21 +4,19 @@ import RESP
 
 /// A lock server's answer.
 public enum LockResponse: Hashable, Sendable {
-    /// The lock is granted.
     case granted(LockGrant)
     /// The wait was cancelled.
     case withdrawn
-    /// 1 or 0 for done or not (released, cancelled), or the number of the resource's decision, negative for a refusal.
+    /// 1 or 0 for whether a release or cancellation succeeded, or a fenced write's sequence number, negated if it was
+    /// refused.
     case number(Int64)
     /// The request wasn't served.
     case refused(Refusal)
 }
 
 extension LockResponse: ClientResponse {
-    /// The answer that isn't one.
     public static func refusal(_ refusal: Refusal) -> Self { .refused(refusal) }
 
-    /// The refusal, if it is one.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }
@@ -38,7 +36,6 @@ extension LockResponse: ClientResponse {
         }
     }
 
-    /// Appends the value.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .granted(let grant):

@@ -22,7 +22,7 @@ public struct LockSource: OperationSource {
 
     /// The source of one user.
     ///
-    /// - Precondition: the options' keys can be drawn (the plan has checked them).
+    /// - Precondition: the key distribution is valid, which the plan has checked.
     public init(user: Int, users: Int, options: WorkloadOptions) {
         do {
             keys = try KeySampler(options.keys, keyCount: options.keyCount, clientIndex: user, clientCount: users)
@@ -104,9 +104,9 @@ public struct LockSource: OperationSource {
             ? .fencedWrite(lock: lock, owner: owner, token: token) : .release(lock: lock, owner: owner, token: token)
     }
 
-    /// Nothing: a lock exists when it is asked for.
+    /// Empty, because locks are created on demand.
     public static func prologue(options: WorkloadOptions) -> [LockOperation] { [] }
 
-    /// Nothing: the grants tell everything.
+    /// Empty, because the grants are enough to check the history.
     public static func epilogue(options: WorkloadOptions) -> [LockOperation] { [] }
 }

@@ -1,16 +1,15 @@
 import ProtocolKit
 
-/// A client's wish for a lock.
+/// The parameters of a client's request for a lock.
 package struct LockWish: Sendable {
     package let name: ShortName
     package let owner: ShortName
     package let leaseNanoseconds: UInt64
-    /// Whether others that share the lock may hold it at the same time.
+    /// Whether the lock is requested in shared mode.
     package let isShared: Bool
     /// Whether the client waits for a lock that isn't free.
     package let waits: Bool
 
-    /// A wish of its parts.
     package init(
         _ name: ShortName, _ owner: ShortName, leaseMilliseconds: UInt32, isShared: Bool = false, waits: Bool = true
     ) {
@@ -24,16 +23,15 @@ package struct LockWish: Sendable {
 
 /// One request for a lock from its arrival until it is released, expired or cancelled.
 package struct Claim: Sendable {
-    /// Where it stands.
     package enum State: Sendable { case free, waiting, holding }
 
     package fileprivate(set) var state = State.free
     package let lock: Int32
     package let owner: ShortName
-    /// The request, and its client: a connection, or a session in its place.
+    /// The request and its client, which is a connection or a session.
     package let request: RequestToken
     package fileprivate(set) var leaseNanoseconds: UInt64
-    /// Whether others that share the lock may hold it at the same time.
+    /// Whether the lock is requested in shared mode.
     package let isShared: Bool
     package let arrival: UInt64
     package let arrivedAt: UInt64
@@ -44,7 +42,7 @@ package struct Claim: Sendable {
     /// Neighbours among the claims of the client.
     fileprivate var previousOfClient: Int32 = -1
     fileprivate var nextOfClient: Int32 = -1
-    /// Whether the end of the client's connection or session gives the claim up.
+    /// Whether the claim is linked to its client's connection or session, and ends with it.
     fileprivate var isTied = false
 
     /// A claim that neither waits nor holds.
@@ -62,7 +60,7 @@ package struct Claim: Sendable {
 /// A lock's holders, queue and fence.
 package struct Lock: Sendable {
     package let name: ShortName
-    /// The first of its holders; -1 for none. Only those that share it are several.
+    /// The first holder, or -1. Only a shared lock has several.
     package fileprivate(set) var holder: Int32 = -1
     package fileprivate(set) var isShared = false
     /// The first and the last of its queue.
@@ -72,14 +70,15 @@ package struct Lock: Sendable {
     /// The largest token that the guarded resource has accepted, or a larger one that was granted before this lock was
     /// known.
     package fileprivate(set) var fence: UInt64
-    /// False for a place that waits to be used again.
+    /// False for a free slot.
     package fileprivate(set) var isKnown = true
 }
 
-/// The locks and claims of a server: arrays of reused places with intrusive lists, so that a request allocates nothing.
+/// The locks and claims of a server: arrays of reusable slots with intrusive lists, so that a request allocates
+/// nothing.
 ///
-/// A lock that is neither held nor awaited is forgotten, its fence too. One common fence takes the place of all that
-/// are forgotten: it is the largest of them. It refuses no holder's write, since later grants have larger tokens.
+/// An idle lock is forgotten together with its fence. All forgotten locks share one common fence, the maximum of
+/// theirs. It never refuses a current holder's write, because later grants have larger tokens.
 package struct LockTable: Sendable {
     private var numbers: [ShortName: Int32] = [:]
     /// The latest claim of each client.
@@ -91,7 +90,7 @@ package struct LockTable: Sendable {
     /// The fence of every lock that isn't known.
     package private(set) var commonFence: UInt64
 
-    /// No locks, and a resource that refuses tokens below a fence.
+    /// Creates an empty table whose resources refuse tokens below `commonFence`.
     package init(commonFence: UInt64 = 0) { self.commonFence = commonFence }
 
     package var lockCount: Int { locks.count - freeLocks.count }
@@ -102,7 +101,7 @@ package struct LockTable: Sendable {
     /// The number of a lock that is known.
     package func number(of name: ShortName) -> Int32? { numbers[name] }
 
-    /// The number of a lock, made known if it isn't.
+    /// The number of a lock, which is created if necessary.
     package mutating func number(making name: ShortName) -> Int32 {
         if let number = numbers[name] { return number }
         let number = freeLocks.popLast() ?? Int32(locks.count)
@@ -122,10 +121,9 @@ package struct LockTable: Sendable {
         freeLocks.append(lock)
     }
 
-    /// The resource behind a lock decides on a write: it accepts a token that isn't below the fence, and raises the
-    /// fence to it.
+    /// Checks a write against a lock's fence. A token that isn't below the fence is accepted and becomes the new fence.
     ///
-    /// - Precondition: the token was granted, or the next holder of a lock would be refused.
+    /// - Precondition: the token was granted. Otherwise the next holder of a lock would be refused.
     package mutating func passFence(of name: ShortName, token: UInt64) -> Bool {
         guard let lock = numbers[name] else {
             guard token >= commonFence else { return false }
@@ -207,12 +205,12 @@ package struct LockTable: Sendable {
         locks[lock].waiting -= 1
     }
 
-    /// Whether a request may have a lock now, if none waits before it.
+    /// Whether a request is compatible with a lock's current holders, regardless of the queue.
     package func admits(shared isShared: Bool, to lock: Int32) -> Bool {
         locks[Int(lock)].holder < 0 || (isShared && locks[Int(lock)].isShared)
     }
 
-    /// Makes a claim that doesn't wait a holder of its lock.
+    /// Adds a claim to its lock's holders. The claim must not be in the queue.
     package mutating func hold(_ index: Int32, token: UInt64) {
         let lock = Int(claims[Int(index)].lock)
         let other = locks[lock].holder
@@ -225,7 +223,7 @@ package struct LockTable: Sendable {
         locks[lock].isShared = claims[Int(index)].isShared
     }
 
-    /// Notes that a hold's lease has another length from now on.
+    /// Changes the length of a hold's lease.
     package mutating func renew(_ index: Int32, leaseNanoseconds: UInt64) {
         claims[Int(index)].leaseNanoseconds = leaseNanoseconds
     }
@@ -233,7 +231,7 @@ package struct LockTable: Sendable {
     /// Ends a holder's claim.
     package mutating func removeHolder(_ index: Int32) {
         let claim = claims[Int(index)]
-        assert(claim.state == .holding, "only a holder holds")
+        assert(claim.state == .holding, "the claim holds its lock")
         if claim.previous >= 0 {
             claims[Int(claim.previous)].next = claim.next
         } else {

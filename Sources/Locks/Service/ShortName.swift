@@ -1,9 +1,9 @@
 import ByteCoding
 import RESP
 
-/// The name of a lock or of an owner: up to 23 bytes, kept in place, so that a request allocates nothing for it.
+/// The name of a lock or of an owner: up to 23 bytes, stored inline, so that a request allocates nothing for it.
 public struct ShortName: Hashable, Sendable, BitwiseCopyable {
-    /// Most bytes of a name.
+    /// The maximum length in bytes.
     public static let limit = 23
 
     let low: UInt64
@@ -51,7 +51,6 @@ public struct ShortName: Hashable, Sendable, BitwiseCopyable {
 }
 
 extension ShortName: CustomStringConvertible {
-    /// The name as text.
     public var description: String { withUnsafeBytes { String(decoding: $0, as: UTF8.self) } }
 }
 
@@ -71,7 +70,6 @@ extension ShortName: WireCodable {
         withUnsafeBytes { writer.write(raw: $0) }
     }
 
-    /// Reads a name.
     public init(from reader: inout ByteReader) throws(WireError) {
         let count = Int(try reader.read(UInt8.self))
         guard let name = ShortName(try reader.readRegion(count: count)) else {

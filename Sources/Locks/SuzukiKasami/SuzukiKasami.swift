@@ -7,16 +7,15 @@ import ProtocolKit
 ///       ├── REQUEST(n): its n-th ─────────▶│ notes the number
 ///       │◀── TOKEN ────────────────────────┤ sent by the one that has it, once it has left
 ///
-/// The token knows how many requests of each node it has served, and which nodes wait for it. A node that leaves the
-/// critical section adds those whose requests it has noted and the token hasn't served, and sends the token to the
-/// first.
+/// The token records how many requests of each node have been served, and carries a queue of waiting nodes. A node that
+/// leaves the critical section appends the nodes with outstanding requests, and sends the token to the head of the
+/// queue.
 ///
 /// Source: Suzuki & Kasami, "A Distributed Mutual Exclusion Algorithm", ACM TOCS 3(4), 1985.
 ///
-/// An entry costs N messages and, without contention, two message delays; nothing where the node has the token. The
-/// next node enters one delay after a release.
+/// An entry costs N messages and, without contention, two message delays; nothing if the node has the token. The next
+/// node enters one delay after a release.
 public struct SuzukiKasami: MutualExclusion {
-    /// Messages between nodes.
     public enum Message: Hashable, Sendable {
         /// The sender wants to enter, for the n-th time.
         case request(UInt64)
@@ -24,7 +23,6 @@ public struct SuzukiKasami: MutualExclusion {
         case token(Token)
     }
 
-    /// The token's content.
     public struct Token: Hashable, Sendable {
         /// The number of the last request of each node that was served.
         var served: [UInt64]
@@ -57,7 +55,7 @@ public struct SuzukiKasami: MutualExclusion {
     public mutating func release(_ moves: inout Moves<Message>) {
         isInside = false
         token?.served[site] = requested[site]
-        // The nodes behind this one come first, so that low numbers have no advantage.
+        // The nodes after this one come first, so that low numbers have no advantage.
         for distance in 1..<max(1, moves.sites) {
             let other = (site + distance) % moves.sites
             if isUnserved(other), fault != .forgetWaiting { token?.waiting.append(UInt8(other)) }
@@ -99,7 +97,6 @@ public struct SuzukiKasami: MutualExclusion {
 }
 
 extension SuzukiKasami.Message: WireCodable {
-    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .request(let number): writer.write(UInt8(0), number)
@@ -110,7 +107,6 @@ extension SuzukiKasami.Message: WireCodable {
         }
     }
 
-    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 0: self = .request(try reader.read())
@@ -128,6 +124,6 @@ extension SuzukiKasami.Message: WireCodable {
 
 /// Planted faults, for tests of the checkers.
 enum SuzukiKasamiFault: String, PlantedFault {
-    case keepToken = "keep-token: a node that has sent the token doesn't have it any more, so there is one"
+    case keepToken = "keep-token: a node that has sent the token no longer has it, so the token is unique"
     case forgetWaiting = "forget-waiting: nodes that ask while the token is in use are put in its queue"
 }

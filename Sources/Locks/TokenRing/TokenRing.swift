@@ -7,20 +7,20 @@ import ProtocolKit
 ///       ├── REQUEST ──────────────────────▶├── REQUEST ──────────────────────▶│ once it has left:
 ///       ├◀── TOKEN ── ... the nodes between that one and this one ◀── TOKEN ──┤
 ///
-/// Source: Le Lann, "Distributed Systems: Towards a Formal Approach", IFIP Congress 1977. There the token always goes
-/// round. Here it rests where it was last used until a request has come after it, or every lock that was ever used
-/// would cost messages for ever.
+/// Source: Le Lann, "Distributed Systems: Towards a Formal Approach", IFIP Congress 1977. In the paper the token
+/// circulates continuously. Here it stays where it was last used until a request reaches it. Otherwise every lock ever
+/// used would cost messages indefinitely.
 ///
 /// Requests and the token go round in the same direction, so an entry without contention costs N messages and as many
-/// message delays; nothing where the node has the token. A request ends at a node that waits itself: on its way to that
-/// node the token comes to the one that has asked. So entries cost at most N messages with contention too, and two
-/// where all nodes always wait, a request and a token to the next node.
+/// message delays; nothing if the node has the token. A waiting node doesn't forward requests, because the token passes
+/// the requester on its way to that node. So entries cost at most N messages with contention too, and two if all nodes
+/// are always waiting: a request and a token to the next node.
 public struct TokenRing: MutualExclusion {
     /// Messages to the next node on the ring.
     public enum Message: Hashable, Sendable {
         /// This node wants to enter.
         case request(Int)
-        /// The token, which these nodes are known to wait for.
+        /// The token, with the nodes known to be waiting for it.
         case token(NodeSet)
     }
 
@@ -39,20 +39,20 @@ public struct TokenRing: MutualExclusion {
         hasToken = site == 0
     }
 
-    /// Enters if the token is here, or sends a request after it.
+    /// Enters if the token is here, or sends a request around the ring.
     public mutating func request(_ moves: inout Moves<Message>) {
         guard !hasToken else { return enter(&moves) }
         stage = .waiting
         sendOn(.request(site), &moves)
     }
 
-    /// Sends the token on if another node needs it.
+    /// Forwards the token if another node needs it.
     public mutating func release(_ moves: inout Moves<Message>) {
         stage = .outside
         if !others.isEmpty { passToken(&moves) }
     }
 
-    /// Takes the token or a request, or sends it on.
+    /// Handles or forwards the token or a request.
     public mutating func receive(_ message: Message, from sender: Timestamp, _ moves: inout Moves<Message>) {
         switch message {
         case .request(let other):
@@ -85,7 +85,6 @@ public struct TokenRing: MutualExclusion {
 }
 
 extension TokenRing.Message: WireCodable {
-    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .request(let site): writer.write(UInt8(0), UInt8(site))
@@ -93,7 +92,6 @@ extension TokenRing.Message: WireCodable {
         }
     }
 
-    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 0:
@@ -108,6 +106,6 @@ extension TokenRing.Message: WireCodable {
 
 /// Planted faults, for tests of the checkers.
 enum TokenRingFault: String, PlantedFault {
-    case keepToken = "keep-token: a node that has sent the token doesn't have it any more, so there is one"
+    case keepToken = "keep-token: a node that has sent the token no longer has it, so the token is unique"
     case forgetOthers = "forget-others: a node in the critical section remembers who has asked"
 }

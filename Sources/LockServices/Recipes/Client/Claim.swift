@@ -1,18 +1,18 @@
 import ByteCoding
 import ProtocolKit
 
-/// A client's work for one lock, from the acquisition until the node is surely gone. That may take longer than the user
-/// waits.
+/// A client's state for one acquisition, kept until its node is known to be deleted. It may outlive the user's
+/// operation.
 struct Claim: Sendable {
     /// The next step, or the event that the claim waits for.
     enum Step: Hashable, Sendable {
         /// Create the node.
         case enter
-        /// Find out its place.
+        /// Look up the node's position in the queue.
         case look
         /// Set a watch on its predecessor.
         case watch(Bytes)
-        /// Wait for the notice of the predecessor's end.
+        /// Wait for notice that the predecessor is deleted.
         case wait(Bytes)
         /// The user has the lock.
         case hold
@@ -20,7 +20,7 @@ struct Claim: Sendable {
         case leave
         /// Write to the guarded resource with a token, which needs no node.
         case write(token: UInt64)
-        /// The place is free.
+        /// The slot is free.
         case ended
     }
 
@@ -42,10 +42,10 @@ struct Claim: Sendable {
     /// The number of the request that waits for its answer, and when it was sent; 0 for none.
     var sending = UInt32(0)
     var sentAt = UInt64(0)
-    /// Whether a deletion may have had its effect although it wasn't answered.
+    /// Whether an unanswered deletion may have taken effect.
     var mayHaveLeft = false
 
-    /// Whether its next request can be left out without leaving a node behind.
+    /// Whether its next request can be skipped without leaving a node behind.
     var isOptional: Bool {
         switch step {
         case .enter, .write: true
@@ -62,7 +62,7 @@ struct Claim: Sendable {
     }
 }
 
-/// The claims of a client, in places that are used again.
+/// The claims of a client, in reusable slots.
 struct ClaimTable: Sendable {
     private var claims: ContiguousArray<Claim> = []
     private var free: [Int] = []

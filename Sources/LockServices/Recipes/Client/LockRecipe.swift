@@ -1,12 +1,11 @@
 import ByteCoding
 import ProtocolKit
 
-/// Makes locks of a service that has none: a recipe has the client's requests, and reads the answers. The
+/// A way to build locks on a service that has none. A recipe creates the requests and interprets the answers, and
 /// ``RecipeClient`` does the rest.
 public protocol LockRecipe: Sendable {
     /// The service's commands.
     associatedtype Operation: StoreOperation
-    /// A server.
     associatedtype Node: ProtocolNode
     where Node.Request: RequestEnvelope, Node.Request.Content == StoreRequest<Operation>
 
@@ -15,21 +14,21 @@ public protocol LockRecipe: Sendable {
 
     /// Creates a claim's node.
     static func enter(_ claim: ClaimName) -> StoreCall
-    /// Asks for a claim's place.
+    /// Asks for a claim's position in the queue.
     static func look(at claim: ClaimName) -> StoreCall
-    /// Asks for a notice of a node's end. The answer is 0 where the node is gone already.
+    /// Watches for a node's deletion. The answer is 0 if the node is already gone.
     static func watch(_ key: Bytes) -> StoreCall
     /// Deletes a claim's node.
     static func leave(_ entry: ClaimEntry) -> StoreCall
 
-    /// A claim's place by the answer to one of the first two requests; nil where the answer is malformed.
+    /// The claim's position according to the answer to `enter` or `look`; nil if the answer is malformed.
     static func place(of claim: ClaimName, in answer: StoreAnswer) -> ClaimPlace?
 }
 
 /// The unique name of a claim in the store.
 ///
-/// The session is part of the name. A node of the client's former session is about to vanish, and so can't be mistaken
-/// for the new one (Curator's issue 498).
+/// The name includes the session, so a leftover node from the client's previous session can't be mistaken for the new
+/// one (Curator's issue 498).
 public struct ClaimName: Hashable, Sendable {
     var lock: UInt32
     var owner: UInt32
@@ -40,18 +39,18 @@ public struct ClaimName: Hashable, Sendable {
     var unique: String { "\(session)-\(number)" }
 }
 
-/// The node or key that stands for a claim in the store.
+/// The node or key that represents a claim in the store.
 public struct ClaimEntry: Hashable, Sendable {
     var key: Bytes
-    /// The place in the log of the command that created it: the order of arrival, and the fencing token.
+    /// The log index of the command that created it: the order of arrival, and the fencing token.
     var token: UInt64
 }
 
-/// A claim's place, by an answer of the store.
+/// A claim's position in the queue, as reported by the store.
 public enum ClaimPlace: Hashable, Sendable {
     /// It has no node: none was created, or it has ended with its session.
     case missing
-    /// It has a node. The order has to be asked for.
+    /// It has a node, but its position is still unknown.
     case entered(ClaimEntry)
     /// It holds the lock.
     case first(ClaimEntry)

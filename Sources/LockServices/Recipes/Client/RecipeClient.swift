@@ -2,7 +2,7 @@ import ByteCoding
 import Locks
 import ProtocolKit
 
-/// A client that makes locks of a service with sessions and watches, by a ``LockRecipe``.
+/// A client that uses a ``LockRecipe`` to build locks on a service with sessions and watches.
 ///
 /// The steps of an acquisition:
 ///
@@ -12,23 +12,20 @@ import ProtocolKit
 ///               watch ──▶ wait                   the others each watch the node before theirs
 ///
 /// - Each client waits for its predecessor only, so a release wakes one client and not all of them. The predecessor may
-///   have timed out without having had the lock. So a client looks again when it is woken.
+///   have timed out without having had the lock. So a client rechecks its position when it is woken.
 /// - A client has one session, which lives while the client sends commands. All its locks end with it. A user gets a
-///   lock only while the session surely lives.
+///   lock only while the session is known to be alive.
 /// - After a lost connection no lock is granted until the session has been announced to a server again. Then every
 ///   claim looks for its node, since a creation, a deletion or a notice may have been lost. The server refuses older
 ///   commands from then on.
 /// - An acquisition that has timed out deletes its node, and a release without an answer is repeated, even after the
-///   user's time is up. Otherwise the node would block the lock as long as the client lives.
+///   user's operation has timed out. Otherwise the node would block the lock as long as the client lives.
 public struct RecipeClient<Recipe: LockRecipe>: ProtocolClient {
-    /// The servers.
     public typealias Node = Recipe.Node
-    /// Operations of users.
     public typealias Operation = LockOperation
-    /// Results of operations.
     public typealias Result = LockResult
 
-    /// Yes: about the nodes that it watches.
+    /// True, because watches deliver notices.
     public static var takesNotices: Bool { true }
 
     private var session: RecipeSession
@@ -40,14 +37,13 @@ public struct RecipeClient<Recipe: LockRecipe>: ProtocolClient {
     private let timeout: UInt64
     private let fault: RecipeFault?
 
-    /// A client of `members` that asks `preferred` first and gives an operation `timeoutNanoseconds`.
+    /// A client of `members` that asks `preferred` first and times operations out after `timeoutNanoseconds`.
     init(members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, fault: RecipeFault? = nil) {
         session = RecipeSession(members: members, preferred: preferred, timeoutNanoseconds: timeoutNanoseconds)
         timeout = timeoutNanoseconds
         self.fault = fault
     }
 
-    /// Handles one input.
     public mutating func step(_ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>) {
         let now = now.monotonic
         switch input {
@@ -70,7 +66,7 @@ public struct RecipeClient<Recipe: LockRecipe>: ProtocolClient {
 enum RecipeTimer {
     /// Looks for overdue operations, renews the session, and leaves a silent server.
     static let patrol = TimerID(1)
-    /// Sends requests again that were refused for the moment.
+    /// Resends requests that were temporarily refused.
     static let retry = TimerID(2)
     static let retryDelay = UInt64.milliseconds(20)
 }
@@ -119,7 +115,7 @@ extension RecipeClient {
         claims.remove(slot)
     }
 
-    /// Ends the operation of a user whose time is up. The client deletes the node later.
+    /// Ends an operation that has timed out. The client deletes the node later.
     private mutating func giveUp(_ slot: Int, _ now: UInt64, _ effects: inout ClientEffects<Self>) {
         let isOpen = claims[slot].sending != 0
         switch claims[slot].step {
@@ -127,7 +123,7 @@ extension RecipeClient {
         case .write: end(slot, isOpen ? .indeterminate(.timedOut) : .failed(.timedOut), &effects)
         case .leave: answerUser(slot, .indeterminate(.timedOut), &effects)
         default:
-            // The client itself decides that it has the lock, so it never had it.
+            // A definite failure: only the client itself grants the lock to a user, and it hasn't.
             guard fault != .keepWithdrawn else { return end(slot, .failed(.timedOut), &effects) }
             answerUser(slot, .failed(.timedOut), &effects)
             if !isOpen { withdraw(slot, now, &effects) }
@@ -244,7 +240,7 @@ extension RecipeClient {
         }
     }
 
-    /// Takes the answer to a claim's request.
+    /// Handles the answer to a claim's request.
     private mutating func goOn(
         _ slot: Int, _ answer: StoreAnswer, _ now: UInt64, _ effects: inout ClientEffects<Self>
     ) {
@@ -267,7 +263,7 @@ extension RecipeClient {
         }
     }
 
-    /// Takes the next step by a claim's place.
+    /// Takes the next step according to a claim's position.
     private mutating func settle(
         _ slot: Int, _ place: ClaimPlace, _ now: UInt64, _ effects: inout ClientEffects<Self>
     ) {
@@ -285,7 +281,7 @@ extension RecipeClient {
         send(slot, now, &effects)
     }
 
-    /// Gives a user the lock, if the session that holds it surely lives.
+    /// Gives a user the lock, if the session that holds it is known to be alive.
     private mutating func grant(
         _ slot: Int, _ entry: ClaimEntry, _ now: UInt64, _ effects: inout ClientEffects<Self>
     ) {
@@ -301,7 +297,7 @@ extension RecipeClient {
         answerUser(slot, .answered(.granted(grant)), &effects)
     }
 
-    /// A watched node has changed: the claims that wait for its end look again.
+    /// Handles a change of a watched node: the claims that wait for it recheck their positions.
     private mutating func hear(_ key: Bytes, _ now: UInt64, _ effects: inout ClientEffects<Self>) {
         for slot in claims.indices where claims[slot].step == .wait(key) {
             if fault == .noSecondLook, let entry = claims[slot].entry {
@@ -335,7 +331,7 @@ extension RecipeClient {
         }
     }
 
-    /// Leaves a connection or its server. Unanswered requests may have had their effect.
+    /// Abandons the current connection or server. Unanswered requests may have taken effect.
     private mutating func leaveServer(
         _ reason: RecipeSession.Departure, _ now: UInt64, _ effects: inout ClientEffects<Self>
     ) {
@@ -363,7 +359,7 @@ extension RecipeClient {
         }
     }
 
-    /// The session has ended, and all its nodes with it. Waiting claims begin anew in another session.
+    /// The session has ended, and all its nodes with it. Waiting claims start over in a new session.
     private mutating func loseSession(_ now: UInt64, _ effects: inout ClientEffects<Self>) {
         session.forget()
         for slot in claims.indices {

@@ -1,10 +1,10 @@
 import ProtocolKit
 
-/// A client's side of its session: the server in use, and until when the session surely lives.
+/// A client's side of its session: the server in use, and until when the session is known to be alive.
 struct RecipeSession: Sendable {
     /// An announcement or renewal that isn't answered yet.
     private struct Question {
-        /// The number of its sending.
+        /// The request's sequence number.
         var sending: UInt32
         var sentAt: UInt64
         var milliseconds: UInt64
@@ -12,7 +12,7 @@ struct RecipeSession: Sendable {
 
     /// Why a server is left.
     enum Departure {
-        /// It has named another.
+        /// It redirected the client to another server.
         case redirected(NodeID)
         /// It knows no leader.
         case noLeader
@@ -29,9 +29,9 @@ struct RecipeSession: Sendable {
     private(set) var isAttached = false
     /// How long the session should live after a command: as long as the longest lease that a user has asked for.
     private var wantedMilliseconds = UInt64(StoreLimits.sessionMilliseconds.lowerBound)
-    /// How long it lives, as a server has confirmed.
+    /// The session timeout that a server has confirmed.
     private var milliseconds = UInt64(0)
-    /// When the last command was sent that surely renewed the session, and until when the session lives since then.
+    /// The send time of the last confirmed renewal, and the time until which it keeps the session alive.
     private var renewedAt = UInt64(0)
     private var aliveUntil = UInt64(0)
     private var question: Question?
@@ -60,13 +60,13 @@ struct RecipeSession: Sendable {
         return StoreCall(code: SessionCommand.renew, sender: sender, number: Int64(wantedMilliseconds))
     }
 
-    /// Whether one of these waits for its answer.
+    /// Whether a session command is outstanding.
     var isAsking: Bool { question != nil }
 
-    /// Whether a sending is the last of these.
+    /// Whether `sending` is the number of the outstanding session command.
     func awaits(_ sending: UInt32) -> Bool { question?.sending == sending }
 
-    /// The last of these was answered with a number: that of the session where it was opened.
+    /// Handles the answer to the outstanding session command. If that opened the session, `number` is its ID.
     mutating func confirm(_ number: Int64) {
         guard let answered = question.take() else { return }
         if sender.session == .none {
@@ -79,9 +79,10 @@ struct RecipeSession: Sendable {
         noteRenewal(sentAt: answered.sentAt)
     }
 
-    /// A command of the session was answered. The session's end counts from its arrival, which was after its sending.
+    /// Notes a confirmed renewal. Counting from the send time is safe, because the server counts from the later
+    /// arrival.
     ///
-    /// A 500th of all times is taken off for clocks that run apart.
+    /// Durations are reduced by 0.2 % to allow for clock drift.
     mutating func noteRenewal(sentAt: UInt64) {
         renewedAt = max(renewedAt, sentAt)
         aliveUntil = max(aliveUntil, sentAt + milliseconds * 998_000)
@@ -89,21 +90,21 @@ struct RecipeSession: Sendable {
 
     // MARK: Time
 
-    /// Makes the session live as long as a lease, once its server knows.
+    /// Raises the session timeout to cover a lease. It takes effect once the server is informed.
     mutating func prolong(toMilliseconds lease: UInt32) { wantedMilliseconds = max(wantedMilliseconds, UInt64(lease)) }
 
-    /// Whether the server must learn of a longer life before other commands.
+    /// Whether a longer timeout must be sent to the server before other commands.
     var mustTell: Bool { isAttached && max(milliseconds, question?.milliseconds ?? 0) < wantedMilliseconds }
 
-    /// Whether the session surely lives.
+    /// Whether the session is known to be alive.
     func isAlive(at now: UInt64) -> Bool { now < aliveUntil }
 
-    /// How long after a moment the session was last surely renewed, in microseconds.
+    /// The time from `moment` to the last confirmed renewal, in microseconds.
     func microseconds(since moment: UInt64) -> UInt64 {
         renewedAt > moment ? (renewedAt - moment) / 1_000 * 998 / 1_000 : 0
     }
 
-    /// A third of the session's time. ZooKeeper's clients renew their session after one third, and leave a server that
+    /// A third of the session timeout. ZooKeeper's clients renew their session after one third, and leave a server that
     /// is silent for another.
     var third: UInt64 { (isAttached ? milliseconds : wantedMilliseconds) * 1_000_000 / 3 }
 

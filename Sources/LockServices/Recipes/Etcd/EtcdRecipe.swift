@@ -2,19 +2,16 @@ import ByteCoding
 import Consensus
 import ProtocolKit
 
-/// The lock of etcd's own client library (`client/v3/concurrency`). A transaction creates a key that ends with the
+/// The lock of etcd's own client library (`client/v3/concurrency`). A transaction creates a key that is attached to the
 /// client's lease, and returns the oldest key under the lock's prefix. The client of that key has the lock. Each other
-/// client waits until the key created just before its own is deleted. Then it looks again, also whether its own key is
-/// still there.
+/// client waits until the key created just before its own is deleted. Then it rechecks its position, and whether its
+/// own key is still there.
 ///
 /// The fencing token is the key's create revision.
 public enum EtcdRecipe: LockRecipe {
-    /// The store's commands.
     public typealias Operation = RevisionOperation
-    /// A server of the store.
     public typealias Node = Raft<SessionStore<RevisionOperation>>
 
-    /// The answer itself.
     public static func answer(in response: StoreAnswer) -> StoreAnswer { response }
 
     /// `CREATE lock:3/17-4 user:5`.
@@ -22,7 +19,7 @@ public enum EtcdRecipe: LockRecipe {
         StoreCall(code: RevisionOperation.create.rawValue, key: key(of: claim), value: Bytes("user:\(claim.owner)"))
     }
 
-    /// Asks for the key's place.
+    /// Asks for the key's position in the queue.
     public static func look(at claim: ClaimName) -> StoreCall {
         StoreCall(code: RevisionOperation.place.rawValue, key: key(of: claim))
     }
@@ -37,7 +34,7 @@ public enum EtcdRecipe: LockRecipe {
             code: RevisionOperation.delete.rawValue, number: Int64(clamping: entry.token), key: entry.key)
     }
 
-    /// Both commands get the same kind of answer.
+    /// `enter` and `look` get the same kind of answer.
     public static func place(of claim: ClaimName, in answer: StoreAnswer) -> ClaimPlace? {
         switch answer {
         case .absent: return .missing

@@ -4,29 +4,23 @@ import ProtocolKit
 import Replication
 import Verification
 
-/// Locks in the way of etcd's clients, on a replicated key-value store with revisions.
+/// Locks that follow etcd's client recipe, on a replicated key-value store with revisions.
 public struct EtcdRecipeSystem: LockRecipeSystem {
-    /// A server of the store.
     public typealias Node = EtcdRecipe.Node
-    /// The clients' recipe.
     public typealias Recipe = EtcdRecipe
 
-    /// The chosen options.
     public let options: RecipeOptions
 
-    /// Name, source and options.
     public static let descriptor = SystemDescriptor(
         name: "etcd-recipe", family: .locks,
         summary: "keys with leases in the order of their create revisions, on a replicated key-value store",
         source: "etcd 3.4, client/v3/concurrency: Mutex", options: RecipeOptions.self, defaultNodes: 3, nodeRange: 1...9
     )
 
-    /// The system with a user's choice of options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try RecipeOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// A server before its start.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         var node = Node(
             id: id, members: members,
@@ -36,10 +30,10 @@ public struct EtcdRecipeSystem: LockRecipeSystem {
     }
 
     /// Without contention each operation is one write of Raft: request, AppendEntries, response, reply; N−1 messages
-    /// each way; leader and followers sync at once.
+    /// each way; leader and followers sync in parallel.
     ///
-    /// A waiting client sets a watch, one more write, while others hold the lock. From a release to the next holder it
-    /// then takes the deletion, the notice, and a read that a quorum confirms.
+    /// A waiting client sets a watch, one more write, while others hold the lock. A hand-over then takes the deletion,
+    /// the notice, and a read that a quorum confirms.
     public func costs(nodes: Int) -> [OperationCost] {
         Self.operationKinds.map {
             OperationCost(
@@ -48,10 +42,10 @@ public struct EtcdRecipeSystem: LockRecipeSystem {
         }
     }
 
-    /// How far a server has applied; nil for one that has no part in the cluster, as far as it knows.
+    /// The server's applied state; nil if it doesn't consider itself a member.
     public static func replicaState(of node: Node) -> ReplicaState? { node.replicaState }
 
-    /// The properties of figure 3 of the Raft paper that hold at any time. The others are checked under the key-value
+    /// The properties of figure 3 of the Raft paper that hold at all times. The others are checked with the key-value
     /// store.
     public static var invariants: [InvariantCheck<Node>] {
         [

@@ -2,26 +2,25 @@ import ByteCoding
 import ProtocolKit
 
 /// The commands of a replicated key-value store with revisions. It has the part of etcd that etcd's lock needs:
-/// transactions on create revisions, leases, and watches for deletions. A revision is a command's place in the log, so
+/// transactions on create revisions, leases, and watches for deletions. A revision is a command's log index, so
 /// revisions only grow.
 ///
-/// Keys with the same words before their last slash stand in the order of their create revisions. In etcd that is a
-/// range over a prefix, sorted by create revision.
+/// Keys with the same prefix up to their last slash are ordered by create revision. In etcd that is a range over a
+/// prefix, sorted by create revision.
 public enum RevisionOperation: UInt8, StoreOperation {
-    /// Creates a key that ends with the session, unless it is there; answers its place in both cases.
+    /// Creates a key owned by the session unless it exists, and returns its position either way.
     case create = 8
     /// A key's create revision, and the key of the same prefix that was created last before it.
     case place
     /// Whether a key is there. If it is, the session gets a notice when it is deleted.
     case watch
-    /// Deletes a key if its create revision is the number, or with any revision for 0.
+    /// Deletes a key if its create revision matches the argument; 0 matches any revision.
     case delete
     /// A key's value and the revision that changed it last.
     case get
-    /// Writes a key that stays; answers the revision.
+    /// Writes a persistent key and returns the revision.
     case put
 
-    /// The forms of the commands.
     public static let forms = [
         CommandForm(code: create.rawValue, word: "CREATE", takes: [.key, .value], usage: "CREATE key value"),
         CommandForm(code: place.rawValue, word: "PLACE", takes: .key, usage: "PLACE key", isRead: true),
@@ -31,12 +30,11 @@ public enum RevisionOperation: UInt8, StoreOperation {
         CommandForm(code: put.rawValue, word: "PUT", takes: [.key, .value], usage: "PUT key value"),
     ]
 
-    /// Applies a command.
     public func apply(_ call: StoreCall, to keys: inout Keyspace, at index: UInt64) -> StoreAnswer {
         switch self {
         case .create:
             guard call.sender.session != .none else {
-                return .refused(.rejected("the key ends with a session: name it"))
+                return .refused(.rejected("the key needs a session: use SESSION id connection CREATE"))
             }
             guard keys[call.key] != nil || keys.insert(call.key, call.value, owner: call.sender.session, at: index)
             else { return .refused(.overloaded) }
@@ -58,7 +56,6 @@ public enum RevisionOperation: UInt8, StoreOperation {
         }
     }
 
-    /// Answers a read.
     public func answer(_ call: StoreCall, from keys: Keyspace) -> StoreAnswer {
         switch self {
         case .place: keys.place(of: call.key)

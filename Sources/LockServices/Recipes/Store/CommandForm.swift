@@ -1,4 +1,4 @@
-/// The form of a command: its word, then a key, a value and a number, as far as it takes them.
+/// The syntax of a command: its name, followed by whichever of key, value and number it takes.
 public struct CommandForm: Sendable {
     struct Arguments: OptionSet, Sendable {
         let rawValue: UInt8
@@ -21,11 +21,11 @@ public struct CommandForm: Sendable {
 
 /// The commands that every ``SessionStore`` has. Services number theirs from 8.
 enum SessionCommand {
-    /// Opens a session, which lives for so many milliseconds after each command.
+    /// Opens a session with an inactivity timeout in milliseconds.
     static let open: UInt8 = 0
-    /// Keeps a session alive, and announces the connection by which it goes on.
+    /// Keeps a session alive, and announces its current connection.
     static let renew: UInt8 = 1
-    /// Writes to the resource that a lock guards, showing the grant's fencing token.
+    /// Writes to the resource that a lock guards, presenting the grant's fencing token.
     static let fencedWrite: UInt8 = 2
 
     static let forms = [

@@ -3,7 +3,7 @@ import ByteCoding
 /// The resources that locks guard: for each the highest fencing token that it has accepted. A write with a lower one
 /// comes from a former holder and is refused (Kleppmann, How to do distributed locking, 2016).
 ///
-/// Tokens are places in the log, so they grow over all locks. When there are too many resources, those with the lowest
+/// Tokens are log indices, so they increase across all locks. When there are too many resources, those with the lowest
 /// tokens are forgotten. From then on unknown resources refuse all tokens that are as low.
 struct GuardedResources: Sendable {
     private(set) var tokens: [Bytes: UInt64] = [:]
@@ -11,9 +11,9 @@ struct GuardedResources: Sendable {
     private(set) var floor = UInt64(0)
     private(set) var digest = UInt64(0)
 
-    /// Decides about a write.
+    /// Accepts or refuses a write.
     ///
-    /// - Returns: the command's place in the log, negative for a refusal.
+    /// - Returns: the command's log index, negative for a refusal.
     mutating func write(_ name: Bytes, token: UInt64, at index: UInt64, ignoresTokens: Bool) -> StoreAnswer {
         let decision = Int64(clamping: index)
         guard token >= tokens[name] ?? floor || ignoresTokens else { return .number(-decision) }

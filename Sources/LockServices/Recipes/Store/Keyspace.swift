@@ -6,12 +6,12 @@ struct StoredKey: Sendable {
     /// The part after the directory.
     let name: Bytes
     var value: Bytes
-    /// The command that created it, and the last that changed it, as places in the log.
+    /// The log indices of the commands that created it and that last changed it.
     let created: UInt64
     var modified: UInt64
     /// How often the value was changed.
     var version: Int64 = 0
-    /// The session whose end removes it; none for a key that stays.
+    /// The session that owns the key; `.none` for a persistent key.
     let owner: SessionID
     /// The sessions that get a notice when it changes next.
     var watchers: [SessionID] = []
@@ -54,7 +54,7 @@ public struct Keyspace: Sendable {
         return (directories[directory]?[place - 1].name).map { directory.appending($0) }
     }
 
-    /// Adds a key that isn't there.
+    /// Adds a key, which must not exist yet.
     ///
     /// - Returns: whether there was room.
     mutating func insert(_ key: Bytes, _ value: Bytes, owner: SessionID, at index: UInt64) -> Bool {
@@ -69,7 +69,7 @@ public struct Keyspace: Sendable {
         return true
     }
 
-    /// Adds a key behind the others of its directory.
+    /// Appends a key to its directory.
     mutating func add(_ key: StoredKey, to directory: Bytes) {
         if directories[directory] == nil { directories[directory.compacted()] = [] }
         directories[directory]?.append(key)
@@ -98,10 +98,10 @@ public struct Keyspace: Sendable {
         return true
     }
 
-    /// Gives a key another value.
+    /// Replaces a key's value.
     ///
     /// - Parameter tells: whether the sessions that watch it are notified.
-    /// - Returns: the new version; nil where there is no such key.
+    /// - Returns: the new version; nil if there is no such key.
     mutating func replace(_ key: Bytes, with value: Bytes, at index: UInt64, tells: Bool) -> Int64? {
         let (directory, name) = key.directoryAndName
         guard let place = place(of: name, in: directory), var changed = directories[directory]?[place] else {
@@ -121,11 +121,11 @@ public struct Keyspace: Sendable {
     }
 }
 
-// Watches: each gives one notice.
+// One-shot watches.
 extension Keyspace {
     /// Notifies a session when a key changes next.
     ///
-    /// - Returns: 1, or 0 where there is no such key. Then no watch is set, since it might never end.
+    /// - Returns: 1, or 0 if there is no such key. Then no watch is set, since it might never fire.
     mutating func watch(_ key: Bytes, for session: SessionID) -> StoreAnswer {
         let (directory, name) = key.directoryAndName
         guard let place = place(of: name, in: directory) else { return .number(0) }

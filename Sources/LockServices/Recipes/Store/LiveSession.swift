@@ -1,9 +1,9 @@
 import ByteCoding
 import ProtocolKit
 
-/// A session as the replicas keep it. It lives by replicated time, and its end removes the keys that it owns.
+/// A session as the replicas keep it. It expires in replicated time, which deletes the keys that it owns.
 struct LiveSession: Sendable {
-    /// The session, and the connection by which its client sends commands at present.
+    /// The session and its client's current connection.
     var sender: SessionSender
     /// How long it lives after a command, in replicated milliseconds.
     var milliseconds: UInt64
@@ -13,7 +13,7 @@ struct LiveSession: Sendable {
     var keys: [Bytes] = []
     var watched: [Bytes] = []
 
-    /// Gives the session its full time again.
+    /// Restarts the session's timeout.
     ///
     /// Replicated time is rounded down to a millisecond. So one is added, and a session never ends too early.
     mutating func renew(at now: UInt64) { end = min(now, .max - milliseconds - 1) + milliseconds + 1 }
@@ -21,7 +21,7 @@ struct LiveSession: Sendable {
 
 // Sessions (leases, in etcd's words).
 extension Keyspace {
-    /// Opens a session with the number of its command, unless there are too many.
+    /// Opens a session whose ID is the command's log index, unless there are too many.
     mutating func openSession(at index: UInt64, milliseconds: Int64, now: UInt64) -> StoreAnswer {
         guard sessions.count < StoreLimits.sessions else { return .refused(.overloaded) }
         var session = LiveSession(
@@ -44,9 +44,9 @@ extension Keyspace {
         return .number(1)
     }
 
-    /// Renews a session, since a command of it has come.
+    /// Renews a session when one of its commands arrives.
     ///
-    /// - Returns: why the command can't be served; nil where it can.
+    /// - Returns: why the command can't be served, or nil if it can.
     mutating func renew(_ sender: SessionSender, now: UInt64) -> Refusal? {
         guard let place = position(of: sender.session) else { return .sessionExpired }
         guard sender.connection == sessions[place].sender.connection else { return .supersededConnection }
@@ -66,7 +66,7 @@ extension Keyspace {
         }
     }
 
-    /// The place of a session, found by bisection; nil for one that has ended.
+    /// The index of a session, found by binary search; nil if it has expired.
     func position(of session: SessionID) -> Int? {
         var (low, high) = (0, sessions.count)
         while low < high {
@@ -83,6 +83,6 @@ extension Keyspace {
 }
 
 extension Refusal {
-    /// The command came by a connection that its session has left.
-    static let supersededConnection = Refusal.rejected("the session goes on by a later connection")
+    /// The command arrived on a connection that its session no longer uses.
+    static let supersededConnection = Refusal.rejected("the session has moved to a newer connection")
 }

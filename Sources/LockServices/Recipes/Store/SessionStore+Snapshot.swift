@@ -1,7 +1,8 @@
 import ByteCoding
 import ProtocolKit
 
-/// A frozen ``SessionStore`` on its way to disk or to a peer: tagged items, sessions before the keys that they own.
+/// An immutable copy of a ``SessionStore`` for the disk or a peer, encoded as tagged items with sessions before their
+/// keys.
 public struct SessionStoreSnapshot: StateSnapshot {
     fileprivate enum Tag: UInt8, WireCase { case time, session, key, resource, fault }
 
@@ -51,7 +52,7 @@ public struct SessionStoreSnapshot: StateSnapshot {
         return writer.isEmpty ? nil : writer.bytes()
     }
 
-    /// Writes the single items, and sorts the others in an order that is the same in every process.
+    /// Writes the header items, and sorts the others in an order that is the same in every process.
     private func begin(_ writer: inout ByteWriter) -> Items {
         writer.write(Tag.time, time, resources.floor)
         if let fault, let number = RecipeFault.allCases.firstIndex(of: fault) {
@@ -105,12 +106,11 @@ extension SessionStore {
 }
 
 extension LiveSession: WireCodable {
-    /// Appends the session without its keys. These have its number.
+    /// Appends the session without its keys, which refer to it by ID.
     func encode(into writer: inout ByteWriter) {
         writer.write(sender.session, sender.connection, milliseconds, end)
     }
 
-    /// Reads a session.
     init(from reader: inout ByteReader) throws(WireError) {
         sender = SessionSender(session: try reader.read(SessionID.self), connection: try reader.read(UInt32.self))
         (milliseconds, end) = (try reader.read(), try reader.read())
@@ -127,7 +127,6 @@ extension StoredKey: WireCodable {
         writer.write(watchers)
     }
 
-    /// Reads a key.
     init(from reader: inout ByteReader) throws(WireError) {
         name = try reader.readBytes(limit: StoreLimits.keyBytes)
         value = try reader.readBytes(limit: StoreLimits.valueBytes)

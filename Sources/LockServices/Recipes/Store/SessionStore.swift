@@ -3,40 +3,37 @@ import ProtocolKit
 
 /// The commands of a service on a ``SessionStore``, numbered from 8.
 public protocol StoreOperation: RawRepresentable, Hashable, Sendable where RawValue == UInt8 {
-    /// The forms of the commands.
+    /// The syntax of each command.
     static var forms: [CommandForm] { get }
 
     /// Applies a command.
     ///
-    /// - Parameter index: the command's place in the log.
+    /// - Parameter index: the command's log index.
     func apply(_ call: StoreCall, to keys: inout Keyspace, at index: UInt64) -> StoreAnswer
 
     /// Answers a command that only reads.
     func answer(_ call: StoreCall, from keys: Keyspace) -> StoreAnswer
 }
 
-/// The replicated state under both recipes: keys that end with their session, sessions that end by replicated time, and
-/// watches, which give one notice each. The service's own commands are the `Operation`.
+/// The replicated state for both recipes: ephemeral keys, sessions that expire in replicated time, and one-shot
+/// watches. `Operation` supplies the service's own commands.
 ///
-/// Watches are part of the replicated state, so setting one is a command of the log. In return a watch survives its
-/// server. A ZooKeeper server keeps its clients' watches to itself.
+/// Watches are part of the replicated state, so setting one is a logged command. In return a watch survives its server.
+/// A ZooKeeper server keeps its clients' watches locally instead.
 public struct SessionStore<Operation: StoreOperation>: StateMachine {
-    /// Requests of clients.
     public typealias Request = StoreRequest<Operation>
 
     var keys = Keyspace()
     var resources = GuardedResources()
     /// The time that the replicas agree on, in milliseconds.
     public internal(set) var replicatedMilliseconds = UInt64(0)
-    /// A planted fault.
     var fault: RecipeFault?
 
-    /// An empty store.
     public init() {}
 
-    /// Yes: a session's end counts from its last command.
+    /// True, because idle sessions expire.
     public static var hasDeadlines: Bool { true }
-    /// Yes: about watched keys.
+    /// True, because watches deliver notices.
     public static var givesNotices: Bool { true }
 
     /// Applies a command that is chosen at a log position.
@@ -60,7 +57,7 @@ public struct SessionStore<Operation: StoreOperation>: StateMachine {
         }
     }
 
-    /// Moves replicated time forward; silent sessions end.
+    /// Advances replicated time and expires idle sessions.
     public mutating func advance(toReplicatedMilliseconds time: UInt64) {
         guard time > replicatedMilliseconds else { return }
         replicatedMilliseconds = time
@@ -92,7 +89,7 @@ public struct SessionStore<Operation: StoreOperation>: StateMachine {
         }
     }
 
-    /// The planted fault: a session that goes on by another connection loses its keys and lives on.
+    /// A planted fault: a session that reconnects stays alive but loses its keys.
     private mutating func endKeys(beforeAnnouncementOf sender: SessionSender) {
         guard let place = keys.position(of: sender.session), keys.sessions[place].sender != sender else { return }
         for key in keys.sessions[place].keys { keys.remove(key) }

@@ -4,7 +4,7 @@ import RESP
 
 /// An answer of a ``SessionStore``, or a notice.
 public enum StoreAnswer: Hashable, Sendable {
-    /// 1 or 0 for done or not, a version, or a session's number.
+    /// 1 or 0 for success or failure, a version, or a session's number.
     case number(Int64)
     /// The key that was created. In a notice: the watched key that has changed.
     case key(Bytes)
@@ -21,10 +21,8 @@ public enum StoreAnswer: Hashable, Sendable {
 }
 
 extension StoreAnswer: ClientResponse {
-    /// The answer that isn't one.
     public static func refusal(_ refusal: Refusal) -> StoreAnswer { .refused(refusal) }
 
-    /// The refusal, if it is one.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }
@@ -53,7 +51,6 @@ extension StoreAnswer: ClientResponse {
         }
     }
 
-    /// Appends the value.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .number(let number): writer.writeInteger(number)

@@ -1,10 +1,10 @@
 import ByteCoding
 import ProtocolKit
 
-/// The session of a command, and the number of the client's connection by which it comes.
+/// The session of a command, and the number of the client's connection on which it was sent.
 ///
-/// A client that connects again announces the next number. From then on the store refuses commands that still arrive by
-/// earlier connections. So a command whose answer was lost either has had its effect by then, or never has one.
+/// A client that reconnects announces the next number. From then on the store refuses commands that still arrive on
+/// earlier connections. So a command whose answer was lost has either taken effect by then or never will.
 struct SessionSender: Hashable, Sendable, BitwiseCopyable {
     var session: SessionID
     var connection: UInt32
@@ -18,7 +18,7 @@ struct SessionSender: Hashable, Sendable, BitwiseCopyable {
     var address: SessionID { SessionID(session.rawValue << 24 | UInt64(connection)) }
 }
 
-/// A command to a ``SessionStore`` in its parts.
+/// A decoded command to a ``SessionStore``.
 public struct StoreCall: Hashable, Sendable {
     /// The command: one of ``SessionCommand``, or an operation of the service.
     var code: UInt8
@@ -28,7 +28,7 @@ public struct StoreCall: Hashable, Sendable {
     var value = Bytes()
 }
 
-// The binary form, for log and wire: fields of fixed size, the key behind its length, the value.
+// The binary format of the log and the wire: fixed-size fields, the length-prefixed key, then the value.
 extension StoreCall {
     private static var headerBytes: Int { 23 }
     private static var readFlag: UInt8 { 0x80 }
@@ -42,7 +42,7 @@ extension StoreCall {
         return writer.bytes()
     }
 
-    /// Reads a command; nil where it is malformed. Key and value share the payload's memory.
+    /// Reads a command; nil if it is malformed. Key and value share the payload's memory.
     init?(_ payload: Bytes) {
         let header = try? payload.withUnsafeBytes { (region) throws(WireError) -> (call: StoreCall, keyBytes: Int) in
             var reader = ByteReader(region)

@@ -4,15 +4,14 @@ import RESP
 
 /// A client's request to a ``SessionStore``, in the binary form of log and wire.
 ///
-/// A command that belongs to a session stands behind `SESSION id connection`.
+/// A command that belongs to a session is prefixed with `SESSION id connection`.
 public struct StoreRequest<Operation: StoreOperation>: Hashable, Sendable {
-    /// The binary form.
     public let payload: Bytes
 
-    /// Takes the binary form over, unchecked.
+    /// Wraps an encoded command without validating it.
     public init(payload: Bytes) { self.payload = payload }
 
-    /// Codes a command.
+    /// Encodes a command.
     init(_ call: StoreCall) { payload = call.coded(isRead: Self.form(of: call.code)?.isRead ?? false) }
 
     private static func form(of code: UInt8) -> CommandForm? {
@@ -21,21 +20,19 @@ public struct StoreRequest<Operation: StoreOperation>: Hashable, Sendable {
 }
 
 extension StoreRequest: RequestEnvelope {
-    /// The request itself.
     public typealias Content = StoreRequest<Operation>
 }
 
 extension StoreRequest: PrefixedRequest {
-    /// Whether it leaves the store as it is.
+    /// Whether the command is read-only.
     public var isRead: Bool { StoreCall.isRead(payload) }
 
     /// The address of the session's notices.
     public var session: SessionID { StoreCall(payload)?.sender.address ?? .none }
 
-    /// Reads a command.
     public init(_ command: RESPCommand) throws(CommandError) { try self.init(command, from: 0) }
 
-    /// Reads the command that begins with an argument of a longer one.
+    /// Parses a command that is embedded in a longer one, starting at argument `base`.
     public init(_ command: RESPCommand, from base: Int) throws(CommandError) {
         var (call, start) = (StoreCall(code: 0), base)
         if command.count > start, command.matches("SESSION", at: start) {
@@ -60,10 +57,9 @@ extension StoreRequest: PrefixedRequest {
         self.init(payload: call.coded(isRead: form.isRead))
     }
 
-    /// Appends the command.
     public func encode(into writer: inout ByteWriter) { encode(into: &writer, behind: 0) { _ in } }
 
-    /// Appends the command behind `count` arguments, which `prefix` writes.
+    /// Appends the command after `count` arguments, which `prefix` writes.
     public func encode(into writer: inout ByteWriter, behind count: Int, _ prefix: (inout ByteWriter) -> Void) {
         guard let call = StoreCall(payload), let form = Self.form(of: call.code) else { return }
         let hasSession = call.sender.session != .none
@@ -82,7 +78,7 @@ extension StoreRequest: PrefixedRequest {
 }
 
 extension StoreCall {
-    /// Reads the arguments of a command from one on. Their number is right.
+    /// Parses a command's arguments from index `start`. The caller has checked their count.
     fileprivate mutating func take(
         _ arguments: CommandForm.Arguments, of command: RESPCommand, from start: Int
     ) throws(CommandError) {

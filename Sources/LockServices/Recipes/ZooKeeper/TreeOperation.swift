@@ -5,26 +5,25 @@ import ProtocolKit
 /// 2010, section 2.2), with these differences:
 ///
 /// - A node exists as long as it has children, without being created, like ZooKeeper's containers.
-/// - A sequential node's number is its creation's place in the history. ZooKeeper counts within the parent, and begins
-///   again when the parent was deleted meanwhile.
+/// - A sequential node's number is the log index of its creation. ZooKeeper counts within the parent, and starts over
+///   if the parent was deleted meanwhile.
 /// - A watch can only be set on a node that exists.
 public enum TreeOperation: UInt8, StoreOperation {
     /// Creates a node. The number has ZooKeeper's flags: 1 for an ephemeral node, 2 for a sequential one, 3 for both.
     case create = 8
-    /// Deletes a node that has no children, if its version is the number, or with any version for -1.
+    /// Deletes a childless node if its version matches the argument; -1 matches any version.
     case delete
-    /// Whether a node is there.
+    /// Whether a node exists.
     case exists
-    /// The same. If it is, the session gets a notice when it is changed or deleted.
+    /// Like `exists`, but also notifies the session when an existing node is changed or deleted.
     case watch
     /// The names of a node's children.
     case children
     /// A node's value and version.
     case get
-    /// Gives a node another value, if its version is the number, or with any version for -1.
+    /// Sets a node's value if its version matches the argument; -1 matches any version.
     case set
 
-    /// The forms of the commands.
     public static let forms = [
         CommandForm(
             code: create.rawValue, word: "CREATE", takes: [.key, .value, .number], usage: "CREATE path value flags"),
@@ -39,7 +38,6 @@ public enum TreeOperation: UInt8, StoreOperation {
     static let ephemeral: Int64 = 1
     static let sequential: Int64 = 2
 
-    /// Applies a command.
     public func apply(_ call: StoreCall, to keys: inout Keyspace, at index: UInt64) -> StoreAnswer {
         switch self {
         case .create: return addNode(call, to: &keys, at: index)
@@ -57,7 +55,6 @@ public enum TreeOperation: UInt8, StoreOperation {
         }
     }
 
-    /// Answers a read.
     public func answer(_ call: StoreCall, from keys: Keyspace) -> StoreAnswer {
         switch self {
         case .exists: return .number(keys[call.key] == nil && keys.children(of: call.key) == nil ? 0 : 1)
@@ -92,12 +89,12 @@ public enum TreeOperation: UInt8, StoreOperation {
 }
 
 extension Keyspace {
-    /// The children of a node, oldest first; nil where it has none.
+    /// The children of a node, oldest first; nil if it has none.
     fileprivate func children(of path: Bytes) -> ContiguousArray<StoredKey>? {
         directories[path == "/" ? path : path.appending("/")]
     }
 
-    /// Whether a node is there with a version, or with any for -1.
+    /// Whether a node exists with the given version; -1 matches any version.
     fileprivate func hasVersion(_ version: Int64, _ path: Bytes) -> Bool {
         guard let node = self[path] else { return false }
         return version == -1 || version == node.version
@@ -105,7 +102,7 @@ extension Keyspace {
 }
 
 extension Bytes {
-    /// Whether they are `/name`, once or more.
+    /// Whether the bytes consist of one or more `/name` components.
     fileprivate var isPath: Bool {
         guard count > 1, count <= StoreLimits.keyBytes, self[0] == UInt8(ascii: "/") else { return false }
         return withUnsafeBytes { region in

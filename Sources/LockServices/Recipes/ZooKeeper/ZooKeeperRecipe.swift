@@ -2,20 +2,18 @@ import ByteCoding
 import Consensus
 import ProtocolKit
 
-/// ZooKeeper's lock without a herd (Hunt, Konar, Junqueira & Reed, USENIX ATC 2010, section 2.4). Each client creates
-/// an ephemeral sequential node under the lock's. The client with the lowest number has the lock. Each other client
-/// watches the node before its own.
+/// ZooKeeper's lock without the herd effect (Hunt, Konar, Junqueira & Reed, USENIX ATC 2010, section 2.4). Each client
+/// creates an ephemeral sequential node under the lock's node. The client with the lowest number has the lock. Each
+/// other client watches the node before its own.
 ///
-/// The fencing token is the creation's place in the history, which is also this tree's sequence number. ZooKeeper's own
-/// sequence numbers are no tokens, since they begin again after the lock's node was deleted. Use the node's `czxid`
-/// there.
+/// The fencing token is the log index of the node's creation, which is also this tree's sequence number. ZooKeeper's
+/// own sequence numbers can't serve as tokens, since they start over after the lock's node was deleted. Use the node's
+/// `czxid` there.
 public enum ZooKeeperRecipe: LockRecipe {
-    /// The tree's commands.
     public typealias Operation = TreeOperation
-    /// A server of the tree.
     public typealias Node = Zab<SessionStore<TreeOperation>>
 
-    /// The tree's answer, without its place in the history.
+    /// The tree's answer, without its log position.
     public static func answer(in response: Node.Response) -> StoreAnswer {
         switch response {
         case .plain(let answer), .ordered(let answer, _): answer
@@ -43,8 +41,8 @@ public enum ZooKeeperRecipe: LockRecipe {
         StoreCall(code: TreeOperation.delete.rawValue, number: -1, key: entry.key)
     }
 
-    /// A creation's answer names only the own node. A listing shows the order of all nodes, and whether the own one is
-    /// there.
+    /// The answer to a creation names only the claim's node. A listing shows the order of all nodes, and whether the
+    /// claim's node exists.
     public static func place(of claim: ClaimName, in answer: StoreAnswer) -> ClaimPlace? {
         if case .key(let path) = answer {
             return sequenceNumber(of: path).map { .entered(ClaimEntry(key: path, token: $0)) }
@@ -61,7 +59,7 @@ public enum ZooKeeperRecipe: LockRecipe {
 
     private static func directory(of claim: ClaimName) -> String { "/lock:\(claim.lock)" }
 
-    /// The digits after the last hyphen; nil where there are none.
+    /// The digits after the last hyphen; nil if there are none.
     private static func sequenceNumber(of path: Bytes) -> UInt64? {
         path.withUnsafeBytes { region in
             let digits = region[((region.lastIndex(of: UInt8(ascii: "-")) ?? -1) + 1)...]

@@ -6,27 +6,21 @@ import Verification
 
 /// Locks by ZooKeeper's recipe, on a replicated tree.
 public struct ZooKeeperRecipeSystem: LockRecipeSystem {
-    /// A server of the tree.
     public typealias Node = ZooKeeperRecipe.Node
-    /// The clients' recipe.
     public typealias Recipe = ZooKeeperRecipe
 
-    /// The chosen options.
     public let options: RecipeOptions
 
-    /// Name, source and options.
     public static let descriptor = SystemDescriptor(
         name: "zookeeper-recipe", family: .locks,
         summary: "ephemeral sequential nodes on a replicated tree, each client watching the one before its own",
         source: "Hunt, Konar, Junqueira & Reed, ZooKeeper, USENIX ATC 2010, section 2.4", options: RecipeOptions.self,
         defaultNodes: 3, nodeRange: 1...9)
 
-    /// The system with a user's choice of options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try RecipeOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// A server before its start.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         var node = Node(
             id: id, members: members,
@@ -36,11 +30,11 @@ public struct ZooKeeperRecipeSystem: LockRecipeSystem {
     }
 
     /// At the leader: an acquisition without contention creates a node and lists the children. The first is a write of
-    /// Zab: request, PROPOSE, ACK, reply; PROPOSE, ACK and COMMIT for each of N−1 followers; all sync at once. The
+    /// Zab: request, PROPOSE, ACK, reply; PROPOSE, ACK and COMMIT for each of N−1 followers; all sync in parallel. The
     /// second is a local read. A release deletes the node, another write, and so is a fenced write.
     ///
-    /// A waiting client sets a watch, one more write, while others hold the lock. From a release to the next holder it
-    /// then takes the deletion, the notice and a local read.
+    /// A waiting client sets a watch, one more write, while others hold the lock. A hand-over then takes the deletion,
+    /// the notice and a local read.
     public func costs(nodes: Int) -> [OperationCost] {
         let writeDelays = nodes == 1 ? 2 : 4
         return Self.operationKinds.map { kind in
@@ -54,8 +48,8 @@ public struct ZooKeeperRecipeSystem: LockRecipeSystem {
     /// The delivered transactions and the state's digest.
     public static func replicaState(of node: Node) -> ReplicaState? { node.replica.state }
 
-    /// That all replicas have the same log and the same state. Zab's own properties are checked under the key-value
-    /// store.
+    /// Checks that all replicas have the same log and the same state. Zab's own properties are checked with the
+    /// key-value store.
     public static var invariants: [InvariantCheck<Node>] {
         [InvariantCheck(LogMatching(\Node.replica)), InvariantCheck(StateMachineSafety(\Node.replica))]
     }
