@@ -6,7 +6,7 @@ public enum PlacementError: Error, Equatable, Sendable, CustomStringConvertible 
     case noNodes
     /// A node with this number is there already.
     case duplicateNode(PlacementNodeID)
-    /// Two nodes can't have one name: where names are hashed, they'd have one place.
+    /// Two nodes have the same name, so they would hash to the same position.
     case duplicateName(String)
     /// No node has this number.
     case unknownNode(PlacementNodeID)
@@ -20,18 +20,18 @@ public enum PlacementError: Error, Equatable, Sendable, CustomStringConvertible 
     case tableNotPrime(slots: Int, nextPrime: Int)
     /// There are more nodes than slots to give them.
     case tableTooSmall(slots: Int, nodes: Int)
-    /// The function was made for fewer nodes.
+    /// The function's fixed capacity is exhausted.
     case full(function: String, capacity: Int)
-    /// A replica set has distinct nodes, and there aren't as many.
+    /// More replicas were requested than there are nodes.
     case tooManyReplicas(replicas: Int, nodes: Int)
     /// No function has this name.
     case unknownFunction(name: String, known: [String])
-    /// Its options aren't understood.
+    /// The options are invalid.
     case options(OptionError)
     /// A part of a trial's plan isn't in its range.
     case planOutOfRange(name: String, value: Int, allowed: ClosedRange<Int>)
 
-    /// The mistake and its remedy.
+    /// A message that explains the error and how to fix it.
     public var description: String {
         switch self {
         case .noNodes: "there must be at least one node to place keys on"
@@ -43,7 +43,7 @@ public enum PlacementError: Error, Equatable, Sendable, CustomStringConvertible 
                 + "\(PlacementNode.weights.lowerBound)...\(PlacementNode.weights.upperBound)"
         case .unsupported(let function, let operation): "\(function) can't \(operation)"
         case .tooLarge(let points, let limit):
-            "\(points) points on the ring; there may be \(limit): use smaller weights or fewer virtual nodes"
+            "\(points) points on the ring; the limit is \(limit): use smaller weights or fewer virtual nodes"
         case .tableNotPrime(let slots, let nextPrime):
             "a table of \(slots) slots isn't prime; the next prime is \(nextPrime)"
         case .tableTooSmall(let slots, let nodes):

@@ -2,39 +2,39 @@
 public struct PlacementFacts: Sendable, Equatable {
     /// Which node may be removed.
     public enum Removal: String, Sendable, CaseIterable {
-        /// Any.
+        /// Any node.
         case anyNode = "any node"
         /// Only the one that was added last.
         case lastNode = "the last node"
     }
 
-    /// Which keys move when one node comes or goes.
+    /// Which keys move when one node joins or leaves.
     public enum Movement: String, Sendable, CaseIterable {
-        /// Those that the newcomer gets or the leaver had, and no other.
+        /// Only the keys that a new node receives or a removed node held.
         case minimal
-        /// These, and a few others.
+        /// The minimal set of keys and a few others.
         case nearlyMinimal = "nearly minimal"
         /// Nearly all.
         case nearlyAll = "nearly all keys"
     }
 
-    /// Whether keys are where they were after a node has left and returned.
+    /// Whether the original placement is restored when a node leaves and rejoins.
     public enum Return: String, Sendable, CaseIterable {
-        /// They are, after any other changes too.
+        /// Always restored, regardless of the order of changes.
         case always = "yes"
-        /// They are if nodes return in the reverse of the order in which they left.
+        /// Restored if nodes return in the reverse of the order in which they left.
         case inReverseOrder = "in reverse order"
-        /// They aren't.
+        /// Not restored.
         case never = "no"
     }
 
     /// How the time of a lookup grows with the number of nodes.
     public enum Growth: String, Sendable, CaseIterable {
-        /// It doesn't.
+        /// O(1).
         case constant
-        /// With its logarithm.
+        /// O(log n).
         case logarithmic
-        /// In proportion: a lookup looks at all nodes.
+        /// O(n): a lookup visits every node.
         case linear
     }
 
@@ -48,20 +48,20 @@ public struct PlacementFacts: Sendable, Equatable {
     public let removal: Removal
     /// Whether nodes may have different weights.
     public let takesWeights: Bool
-    /// Whether the most nodes there may ever be is set when it is made.
+    /// Whether the maximum number of nodes is fixed at creation.
     public let hasFixedCapacity: Bool
-    /// Which keys move when one node comes or goes.
+    /// Which keys move when one node joins or leaves.
     public let movement: Movement
-    /// Whether keys are where they were after a node has left and returned.
+    /// Whether the original placement is restored when a node leaves and rejoins.
     public let afterReturn: Return
     /// How the time of a lookup grows with the number of nodes.
     public let lookup: Growth
-    /// How a text key is hashed where the user names no hash function.
+    /// The default hash function for text keys.
     public let keyHash: KeyHash
-    /// Whether whole numbers are taken as they are, instead of hashed first.
+    /// Whether integer keys are used directly, without hashing.
     public let takesIntegers: Bool
 
-    /// Facts of their parts.
+    /// Creates the facts of a function.
     public init(
         name: String, summary: String, source: String, removal: Removal = .anyNode, takesWeights: Bool = false,
         hasFixedCapacity: Bool = false, movement: Movement = .minimal, afterReturn: Return = .always,

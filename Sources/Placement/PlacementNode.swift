@@ -1,4 +1,4 @@
-/// Which node: a number that its owner gives it and that it keeps as others come and go.
+/// A node's identifier, which the caller assigns and which stays the same as other nodes join and leave.
 public struct PlacementNodeID: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The number.
     public let rawValue: UInt32
@@ -9,7 +9,7 @@ public struct PlacementNodeID: RawRepresentable, Hashable, Comparable, Sendable,
         self.rawValue = rawValue
     }
 
-    /// By number.
+    /// Compares the raw values.
     public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 
     /// As in `n7`.
@@ -23,12 +23,11 @@ public struct PlacementNode: Hashable, Sendable {
 
     /// Its number.
     public let id: PlacementNodeID
-    /// Its name, which decides its place where a function hashes nodes: the same name, the same place, on every
-    /// machine.
+    /// The node's name. In functions that hash nodes, it determines the node's position, identically on every machine.
     public let name: String
     /// Its share of the keys, relative to the others'.
     public internal(set) var weight: Int
-    /// The zone that it fails with, such as a rack or a data centre; nil where that doesn't matter.
+    /// The node's failure domain, such as a rack or a data centre, if any.
     public let zone: String?
 
     /// A node called `name`, or `node-` and the number.

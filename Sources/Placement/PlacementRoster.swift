@@ -1,6 +1,6 @@
 /// The nodes of a placement function: distinct, at least one, with weights that the function supports.
 public struct PlacementRoster: Sendable {
-    /// The nodes, in the order in which they came.
+    /// The nodes, in the order in which they were added.
     public private(set) var nodes: [PlacementNode] = []
     /// The sum of their weights.
     public private(set) var totalWeight = 0
@@ -42,7 +42,7 @@ public struct PlacementRoster: Sendable {
         zones.add(node)
     }
 
-    /// The place of a node that may be removed.
+    /// The index of a node, after checking that it may be removed.
     func removalIndex(of id: PlacementNodeID) throws(PlacementError) -> Int {
         guard ids.contains(id), let index = nodes.lastIndex(where: { $0.id == id }) else { throw .unknownNode(id) }
         guard nodes.count > 1 else { throw .noNodes }
@@ -63,7 +63,7 @@ public struct PlacementRoster: Sendable {
         return node
     }
 
-    /// Gives a node another weight and returns the node with it.
+    /// Changes a node's weight and returns the updated node.
     mutating func setWeight(_ weight: Int, of id: PlacementNodeID) throws(PlacementError) -> PlacementNode {
         guard ids.contains(id), let index = nodes.firstIndex(where: { $0.id == id }) else { throw .unknownNode(id) }
         guard PlacementNode.weights.contains(weight) else {
@@ -74,7 +74,7 @@ public struct PlacementRoster: Sendable {
         return nodes[index]
     }
 
-    /// Of the eligible nodes the one with the highest random weight for this key (Thaler & Ravishankar 1998).
+    /// The eligible node with the highest random weight for this key (Thaler & Ravishankar 1998).
     ///
     /// - Complexity: O(n), for n nodes.
     func heaviest(forKeyHash hash: UInt64, where isEligible: (PlacementNodeID) -> Bool) -> PlacementNodeID? {

@@ -1,5 +1,5 @@
-/// One thread's use of a lock, which refuses what would harm the other threads: a release without a hold, and an
-/// acquisition by the holder, which would wait for itself.
+/// A per-thread handle that guards a lock against misuse: releasing it without holding it, or acquiring it twice, which
+/// would deadlock.
 ///
 ///     var handle = LockHandle(lock)
 ///     try handle.acquire()
@@ -11,7 +11,7 @@ public struct LockHandle<Lock: ThreadLock>: ~Copyable {
     /// Whether this thread has the lock.
     public private(set) var isHeld = false
 
-    /// A handle for the calling thread; `seed` tells its back-off apart from that of other threads.
+    /// A handle for the calling thread; `seed` decorrelates its back-off from that of other threads.
     public init(_ lock: Lock, seed: UInt64 = 1) {
         self.lock = lock
         context = lock.makeContext(seed: seed, patience: Patience())
@@ -25,16 +25,16 @@ public struct LockHandle<Lock: ThreadLock>: ~Copyable {
 
     /// Waits for the lock.
     ///
-    /// - Throws: ``ThreadLockError/alreadyHeld`` where this thread has it.
+    /// - Throws: ``ThreadLockError/alreadyHeld`` if this thread holds the lock.
     public mutating func acquire() throws(ThreadLockError) {
         guard !isHeld else { throw .alreadyHeld }
         lock.lock(&context)
         isHeld = true
     }
 
-    /// Hands the lock on.
+    /// Releases the lock.
     ///
-    /// - Throws: ``ThreadLockError/notHeld`` where this thread doesn't have it. The holder keeps it.
+    /// - Throws: ``ThreadLockError/notHeld`` if this thread doesn't hold the lock, which is then left unchanged.
     public mutating func release() throws(ThreadLockError) {
         guard isHeld else { throw .notHeld }
         isHeld = false

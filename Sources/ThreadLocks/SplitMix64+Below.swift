@@ -1,7 +1,7 @@
 import Workload
 
-// A word of state, so that each thread can have a generator at no cost. It draws back-off and think times, for which a
-// stream per thread and speed matter and the quality of the bits hardly.
+// The generator has one word of state, so each thread can cheaply have its own. Back-off and think times need speed
+// more than statistical quality.
 extension SplitMix64 {
     /// A number in `0..<bound`, by multiplication (Lemire 2019) without the rejection: the bias is below bound / 2³².
     @inline(__always)

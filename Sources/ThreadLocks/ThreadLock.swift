@@ -4,7 +4,7 @@ public enum Acquisition: UInt8, Sendable {
     case immediate
     /// The lock was held, or others were queued before this thread.
     case waited
-    /// The trial gave up while this thread was waiting; the lock isn't held and must not be used any more.
+    /// The trial was abandoned while this thread was waiting; the lock isn't held and must not be used any more.
     case abandoned
 }
 
@@ -20,36 +20,36 @@ public protocol ThreadLock: AnyObject, Sendable {
     /// A thread's own state, used in all of its acquisitions: a queue node, or its back-off.
     associatedtype Context
 
-    /// Whether requests are served in the order of their doorways; of a reader-writer lock, those of the writers.
+    /// Whether requests are served in the order of their doorways; in a reader-writer lock, this applies to writers.
     static var isFirstComeFirstServed: Bool { get }
 
-    /// The most writers that a reader has to let pass after its doorway; nil where there is no such bound.
+    /// The maximum number of writers that can enter while a reader waits after its doorway; nil if unbounded.
     static var mostWritersBeforeReader: UInt64? { get }
 
-    /// Makes a thread's context. `seed` differs from thread to thread; `patience` tells when to give up a wait.
+    /// Makes a thread's context. `seed` differs from thread to thread; `patience` says when to abandon a wait.
     func makeContext(seed: UInt64, patience: Patience) -> Context
 
     /// Frees a context. The thread neither holds the lock nor waits for it.
     func destroyContext(_ context: Context)
 
-    /// Fixes this thread's place in the queue, where there is one. Never waits.
+    /// Fixes this thread's place in the queue, if there is one. Never waits.
     func enterDoorway(_ context: inout Context)
 
     /// Waits until the lock is this thread's. Everything that earlier holders wrote is visible afterwards.
     func awaitTurn(_ context: inout Context) -> Acquisition
 
-    /// Hands the lock on. Only the holder may call it, with the context that acquired; ``LockHandle`` checks that.
+    /// Releases the lock. Only the holder may call it, with the context that acquired; ``LockHandle`` checks that.
     func unlock(_ context: inout Context)
 
     /// Runs `section`, which only reads, while no thread writes. Some locks let several readers run at once.
     ///
-    /// A lock that reads optimistically runs `section` again if a thread has written meanwhile. Only what the last run
-    /// saw counts. So `section` must read atomically, and must bear a state that is half written.
+    /// A lock that reads optimistically runs `section` again if a thread has written meanwhile. Only the last run
+    /// counts. So `section` must read atomically, and must tolerate partially written state.
     ///
     /// - Parameter arrived: is called once, when the reader has left its doorway.
     func read(_ context: inout Context, arrived: () -> Void, _ section: () -> Void) -> Acquisition
 
-    /// Attempts of this thread that came to nothing: refused tries, waits that ran out, reads that had to be repeated.
+    /// This thread's failed attempts: failed tries, timeouts and repeated reads.
     func failedAttempts(_ context: Context) -> UInt64
 }
 
@@ -75,7 +75,7 @@ extension ThreadLock {
         return awaitTurn(&context)
     }
 
-    /// Runs `section` with the lock held: it knows no readers.
+    /// Runs `section` with the lock held exclusively, for locks without a read mode.
     @inline(__always)
     public func read(_ context: inout Context, arrived: () -> Void, _ section: () -> Void) -> Acquisition {
         enterDoorway(&context)
@@ -87,6 +87,6 @@ extension ThreadLock {
         return acquisition
     }
 
-    /// None: a thread that asks gets the lock.
+    /// Zero, because a blocking acquisition can't fail.
     public func failedAttempts(_ context: Context) -> UInt64 { 0 }
 }

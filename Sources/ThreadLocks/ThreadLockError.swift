@@ -4,7 +4,7 @@ import ProtocolKit
 public enum ThreadLockError: Error, Equatable, Sendable, CustomStringConvertible {
     /// No lock has this name.
     case unknownLock(name: String, known: [String])
-    /// Its options aren't understood.
+    /// The options are invalid.
     case options(OptionError)
     /// A part of the load isn't in its range.
     case loadOutOfRange(name: String, value: String, allowed: String)
@@ -17,7 +17,7 @@ public enum ThreadLockError: Error, Equatable, Sendable, CustomStringConvertible
     /// A thread asked for a lock that it held.
     case alreadyHeld
 
-    /// The mistake and its remedy.
+    /// A message that explains the error and how to fix it.
     public var description: String {
         switch self {
         case .unknownLock(let name, let known):

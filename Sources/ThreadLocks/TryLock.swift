@@ -11,8 +11,10 @@ public protocol TryLock: ThreadLock {
 }
 
 extension TryLock {
-    /// Tries again and again. Of a lock with a queue too: a thread that may give up could not leave the queue, so it
-    /// never joins it, and is overtaken by all that do.
+    /// Polls ``tryLock(_:)`` until the deadline.
+    ///
+    /// A thread can't leave a lock's queue on a timeout, so it never joins the queue and is overtaken by all threads
+    /// that do.
     public func lock(_ context: inout Context, before deadline: UInt64) -> Bool {
         while !tryLock(&context) {
             guard monotonicNanoseconds() < deadline else { return false }
@@ -84,7 +86,7 @@ public final class TryingLock<Base: TryLock>: ThreadLock {
         }
     }
 
-    /// Hands the lock on.
+    /// Releases the lock.
     @inline(__always)
     public func unlock(_ context: inout Context) { base.unlock(&context.base) }
 
@@ -104,7 +106,7 @@ struct TryingOptions<Base: SystemOptions>: SystemOptions {
         base = Base(&options)
         asking = options.choice(
             "ask", default: Asking.lock,
-            "lock waits; try never waits, and timed waits for at most limit-us: both ask again")
+            "lock blocks; try never waits, and timed waits for at most limit-us; both retry on failure")
         limitMicroseconds = options.integer(
             "limit-us", 1...1_000_000, default: 100, "microseconds that a timed request waits before it gives up")
     }

@@ -1,14 +1,14 @@
 import ProtocolKit
 
 /// AnchorHash (Mendelson, Vargaftik, Barabash, Lorenz, Keslassy & Orda, IEEE/ACM ToN 2021; arXiv:1812.09674), in the
-/// form of algorithm 3: any bucket can be removed, movement is minimal and shares are exactly even. The largest number
-/// of buckets is set at the start.
+/// form of algorithm 3: any bucket can be removed, movement is minimal and shares are exactly even. The capacity is
+/// fixed at creation.
 ///
-/// A removed bucket b remembers how many were left in use, and stands for the list of those. A key that falls on b is
-/// hashed again, into that list, until it falls on a bucket in use. The lists aren't stored: a bucket's successor
-/// took its place in them.
+/// A removed bucket records how many buckets were still in use, and represents that working set. A key that maps to it
+/// is rehashed into that set until it reaches a bucket in use. The sets aren't stored, but reconstructed from the
+/// buckets' successors.
 public struct AnchorBuckets: BucketFunction {
-    /// Any node may go, up to a fixed capacity.
+    /// Any node can be removed, and the capacity is fixed.
     public static let facts = PlacementFacts(
         name: "anchor", summary: "any node may go; even shares, few steps, a fixed capacity",
         source: "Mendelson et al. 2021", hasFixedCapacity: true, afterReturn: .inReverseOrder)
@@ -16,7 +16,7 @@ public struct AnchorBuckets: BucketFunction {
     /// The part of a bucket that lookups read.
     @usableFromInline
     struct Cell: Sendable {
-        /// The paper's A: the buckets in use after this one was removed; 0 while it is in use itself.
+        /// The paper's A: the number of buckets in use after this one was removed; 0 while it is in use itself.
         @usableFromInline var left: UInt32
         /// The paper's K: the bucket that took its place.
         @usableFromInline var successor: UInt32
@@ -29,21 +29,21 @@ public struct AnchorBuckets: BucketFunction {
     private var positions: [UInt32]
     /// Buckets in use; the paper's N.
     private var count: Int
-    /// Removed buckets, the last one at the end; those that were never used aren't among them.
+    /// The stack of removed buckets, not including those that were never used.
     private var removed: [UInt32] = []
 
     /// Begins with the buckets `0..<buckets`, and room for more.
     public init(buckets: Int, configuration: FixedRoom = FixedRoom()) throws(PlacementError) {
         let capacity = try configuration.capacity(for: buckets)
         let all = (0..<UInt32(capacity))
-        // Buckets that aren't used yet count as removed from the last on.
+        // Unused buckets count as removed, in descending order.
         cells = all.map { Cell(left: $0 < buckets ? 0 : $0, successor: $0) }
         order = Array(all)
         positions = Array(all)
         count = buckets
     }
 
-    /// Two numbers for each bucket that there may be.
+    /// Two integers per bucket of capacity.
     public var memoryBytes: Int { cells.capacity * MemoryLayout<Cell>.stride }
 
     /// The bucket of a key.
@@ -64,7 +64,7 @@ public struct AnchorBuckets: BucketFunction {
         }
     }
 
-    /// Takes the bucket back that was removed last.
+    /// Restores the most recently removed bucket.
     public mutating func add() throws(PlacementError) -> Int {
         guard count < cells.count else { throw .full(function: Self.facts.name, capacity: cells.count) }
         let bucket = removed.popLast() ?? UInt32(count)

@@ -1,7 +1,7 @@
 import ProtocolKit
 
-/// A placement function as most papers write it: from a key to one of some numbered buckets. ``BucketPlacement`` says
-/// which node each bucket is.
+/// A function from keys to numbered buckets, the form that most papers use. ``BucketPlacement`` maps the buckets to
+/// nodes.
 public protocol BucketFunction: Sendable {
     /// The settings.
     associatedtype Configuration: SystemOptions
@@ -25,39 +25,39 @@ public protocol BucketFunction: Sendable {
     mutating func remove(_ bucket: Int)
 }
 
-/// A bucket function that needs only the number of buckets: the last one has to go first.
+/// A bucket function that needs only the number of buckets, so only the last bucket can be removed.
 public protocol CountedBuckets: BucketFunction where Configuration == NoOptions {
     /// The number of buckets.
     var count: Int { get set }
 
-    /// The bucket of a key among so many.
+    /// The bucket of a key in `0..<buckets`.
     static func bucket(of key: UInt64, among buckets: Int) -> Int
 }
 
 extension CountedBuckets {
-    /// None.
+    /// Zero, because lookups read no tables.
     public var memoryBytes: Int { 0 }
 
     /// The bucket of a key.
     @inlinable @inline(__always)
     public func bucket(of key: UInt64) -> Int { Self.bucket(of: key, among: count) }
 
-    /// One more at the end.
+    /// Appends a bucket.
     public mutating func add() -> Int {
         count += 1
         return count - 1
     }
 
-    /// One less at the end.
+    /// Removes the last bucket.
     public mutating func remove(_ bucket: Int) {
         precondition(bucket == count - 1, "only the last bucket can be removed")
         count -= 1
     }
 }
 
-/// The most nodes that there may ever be, for functions that must know it when they are made.
+/// The options of functions whose capacity is fixed at creation.
 public struct FixedRoom: SystemOptions, Equatable {
-    /// The most nodes, for each node at the start.
+    /// The capacity, as a multiple of the initial number of nodes.
     public var room: Int
 
     /// Creates a configuration.

@@ -1,18 +1,18 @@
 import ProtocolKit
 
-/// Nodes in the buckets of a function that knows numbers only.
+/// A placement function that assigns nodes to the buckets of a ``BucketFunction``.
 public struct BucketPlacement<Buckets: BucketFunction>: PlacementFunction {
     /// The settings.
     public typealias Configuration = Buckets.Configuration
 
-    /// The bucket function's.
+    /// The facts of the bucket function.
     public static var facts: PlacementFacts { Buckets.facts }
 
     /// The nodes.
     public private(set) var roster: PlacementRoster
     /// The function from keys to buckets.
     public private(set) var buckets: Buckets
-    /// The node in each bucket; in one that was removed, the node that left it.
+    /// The node in each bucket. A removed bucket keeps its last node.
     @usableFromInline private(set) var ids: [PlacementNodeID]
     private var bucketOfNode: [PlacementNodeID: Int] = [:]
 

@@ -1,12 +1,12 @@
 /// Places keys one after the other, as `coordbench place` does.
 public protocol KeyPlacer: Sendable {
-    /// The nodes, in the order in which they came.
+    /// The nodes, in the order in which they were added.
     var nodes: [PlacementNode] { get }
 
-    /// Replaces `nodes` by the nodes that hold the key's copies, its own node first.
+    /// Replaces `nodes` by the nodes that hold the key's copies, primary first.
     mutating func place(_ hash: UInt64, copies: Int, into nodes: inout [PlacementNodeID])
 
-    /// The point of a ring that the key falls on, where the function has points that users know.
+    /// The ring point that the key maps to, if the function exposes its points.
     func point(of hash: UInt64) -> UInt32?
 
     /// Removes a node before the first key is placed.
@@ -15,7 +15,7 @@ public protocol KeyPlacer: Sendable {
     mutating func remove(_ id: PlacementNodeID) throws(PlacementError)
 }
 
-/// A placement function, which doesn't remember keys.
+/// A stateless placer that wraps a placement function.
 struct FunctionPlacer<Function: PlacementFunction>: KeyPlacer {
     private var function: Function
 
@@ -32,7 +32,7 @@ struct FunctionPlacer<Function: PlacementFunction>: KeyPlacer {
     mutating func remove(_ id: PlacementNodeID) throws(PlacementError) { try function.remove(id) }
 }
 
-/// Bounded loads: every key that was placed counts.
+/// A placer with bounded loads, which counts the keys placed so far.
 struct BoundedPlacer<Function: PlacementFunction>: KeyPlacer {
     private var loads: BoundedLoads<Function>
 

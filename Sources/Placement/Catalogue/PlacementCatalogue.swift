@@ -1,4 +1,4 @@
-/// The placement functions that can be asked for by name.
+/// The placement functions that can be selected by name.
 public enum PlacementCatalogue {
     /// All of them, in the order in which they are listed.
     public static let entries: [PlacementEntry] = [
@@ -20,7 +20,7 @@ public enum PlacementCatalogue {
 
     /// The entry called `name`.
     ///
-    /// - Throws: ``PlacementError/unknownFunction(name:known:)``, naming those there are.
+    /// - Throws: ``PlacementError/unknownFunction(name:known:)``, which lists the valid names.
     public static func entry(named name: String) throws(PlacementError) -> PlacementEntry {
         guard let entry = entries.first(where: { $0.descriptor.name == name }) else {
             throw .unknownFunction(name: name, known: entries.map(\.descriptor.name))

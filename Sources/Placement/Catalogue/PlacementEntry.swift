@@ -1,8 +1,8 @@
 import ProtocolKit
 
-/// A placement function that can be asked for by name.
+/// A placement function that can be selected by name.
 public struct PlacementEntry: Sendable {
-    /// Makes the function on some nodes.
+    /// Creates the function for a set of nodes.
     public typealias Maker =
         @Sendable (_ nodes: [PlacementNode], _ options: VariantOptions) throws(PlacementError) -> any KeyPlacer
     typealias Trial = @Sendable (VariantOptions, PlacementTrial.Order) throws(PlacementError) -> PlacementMeasurement
@@ -11,9 +11,9 @@ public struct PlacementEntry: Sendable {
     public let descriptor: SystemDescriptor
     /// Its capabilities.
     public let facts: PlacementFacts
-    /// The function on some nodes, ready to place keys.
+    /// Creates the function for a set of nodes, ready to place keys.
     public let make: Maker
-    // Formed where the function's type is known, so that lookups are compiled for it.
+    // Runs a trial. The closure is created where the function's type is known, so that lookups are specialised.
     let trial: Trial
 
     /// A placement function whose configuration declares its own options.
@@ -74,9 +74,9 @@ public struct PlacementEntry: Sendable {
 
 /// The initial nodes of a trial, except for their number.
 struct TrialNodes: Sendable, Equatable {
-    /// Their weights, repeated in turn; empty where all are equal.
+    /// The nodes' weights, repeated cyclically; empty if all are equal.
     var weights: [Int] = []
-    /// Zones that they are spread over; none where that is 0.
+    /// The number of zones that the nodes are spread over; 0 for none.
     var zones = 0
 }
 
@@ -111,7 +111,7 @@ private struct BoundedOptions<Function: PlacementFunction>: SystemOptions where 
 }
 
 extension SystemOptions {
-    /// The options of a user's choice.
+    /// Parses the options that the user chose.
     fileprivate init(_ chosen: VariantOptions, for descriptor: SystemDescriptor) throws(PlacementError) {
         do throws(OptionError) {
             self = try Self(chosen, mutation: nil, for: descriptor)

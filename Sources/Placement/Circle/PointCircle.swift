@@ -1,10 +1,9 @@
-/// Points on the circle of 64-bit places. Each is owned by a node, and a hash belongs to the first point at or after
-/// it, going round.
+/// Points on the circle of 64-bit hashes. Each is owned by a node, and a hash belongs to the first point at or after
+/// it, wrapping around.
 ///
-/// The circle is cut into equal segments, about one for each point, and has for each the first point in or after it
-/// (Karger et al. 1997, section 4, where a search tree stands in each segment; as points are uniform, a segment holds
-/// about one, and stepping along the sorted points takes the tree's place). So a lookup takes a constant number of
-/// steps.
+/// The circle is divided into equal segments, about one per point, and an index stores the first point in or after each
+/// segment. Karger et al. (1997, section 4) keep a search tree per segment. Since points are uniformly distributed, a
+/// linear scan suffices here, and a lookup takes expected constant time.
 @usableFromInline
 struct PointCircle: Sendable {
     /// Consecutive points of one node.
@@ -13,18 +12,18 @@ struct PointCircle: Sendable {
         var count: Int
     }
 
-    /// The points in order, and one more at the end that no hash is beyond.
+    /// The sorted points, followed by a sentinel with the maximum value.
     @usableFromInline private(set) var places: [UInt64]
-    /// The owner of each point. The last one stands for the first point, going round.
+    /// The owner of each point. The sentinel has the first point's owner, so lookups wrap around.
     @usableFromInline private(set) var owners: [PlacementNodeID]
     /// By segment: the first point in or after it.
     @usableFromInline private(set) var firstPoints: [UInt32]
-    /// Moves a hash's segment number down to its lowest bits.
+    /// The right shift that turns a hash into its segment number.
     @usableFromInline private(set) var shift: UInt64
 
     /// A circle of points in any order; `runs` has their owners. There must be a point.
     ///
-    /// - Complexity: expected O(n): points are counted by segment, put there, and sorted among the few that share it.
+    /// - Complexity: expected O(n): a counting sort by segment, then an insertion sort within segments.
     init(_ fresh: [UInt64], ownedBy runs: [Run]) {
         precondition(!fresh.isEmpty, "a circle needs a point")
         let grouped = Self.grouped(fresh, ownedBy: runs)
@@ -91,13 +90,13 @@ struct PointCircle: Sendable {
         }
     }
 
-    /// Two points in one place are ordered by their owners, so that the order of arrival can't matter.
+    /// Breaks ties between equal points by owner, so that the order of insertion doesn't matter.
     @inline(__always)
     private static func precedes(_ left: (UInt64, PlacementNodeID), _ right: (UInt64, PlacementNodeID)) -> Bool {
         left.0 != right.0 ? left.0 < right.0 : left.1 < right.1
     }
 
-    /// The power of two at or above the number of points, and at least two, so that the shift stays below 64.
+    /// The base-2 logarithm of the number of points, rounded up. It is at least 1, so that the shift stays below 64.
     private static func segmentBits(points: Int) -> Int {
         max(1, UInt64.bitWidth - (UInt64(max(points, 2)) - 1).leadingZeroBitCount)
     }
@@ -116,7 +115,7 @@ struct PointCircle: Sendable {
     /// - Complexity: expected O(1).
     @inlinable @inline(__always)
     func index(atOrAfter place: UInt64) -> Int {
-        // The last segment's first point is at most the one at the end, which no hash is beyond.
+        // The sentinel keeps the scan in bounds.
         firstPoints.withUnsafeBufferPointer { firstPoints in
             places.withUnsafeBufferPointer { places in
                 var index = Int(truncatingIfNeeded: firstPoints[Int(truncatingIfNeeded: place &>> shift)])
@@ -132,7 +131,7 @@ struct PointCircle: Sendable {
         owners.withUnsafeBufferPointer { $0[index] }
     }
 
-    /// The owner of the first point from `start` on, going round, that is eligible; nil if none is.
+    /// The first eligible owner from index `start` on, wrapping around; nil if there is none.
     func owner(from start: Int, where isEligible: (PlacementNodeID) -> Bool) -> PlacementNodeID? {
         for index in start..<places.count where isEligible(owners[index]) { return owners[index] }
         for index in 0..<min(start, count) where isEligible(owners[index]) { return owners[index] }
@@ -179,7 +178,7 @@ struct PointCircle: Sendable {
         close()
     }
 
-    /// Adds the last point and finds each segment's first one again.
+    /// Appends the sentinel and rebuilds the segment index.
     private mutating func close() {
         let bits = Self.segmentBits(points: places.count)
         shift = UInt64(64 - bits)

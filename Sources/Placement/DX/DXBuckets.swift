@@ -1,19 +1,19 @@
 import ProtocolKit
 
 /// DxHash (Dong & Wang, arXiv:2107.07930, 2021): a key draws buckets from a pseudo-random sequence of its own until one
-/// is in use. Any bucket can be removed, movement is minimal and shares are exactly even. The largest number of buckets
-/// is set at the start, a power of two.
+/// is in use. Any bucket can be removed, movement is minimal and shares are exactly even. The capacity is a power of
+/// two and fixed at creation.
 public struct DXBuckets: BucketFunction {
-    /// Any node may go, up to a fixed capacity.
+    /// Any node can be removed, and the capacity is fixed.
     public static let facts = PlacementFacts(
         name: "dx", summary: "any node may go; a key draws buckets until one is in use; a bit for each",
         source: "Dong & Wang 2021", hasFixedCapacity: true, afterReturn: .inReverseOrder)
 
     /// A bit for each bucket: whether it is in use.
     @usableFromInline private(set) var inUse: [UInt64]
-    /// Leaves the highest bits of a draw, which number a bucket.
+    /// The right shift that turns a random value into a bucket number.
     @usableFromInline let shift: UInt64
-    /// Buckets that aren't in use, the next to be taken at the end.
+    /// The stack of unused buckets.
     private var free: [UInt32]
 
     /// Begins with the buckets `0..<buckets`, and room for more.
@@ -26,7 +26,7 @@ public struct DXBuckets: BucketFunction {
         free = (UInt32(buckets)..<(UInt32(1) << UInt32(bits))).reversed()
     }
 
-    /// A bit for each bucket that there may be.
+    /// One bit per bucket of capacity.
     public var memoryBytes: Int { inUse.capacity * MemoryLayout<UInt64>.stride }
 
     /// The bucket of a key.
@@ -46,7 +46,7 @@ public struct DXBuckets: BucketFunction {
         }
     }
 
-    /// Takes the bucket back that was removed last.
+    /// Restores the most recently removed bucket.
     public mutating func add() throws(PlacementError) -> Int {
         guard let bucket = free.popLast() else {
             throw .full(function: Self.facts.name, capacity: 1 << (64 - Int(shift)))

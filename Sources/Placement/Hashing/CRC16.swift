@@ -10,8 +10,8 @@ public enum CRC16 {
         return checksum
     }
 
-    /// The checksum of the part of a key that counts, by the Redis Cluster specification: the text between the
-    /// first `{` and the next `}`, unless that is empty or missing. So keys with one tag share a slot.
+    /// The checksum of a key's hash tag, as defined by the Redis Cluster specification: the text between the first `{`
+    /// and the next `}`. If that is empty or missing, the whole key is used. Keys with the same tag share a slot.
     public static func hashOfKey(_ bytes: UnsafeRawBufferPointer) -> UInt16 {
         guard let open = bytes.firstIndex(of: UInt8(ascii: "{")),
             let close = bytes[(open + 1)...].firstIndex(of: UInt8(ascii: "}")), close > open + 1

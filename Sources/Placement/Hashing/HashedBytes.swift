@@ -23,7 +23,7 @@ extension FixedWidthInteger where Self: UnsignedInteger {
     func rotatedLeft(_ distance: Self) -> Self { (self &<< distance) | (self &>> (Self(Self.bitWidth) &- distance)) }
 }
 
-/// The output function of splitmix64 (Steele, Lea & Flood, OOPSLA 2014): a bijection in which every input bit moves
+/// The output function of splitmix64 (Steele, Lea & Flood, OOPSLA 2014): a bijection in which every input bit flips
 /// about half of the output bits.
 public enum SplitMix {
     /// The step of the generator's state at each draw.
@@ -40,7 +40,7 @@ public enum SplitMix {
         return mixed ^ (mixed >> 31)
     }
 
-    /// A number below `bound`, each with the same probability up to `bound` · 2⁻⁶⁴: the high word of the product.
+    /// Maps a word to `0..<bound` by taking the high word of the product. The bias is at most `bound` · 2⁻⁶⁴.
     @inlinable
     public static func reduce(_ word: UInt64, below bound: UInt64) -> UInt64 {
         word.multipliedFullWidth(by: bound).high

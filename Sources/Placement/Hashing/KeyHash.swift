@@ -1,5 +1,5 @@
-/// The hash functions that keys can be hashed with. Each is what its authors published, so that placements can be
-/// compared with those of other programs.
+/// The hash functions that keys can be hashed with. Each matches its reference implementation, so that placements can
+/// be compared with those of other programs.
 public enum KeyHash: String, Sendable, CaseIterable {
     /// ``XXHash64``.
     case xxhash64
@@ -22,7 +22,7 @@ public enum KeyHash: String, Sendable, CaseIterable {
     /// CRC-16 of a key or of its tag, as in Redis Cluster.
     case crc16
 
-    /// The hash of `bytes` with seed 0, where the function has one.
+    /// The hash of `bytes` with seed 0, if the function has one.
     public func hash(_ bytes: UnsafeRawBufferPointer) -> UInt64 {
         switch self {
         case .xxhash64: return XXHash64.hash(bytes)

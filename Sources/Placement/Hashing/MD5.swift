@@ -1,6 +1,6 @@
 import Glibc
 
-/// MD5 (Rivest, RFC 1321), because ketama uses it. It protects nothing.
+/// MD5 (Rivest, RFC 1321), because ketama uses it. It isn't used for security.
 public enum MD5 {
     /// The digest as four little-endian words: A, B, C and D of the RFC.
     public typealias Digest = (a: UInt32, b: UInt32, c: UInt32, d: UInt32)
@@ -14,7 +14,7 @@ public enum MD5 {
         var state: Digest = (0x6745_2301, 0xEFCD_AB89, 0x98BA_DCFE, 0x1032_5476)
         let whole = bytes.count & ~63
         for offset in stride(from: 0, to: whole, by: 64) { absorb(bytes, at: offset, into: &state) }
-        // A one, zeros, and the length in bits: one block more, or two.
+        // Pad with a one bit, zeros and the length in bits, which takes one or two blocks.
         var last = [UInt8](repeating: 0, count: bytes.count - whole < 56 ? 64 : 128)
         for index in whole..<bytes.count { last[index - whole] = bytes[index] }
         last[bytes.count - whole] = 0x80

@@ -1,6 +1,6 @@
 /// MurmurHash2 (Appleby 2008), the form for 32 bits and MurmurHash64A.
 public enum MurmurHash2 {
-    /// 32 bits.
+    /// The 32-bit hash of `bytes`.
     public static func hash32(_ bytes: UnsafeRawBufferPointer, seed: UInt32 = 0) -> UInt32 {
         let factor: UInt32 = 0x5BD1_E995
         var hash = seed ^ UInt32(truncatingIfNeeded: bytes.count)
@@ -17,7 +17,7 @@ public enum MurmurHash2 {
         return hash ^ (hash >> 15)
     }
 
-    /// 64 bits.
+    /// The 64-bit hash of `bytes`.
     public static func hash64(_ bytes: UnsafeRawBufferPointer, seed: UInt64 = 0) -> UInt64 {
         let factor: UInt64 = 0xC6A4_A793_5BD1_E995
         var hash = seed ^ (UInt64(bytes.count) &* factor)

@@ -1,6 +1,6 @@
 /// MurmurHash3 (Appleby 2011), the forms x86_32 and x64_128.
 public enum MurmurHash3 {
-    /// 32 bits.
+    /// The 32-bit hash of `bytes`.
     public static func hash32(_ bytes: UnsafeRawBufferPointer, seed: UInt32 = 0) -> UInt32 {
         func scrambled(_ word: UInt32) -> UInt32 { (word &* 0xCC9E_2D51).rotatedLeft(15) &* 0x1B87_3593 }
         var hash = seed
@@ -15,7 +15,7 @@ public enum MurmurHash3 {
         return hash ^ (hash >> 16)
     }
 
-    /// 128 bits, as two words.
+    /// The 128-bit hash of `bytes`, as two words.
     public static func hash128(_ bytes: UnsafeRawBufferPointer, seed: UInt32 = 0) -> (UInt64, UInt64) {
         let (factor1, factor2): (UInt64, UInt64) = (0x87C3_7B91_1142_53D5, 0x4CF5_AD43_2745_937F)
         func first(_ word: UInt64) -> UInt64 { (word &* factor1).rotatedLeft(31) &* factor2 }

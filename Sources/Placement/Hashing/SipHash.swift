@@ -1,4 +1,4 @@
-/// SipHash-2-4 (Aumasson & Bernstein 2012). With a secret key, a client can't choose the places of its keys.
+/// SipHash-2-4 (Aumasson & Bernstein 2012). With a secret key, a client can't control where its keys are placed.
 public enum SipHash {
     /// The hash of `bytes` under the key of two little-endian words.
     public static func hash(_ bytes: UnsafeRawBufferPointer, key: (UInt64, UInt64) = (0, 0)) -> UInt64 {

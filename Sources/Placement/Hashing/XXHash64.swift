@@ -1,5 +1,5 @@
-/// xxHash64 (Collet, "xxHash fast digest algorithm", specification 0.1.1, XXH64): it gives keys and virtual nodes
-/// their places. Not cryptographic: a client that chooses its keys can choose their places too.
+/// xxHash64 (Collet, "xxHash fast digest algorithm", specification 0.1.1, XXH64), which places keys and virtual nodes.
+/// Not cryptographic: a client that chooses its keys can control their placement.
 public enum XXHash64 {
     @usableFromInline static var prime1: UInt64 { 0x9E37_79B1_85EB_CA87 }
     @usableFromInline static var prime2: UInt64 { 0xC2B2_AE3D_27D4_EB4F }

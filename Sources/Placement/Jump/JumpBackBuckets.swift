@@ -3,10 +3,10 @@ import ProtocolKit
 /// JumpBackHash (Ertl, arXiv:2403.18682, 2024): jump consistent hash in constant expected time and without
 /// floating-point numbers. Bit for bit as in hash4j.
 ///
-/// Seen from above, a key's bucket changes at random numbers of buckets. The algorithm goes back through them, an
-/// interval [2ⁱ, 2ⁱ⁺¹) at a time, and stops at the first change below the number of buckets.
+/// As the number of buckets grows, a key's bucket changes at random points. The algorithm walks back through these
+/// points, an interval [2ⁱ, 2ⁱ⁺¹) at a time, and stops at the first change below the number of buckets.
 public struct JumpBackBuckets: CountedBuckets {
-    /// As jump consistent hash.
+    /// Like jump consistent hash, it can remove only the last node.
     public static let facts = PlacementFacts(
         name: "jumpback", summary: "jump consistent hash in constant time: no memory, even shares, the last goes first",
         source: "Ertl 2024", removal: .lastNode, afterReturn: .inReverseOrder, takesIntegers: true)
@@ -22,7 +22,7 @@ public struct JumpBackBuckets: CountedBuckets {
     /// - Complexity: O(1), expected.
     @inlinable @inline(__always)
     public static func bucket(of key: UInt64, among buckets: Int) -> Int {
-        precondition(buckets >= 1 && buckets <= Int(Int32.max), "a key needs a bucket to be in, of fewer than 2³¹")
+        precondition(buckets >= 1 && buckets <= Int(Int32.max), "the number of buckets must be in 1..<2³¹")
         if buckets == 1 { return 0 }
         let count = UInt32(truncatingIfNeeded: buckets)
         var state = key &+ SplitMix.step

@@ -1,8 +1,8 @@
 import ProtocolKit
 
 /// Jump consistent hash (Lamping & Veach, arXiv:1406.2294, 2014): no memory beyond the list of nodes, exactly even
-/// shares, and the least possible movement; but nodes are numbered buckets, so only the last can go, and all weigh the
-/// same.
+/// shares, and the least possible movement; but nodes are numbered buckets, so only the last can be removed, and
+/// weights aren't supported.
 public struct JumpBuckets: CountedBuckets {
     /// Removing a bucket other than the last would move the keys of all that follow.
     public static let facts = PlacementFacts(
@@ -18,13 +18,13 @@ public struct JumpBuckets: CountedBuckets {
 
     /// The paper's figure 1: the bucket of `key` among `buckets`, which must be at least 1.
     ///
-    /// A key's last jump below the number of buckets is where it is; the linear congruential generator that `key` seeds
-    /// draws the jumps.
+    /// A linear congruential generator seeded with `key` draws the jumps. The result is the last jump below the number
+    /// of buckets.
     ///
     /// - Complexity: O(log buckets), expected.
     @inlinable @inline(__always)
     public static func bucket(of key: UInt64, among buckets: Int) -> Int {
-        precondition(buckets >= 1, "a key needs a bucket to be in")
+        precondition(buckets >= 1, "there must be at least one bucket")
         var key = key
         var bucket: Int64 = -1
         var next: Int64 = 0

@@ -1,10 +1,10 @@
 import ProtocolKit
 
-/// Ketama (Jones 2007), bit for bit as memcached's clients have it: 160 points for a server of mean weight, four from
-/// each MD5 digest of its name with a number, on a circle of 32-bit places.
+/// Ketama (Jones 2007), bit-compatible with memcached's clients: 160 points for a server of mean weight, four from each
+/// MD5 digest of its name with a number, on a circle of 32-bit hashes.
 ///
 /// The number of a server's points depends on its share of the total weight. So when weights differ, a server that
-/// comes or goes changes the points of others, and some of their keys move too.
+/// joins or leaves changes the points of others, and some of their keys move too.
 public struct Ketama: PlacementFunction {
     /// How a server's name is written before it is hashed. A name without a port gets memcached's, 11211.
     public enum Naming: String, Sendable, CaseIterable {
@@ -31,7 +31,7 @@ public struct Ketama: PlacementFunction {
         }
     }
 
-    /// Weights count, and disturb others.
+    /// Weights are supported, but one server's weight affects the points of all others.
     public static let facts = PlacementFacts(
         name: "ketama", summary: "memcached's ring, bit for bit as its clients have it",
         source: "Jones 2007; libmemcached 1.1, spymemcached 2.12", takesWeights: true, movement: .nearlyMinimal,
@@ -60,8 +60,8 @@ public struct Ketama: PlacementFunction {
             let digests =
                 isPlain && configuration.naming == .spymemcached
                 ? 40 : digests(weight: node.weight, of: roster.totalWeight, servers: roster.nodes.count)
-            // Where servers share a point, libmemcached takes the first of them and spymemcached the last, by number
-            // here.
+            // If servers share a point, libmemcached picks the first and spymemcached the last. Here that order is by
+            // node ID.
             let number = node.id.rawValue
             let rank = UInt64(configuration.naming == .spymemcached ? .max - number : number)
             let name = serverName(node.name, configuration.naming)
@@ -74,7 +74,7 @@ public struct Ketama: PlacementFunction {
         return PointCircle(places, ownedBy: runs)
     }
 
-    /// The digests that a server gets, in the single precision that decides where the product is nearly whole.
+    /// The number of digests for a server. Single precision is needed to round like the original near whole numbers.
     static func digests(weight: Int, of total: Int, servers: Int) -> Int {
         let share = Float(weight) / Float(total)
         return Int((share * 160 / 4 * Float(servers) + 0.0000000001).rounded(.down))
@@ -94,13 +94,14 @@ public struct Ketama: PlacementFunction {
         return text.withUTF8 { MD5.digest(UnsafeRawBufferPointer($0)) }
     }
 
-    /// Stretches between random points.
+    /// Shares are the arcs between random points.
     public var shares: ShareModel { .points(circle.count) }
 
     /// Points, owners and segments.
     public var memoryBytes: Int { circle.memoryBytes }
 
-    // A point stands above its server's rank, so the lowest place with a key's own hash is at or after it.
+    // Looks up a 32-bit hash. Points keep their hash in the high half and their server's rank in the low half, so
+    // searching with rank 0 includes equal hashes.
     @inline(__always)
     private func firstPoint(atOrAfter hash: UInt64) -> Int {
         circle.index(atOrAfter: UInt64(UInt32(truncatingIfNeeded: hash)) << 32)
@@ -124,19 +125,19 @@ public struct Ketama: PlacementFunction {
         return UInt32(truncatingIfNeeded: circle.places[index == circle.count ? 0 : index] >> 32)
     }
 
-    /// Builds the circle anew, since every server's points depend on the total weight.
+    /// Adds the server and rebuilds the circle, since every server's points depend on the total weight.
     public mutating func add(_ node: PlacementNode) throws(PlacementError) {
         try roster.add(node)
         circle = Self.circle(of: roster, configuration)
     }
 
-    /// Builds the circle anew.
+    /// Removes the server and rebuilds the circle.
     public mutating func remove(_ id: PlacementNodeID) throws(PlacementError) {
         try roster.remove(id)
         circle = Self.circle(of: roster, configuration)
     }
 
-    /// Builds the circle anew.
+    /// Changes the weight and rebuilds the circle.
     public mutating func setWeight(_ weight: Int, of id: PlacementNodeID) throws(PlacementError) {
         _ = try roster.setWeight(weight, of: id)
         circle = Self.circle(of: roster, configuration)

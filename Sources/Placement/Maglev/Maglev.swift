@@ -4,11 +4,11 @@ import ProtocolKit
 /// order of its own permutation. Every node gets nearly the same number of slots, a lookup reads one of them, and a
 /// change of nodes moves few slots of others.
 ///
-/// Hashes and weights are as in Envoy, so a table is the same there for the same names.
+/// Hashes and weights follow Envoy, so the same names produce the same table.
 public struct Maglev: PlacementFunction {
     /// The settings.
     public struct Configuration: SystemOptions, Equatable {
-        /// Slots of the table, a prime number; the paper's small one unless given.
+        /// The table size, a prime number. The default is the paper's small size.
         public var table: Int
 
         /// Creates a configuration.
@@ -54,7 +54,7 @@ public struct Maglev: PlacementFunction {
         number >= 2 && !(2...).prefix { $0 * $0 <= number }.contains { number % $0 == 0 }
     }
 
-    /// A node's way through its permutation.
+    /// A node's position in its permutation.
     private struct Filler {
         var id: PlacementNodeID
         var weight: Int
@@ -67,7 +67,7 @@ public struct Maglev: PlacementFunction {
     /// The paper's listing 1. A node of the greatest weight takes a slot every round, one of half that weight every
     /// other round.
     private static func filled(_ slots: Int, by roster: PlacementRoster) -> [PlacementNodeID] {
-        // By name, so that the order of arrival can't matter.
+        // Sort by name, so that the order of insertion doesn't matter.
         let nodes = roster.nodes.sorted { $0.name < $1.name }
         let size = UInt64(slots)
         let heaviest = nodes.reduce(1) { max($0, $1.weight) }
@@ -102,11 +102,11 @@ public struct Maglev: PlacementFunction {
         return sum >= UInt32(slots) ? sum &- UInt32(slots) : sum
     }
 
-    /// Whole slots.
+    /// Shares are rounded to whole slots.
     public var shares: ShareModel { .slots(table.count) }
 
-    /// With 65,537 slots less than 1 % of the others' slots move, and in tables of other sizes a share that falls with
-    /// the root of the size: found by simulation, with half as much to spare.
+    /// A limit found by simulation, plus a 50 % margin. With 65,537 slots, less than 1 % of the other nodes' slots
+    /// move, and the share falls with the square root of the table size.
     public var strayLimit: Double? { 0.015 * (65_537 / Double(table.count)).squareRoot() }
 
     /// The table.
@@ -118,20 +118,20 @@ public struct Maglev: PlacementFunction {
         table.withUnsafeBufferPointer { $0[Int(truncatingIfNeeded: slots.remainder(of: hash))] }
     }
 
-    /// Fills the table anew.
+    /// Adds the node and rebuilds the table.
     public mutating func add(_ node: PlacementNode) throws(PlacementError) {
         try PlacementError.check(slots: table.count, nodes: roster.nodes.count + 1)
         try roster.add(node)
         table = Self.filled(table.count, by: roster)
     }
 
-    /// Fills the table anew.
+    /// Removes the node and rebuilds the table.
     public mutating func remove(_ id: PlacementNodeID) throws(PlacementError) {
         try roster.remove(id)
         table = Self.filled(table.count, by: roster)
     }
 
-    /// Fills the table anew.
+    /// Changes the weight and rebuilds the table.
     public mutating func setWeight(_ weight: Int, of id: PlacementNodeID) throws(PlacementError) {
         _ = try roster.setWeight(weight, of: id)
         table = Self.filled(table.count, by: roster)

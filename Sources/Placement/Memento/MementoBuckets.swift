@@ -1,13 +1,13 @@
 import ProtocolKit
 
 /// MementoHash (Coluzzi, Brocco, Antonucci & Leidi, arXiv:2306.09783, 2023): jump consistent hash that remembers
-/// removed buckets. Any bucket can be removed and there is no largest number; memory grows with the removed buckets
+/// removed buckets. Any bucket can be removed and there is no capacity limit; memory grows with the removed buckets
 /// only. Movement is minimal and shares are exactly even.
 ///
-/// A key that jumps to a removed bucket is hashed again among as many buckets as were left in use, until it falls on
-/// one that is.
+/// A key that jumps to a removed bucket is rehashed among the buckets that remained at that removal, until it reaches
+/// one in use.
 public struct MementoBuckets: BucketFunction {
-    /// Any node may go, and there is no limit.
+    /// Any node can be removed, and the capacity is unlimited.
     public static let facts = PlacementFacts(
         name: "memento", summary: "jump consistent hash that remembers removed nodes, so any may go",
         source: "Coluzzi et al. 2023", afterReturn: .inReverseOrder, lookup: .logarithmic)
@@ -36,7 +36,7 @@ public struct MementoBuckets: BucketFunction {
         return bucket
     }
 
-    /// Takes the bucket back that was removed last, or adds one at the end.
+    /// Restores the most recently removed bucket, or appends a new one.
     public mutating func add() -> Int {
         if let bucket = removed.popLast() { return bucket }
         size += 1
@@ -67,7 +67,7 @@ struct ReplacementTable: Sendable {
 
     /// At most half full; empty cells have the bucket −1.
     @usableFromInline private(set) var cells: [Entry] = []
-    /// Leaves the highest bits of a hash, which number a cell.
+    /// The right shift that turns a hash into a cell index.
     @usableFromInline private(set) var shift: UInt64 = 0
     /// In the order of removal.
     private var entries: [Entry] = []
@@ -99,7 +99,7 @@ struct ReplacementTable: Sendable {
         if 2 * entries.count > cells.count { grow() } else { insert(entry) }
     }
 
-    /// Takes the last entry away. No later one can have passed its cell.
+    /// Removes the newest entry. No tombstone is needed, because no other entry has probed past its cell.
     mutating func popLast() -> Int? {
         guard let last = entries.popLast() else { return nil }
         var cell = place(of: last.bucket)

@@ -2,7 +2,7 @@ import ProtocolKit
 
 /// The key's hash modulo the number of nodes: perfectly even, and nearly every key moves when that number changes.
 public struct Modulo: PlacementFunction {
-    /// Nothing can be set.
+    /// There are no options.
     public typealias Configuration = NoOptions
 
     /// Even, fast, and without any consistency.
@@ -26,18 +26,18 @@ public struct Modulo: PlacementFunction {
     /// The node list.
     public var memoryBytes: Int { ids.capacity * MemoryLayout<PlacementNodeID>.stride }
 
-    /// The node with the number that remains.
+    /// The node at the index of the hash modulo the number of nodes.
     public func node(forKeyHash hash: UInt64) -> PlacementNodeID {
         ids[Int(truncatingIfNeeded: hash % UInt64(ids.count))]
     }
 
-    /// Numbers the node last.
+    /// Appends the node.
     public mutating func add(_ node: PlacementNode) throws(PlacementError) {
         try roster.add(node)
         ids.append(node.id)
     }
 
-    /// Closes the gap in the numbers.
+    /// Removes the node and renumbers those after it.
     public mutating func remove(_ id: PlacementNodeID) throws(PlacementError) {
         ids.remove(at: try roster.removalIndex(of: id))
         try roster.remove(id)

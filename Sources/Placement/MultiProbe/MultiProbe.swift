@@ -3,7 +3,7 @@ import ProtocolKit
 /// Multi-probe consistent hashing (Appleton & O'Reilly, arXiv:1505.00062, 2015): each node has one point on the circle,
 /// a key several, and the key belongs to the node with the nearest point after one of them.
 ///
-/// With k probes the busiest node has about k/(k−1) times the mean. Memory is one point a node; a lookup costs k
+/// With k probes the busiest node has about k/(k−1) times the mean. Memory is one point per node; a lookup costs k
 /// searches.
 public struct MultiProbe: PlacementFunction {
     /// The settings.
@@ -20,7 +20,7 @@ public struct MultiProbe: PlacementFunction {
         }
     }
 
-    /// Any node may go, and keys know no history.
+    /// Any node can be removed, and placement doesn't depend on earlier changes.
     public static let facts = PlacementFacts(
         name: "multi-probe", summary: "a ring with one point for each node and several for each key",
         source: "Appleton & O'Reilly 2015")
@@ -57,7 +57,7 @@ public struct MultiProbe: PlacementFunction {
         node(firstProbe: hash, step: SplitMix.mix(hash) | 1)
     }
 
-    /// The node for probes at equal distances, which the paper makes of two hashes of the key.
+    /// The node for evenly spaced probes, which the paper derives by double hashing.
     func node(firstProbe: UInt64, step: UInt64) -> PlacementNodeID {
         var probe = firstProbe
         var nearest = 0
@@ -78,7 +78,7 @@ public struct MultiProbe: PlacementFunction {
         circle.insert([XXHash64.hash(node.name)], of: node.id)
     }
 
-    /// Takes the node's point away.
+    /// Removes the node's point.
     public mutating func remove(_ id: PlacementNodeID) throws(PlacementError) {
         try roster.remove(id)
         circle.remove(id)

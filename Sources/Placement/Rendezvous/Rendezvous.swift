@@ -1,17 +1,17 @@
 import Glibc
 import ProtocolKit
 
-/// Rendezvous hashing, or highest random weight (Thaler & Ravishankar, IEEE/ACM ToN 1998): each node draws a number for
-/// each key, and the highest has it. Shares are exactly even and movement is minimal, at the price of looking at all
-/// nodes.
+/// Rendezvous hashing, or highest random weight (Thaler & Ravishankar, IEEE/ACM ToN 1998): each node gets a
+/// pseudo-random score for each key, and the highest score wins. Shares are exactly even and movement is minimal, at
+/// the price of visiting all nodes.
 ///
-/// Where weights differ, the logarithmic method of Schindelhauer & Schomaker (SPAA 2005) compares −w/ln(u), with u
-/// uniform in (0, 1). For equal weights that is the same order, so keys don't move when weights first differ.
+/// If weights differ, the logarithmic method of Schindelhauer & Schomaker (SPAA 2005) compares −w/ln(u), with u uniform
+/// in (0, 1). For equal weights that is the same order, so keys don't move when weights first differ.
 public struct Rendezvous: PlacementFunction {
-    /// Nothing can be set.
+    /// There are no options.
     public typealias Configuration = NoOptions
 
-    /// Everything except speed.
+    /// Weights and arbitrary removals are supported, but lookups take linear time.
     public static let facts = PlacementFacts(
         name: "rendezvous", summary: "highest random weight: each lookup asks every node",
         source: "Thaler & Ravishankar 1998; with weights Schindelhauer & Schomaker 2005", takesWeights: true,
@@ -39,20 +39,20 @@ public struct Rendezvous: PlacementFunction {
         Contender(seed: XXHash64.hash(node.name), weight: Double(node.weight), id: node.id)
     }
 
-    /// Exactly as the weights say.
+    /// Shares are exactly proportional to the weights.
     public var shares: ShareModel { .exact }
 
     /// A hash, a weight and a number for each node.
     public var memoryBytes: Int { contenders.capacity * MemoryLayout<Contender>.stride }
 
-    /// The node that draws the highest number.
+    /// The node with the highest score.
     ///
     /// - Complexity: O(n), for n nodes.
     public func node(forKeyHash hash: UInt64) -> PlacementNodeID {
         winner(hash) { _ in true } ?? contenders[0].id
     }
 
-    /// The eligible node that draws the highest number. So a removed node's keys go to the next in their replica sets.
+    /// The eligible node with the highest score. So a removed node's keys go to the next in their replica sets.
     public func node(
         forKeyHash hash: UInt64, where isEligible: (PlacementNodeID) -> Bool
     ) -> PlacementNodeID? {
@@ -80,21 +80,21 @@ public struct Rendezvous: PlacementFunction {
         return winner
     }
 
-    /// One contender more.
+    /// Adds a node.
     public mutating func add(_ node: PlacementNode) throws(PlacementError) {
         try roster.add(node)
         contenders.append(Self.contender(node))
         isWeighted = isWeighted || node.weight != roster.nodes[0].weight
     }
 
-    /// One contender less.
+    /// Removes a node.
     public mutating func remove(_ id: PlacementNodeID) throws(PlacementError) {
         contenders.remove(at: try roster.removalIndex(of: id))
         try roster.remove(id)
         isWeighted = contenders.contains { $0.weight != contenders[0].weight }
     }
 
-    /// The contender draws higher or lower numbers.
+    /// Changes a node's weight, which scales its scores.
     public mutating func setWeight(_ weight: Int, of id: PlacementNodeID) throws(PlacementError) {
         let node = try roster.setWeight(weight, of: id)
         guard let index = contenders.firstIndex(where: { $0.id == id }) else { return }

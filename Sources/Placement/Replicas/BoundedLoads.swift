@@ -1,9 +1,9 @@
 /// Consistent hashing with bounded loads (Mirrokni, Thorup & Zadimoghaddam, SODA 2018): no node holds more than its
-/// share of the current load and an allowance. A key whose node is full goes to the next one in the key's own order
-/// that isn't.
+/// share of the current load plus an allowance. A key whose node is full goes to the next node with room in the key's
+/// preference order.
 ///
-/// Where a key goes depends on the load at that moment, so this is no ``PlacementFunction``: the user says which keys
-/// are there.
+/// Where a key goes depends on the load at that moment, so this isn't a ``PlacementFunction``: the caller places and
+/// releases each key.
 ///
 ///     var loads = BoundedLoads(over: ring, allowance: 0.25)
 ///     let node = loads.place(hash)
@@ -16,13 +16,13 @@ public struct BoundedLoads<Function: PlacementFunction>: Sendable {
 
     /// The function that says where a key goes while its node isn't full.
     public let function: Function
-    /// The share of its fair load that a node may have beyond it.
+    /// The fraction by which a node may exceed its fair load.
     public let allowance: Double
     /// Keys that are placed now.
     public private(set) var total = 0
     private var bins: [PlacementNodeID: Bin] = [:]
 
-    /// Empty nodes. `allowance` is the paper's ε and must be more than 0.
+    /// Starts with no keys placed. `allowance` is the paper's ε and must be more than 0.
     public init(over function: Function, allowance: Double) {
         precondition(allowance > 0 && allowance.isFinite, "without an allowance a key may have to go through all nodes")
         self.function = function

@@ -2,7 +2,7 @@ extension PlacementFunction {
     /// Replaces `replicas` by the `count` distinct nodes that hold the key's copies, or by all nodes if there are
     /// fewer. The first is `node(forKeyHash:)`. If nodes have zones, the copies are in as many zones as possible.
     ///
-    /// Each further replica is the next node in the key's own order whose zone has the fewest copies so far.
+    /// Each further replica is the next node in the key's preference order whose zone has the fewest copies so far.
     public func replicas(forKeyHash hash: UInt64, count: Int, into replicas: inout [PlacementNodeID]) {
         replicas.removeAll(keepingCapacity: true)
         let wanted = min(count, roster.nodes.count)
@@ -21,7 +21,7 @@ extension PlacementFunction {
         return firstNode(forKeyHash: hash) { !chosen.contains($0) && zones.admits($0, beside: chosen, most: most) }
     }
 
-    /// The first eligible node. One that has no place of its own, as ketama may leave a light node, comes last.
+    /// The first eligible node. Nodes without any points, such as very light ones in ketama, come last.
     private func firstNode(
         forKeyHash hash: UInt64, where isEligible: (PlacementNodeID) -> Bool
     ) -> PlacementNodeID? {

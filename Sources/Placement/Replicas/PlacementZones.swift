@@ -1,4 +1,4 @@
-/// Which node is in which zone. Nodes without a zone share one, unless no node has any: then zones don't count.
+/// Maps nodes to zones. Nodes without a zone share an implicit one. If no node has a zone, zones are ignored.
 struct PlacementZones: Sendable {
     private var numbers: [String: Int] = [:]
     private var zoneOfNode: [PlacementNodeID: Int] = [:]
@@ -26,16 +26,16 @@ struct PlacementZones: Sendable {
         sizes[number] -= 1
     }
 
-    /// The zones that have more than so many nodes.
+    /// The number of zones with more than `size` nodes.
     private func count(withMoreThan size: Int) -> Int {
         sizes.count { $0 > size } + (others > size ? 1 : 0)
     }
 
-    /// The zones that have nodes.
+    /// The number of non-empty zones.
     var count: Int { count(withMoreThan: 0) }
 
-    /// How many copies of a key a zone may have if it is to get the next, after `chosen` others: no zone gets a second
-    /// copy while another that has a node left has none, and so on.
+    /// How many copies a zone may already hold and still receive the next one, after `chosen` copies. Zones fill
+    /// evenly: none gets a second copy until all have one, and so on as long as they have nodes left.
     func mostCopies(after chosen: Int) -> Int {
         var copies = 0
         var rest = chosen

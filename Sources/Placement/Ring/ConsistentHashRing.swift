@@ -3,7 +3,7 @@ import ProtocolKit
 /// Consistent hashing on a ring (Karger et al., STOC 1997) with virtual nodes: each node has many points on the circle
 /// of 64-bit hashes, and a key belongs to the node of the first point at or after its hash.
 ///
-/// A node that comes takes keys only for itself, and one that goes leaves its keys to others: nothing moves between
+/// A node that joins takes keys only for itself, and one that leaves passes its keys to others: nothing moves between
 /// nodes that stay. With V points for each of N nodes, shares follow a Dirichlet distribution with parameter V, whose
 /// relative standard deviation is √((N−1)/(NV+1)), about 1/√V.
 public struct ConsistentHashRing: PlacementFunction {
@@ -22,7 +22,7 @@ public struct ConsistentHashRing: PlacementFunction {
         }
     }
 
-    /// Any node may go, and keys know no history.
+    /// Any node can be removed, and placement doesn't depend on earlier changes.
     public static let facts = PlacementFacts(
         name: "ring", summary: "consistent hashing on a ring with virtual nodes", source: "Karger et al. 1997",
         takesWeights: true)
@@ -55,7 +55,7 @@ public struct ConsistentHashRing: PlacementFunction {
         }
     }
 
-    /// A node's points: the hashes of its name under as many seeds.
+    /// Appends a node's points, which are the hashes of its name with consecutive seeds.
     private static func appendPlaces(
         of node: PlacementNode, _ configuration: Configuration, to places: inout [UInt64]
     ) {
@@ -73,13 +73,13 @@ public struct ConsistentHashRing: PlacementFunction {
         return places
     }
 
-    /// Stretches between random points.
+    /// Shares are the arcs between random points.
     public var shares: ShareModel { .points(circle.count) }
 
     /// Points, owners and segments.
     public var memoryBytes: Int { circle.memoryBytes }
 
-    /// The owner of the first point at or after the hash, going round.
+    /// The owner of the first point at or after the hash, wrapping around.
     ///
     /// - Complexity: expected O(1).
     @inlinable @inline(__always)
@@ -113,7 +113,7 @@ public struct ConsistentHashRing: PlacementFunction {
         circle.remove(id)
     }
 
-    /// Adds points to the node's or takes its last ones away.
+    /// Changes a node's weight by adding points or removing its last ones.
     public mutating func setWeight(_ weight: Int, of id: PlacementNodeID) throws(PlacementError) {
         var changed = roster
         let node = try changed.setWeight(weight, of: id)

@@ -1,9 +1,9 @@
 import ProtocolKit
 
-/// A fixed number of slots that nodes share out, as in Redis Cluster: the slot comes from the key alone, and a table
+/// A fixed number of slots divided among the nodes, as in Redis Cluster: the slot comes from the key alone, and a table
 /// says which node has it. The table is shared state, so it depends on all earlier changes.
 ///
-/// Nodes begin with consecutive slots, as `redis-cli --cluster create` deals them. A newcomer takes its share from
+/// Nodes begin with consecutive slots, as `redis-cli --cluster create` assigns them. A newcomer takes its share from
 /// those that have most, and the slots of one that leaves go to those that have least.
 public struct HashSlots: PlacementFunction {
     /// The settings.
@@ -20,7 +20,7 @@ public struct HashSlots: PlacementFunction {
         }
     }
 
-    /// Slots move, and nothing else.
+    /// Keys move only as whole slots.
     public static let facts = PlacementFacts(
         name: "slots", summary: "a fixed number of slots in a table that says which node has each",
         source: "Redis Cluster specification", takesWeights: true, hasFixedCapacity: true, afterReturn: .never,
@@ -32,7 +32,7 @@ public struct HashSlots: PlacementFunction {
     /// Slots of each node, in the roster's order.
     private var counts: [Int]
 
-    /// Deals the slots out to `nodes`.
+    /// Divides the slots among `nodes`.
     public init(nodes: [PlacementNode], configuration: Configuration = Configuration()) throws(PlacementError) {
         try PlacementError.check(configuration.slots, in: 2...(1 << 24), option: "slots")
         let roster = try PlacementRoster(nodes, for: Self.facts)
@@ -53,7 +53,7 @@ public struct HashSlots: PlacementFunction {
         self.counts = counts
     }
 
-    /// Whole slots.
+    /// Shares are rounded to whole slots.
     public var shares: ShareModel { .slots(table.count) }
 
     /// The table.
@@ -123,7 +123,7 @@ public struct HashSlots: PlacementFunction {
         hand(given, and: takers, node: index)
     }
 
-    /// Carries out in the table what was decided in numbers.
+    /// Applies the slot transfers that `settle` has computed to the table.
     private mutating func hand(_ given: [Int], and takers: [PlacementNodeID], node index: Int) {
         let own = roster.nodes[index].id
         var left: [PlacementNodeID: Int] = [:]

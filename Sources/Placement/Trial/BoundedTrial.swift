@@ -1,4 +1,4 @@
-/// Measures bounded loads over a placement function: all keys are there at once, in a fixed order of arrival.
+/// Measures bounded loads over a placement function: all keys are placed in a fixed order and stay placed.
 enum BoundedTrial {
     static func execute<Function: PlacementFunction>(
         _: Function.Type, _ configuration: Function.Configuration, allowance: Double, _ order: PlacementTrial.Order
@@ -8,7 +8,7 @@ enum BoundedTrial {
         let (function, changes) = try ChangeTimes.measure(Function.self, configuration, order)
         let keys = try PlacementKeys(plan, count: plan.keys)
         let (owners, loads) = filled(function, allowance, keys.hashes)
-        // With all keys placed, one comes for each that goes.
+        // Steady state: release one key for each key placed.
         var turnover = loads
         var holders = owners.ids
         var oldest = 0

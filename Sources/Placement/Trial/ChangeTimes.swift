@@ -3,13 +3,13 @@ struct ChangeTimes {
     let build: UInt64
     let add: UInt64
     let remove: UInt64
-    /// Allocations of one building; nil where the allocator isn't counted.
+    /// Allocations of one build; nil if the allocator isn't counted.
     let allocations: PlacementTrial.Allocations?
 
-    /// Past this time nothing is repeated.
+    /// The time after which no further repetition starts.
     private static var budgetNanoseconds: UInt64 { 2_000_000_000 }
 
-    /// Builds a function, and adds and removes a node, again and again up to the plan's repetitions; medians count.
+    /// Measures the median times to build a function and to add and remove a node, over at most the plan's repetitions.
     ///
     /// The node is added to and removed from one value that nothing else refers to, so nothing is copied.
     static func measure<Function: PlacementFunction>(

@@ -17,10 +17,10 @@ struct LookupTimes {
     private let batch: Int
     private let pass: Int
 
-    /// The most batches that are kept; a window that takes more ends early.
+    /// The maximum number of batches. The window ends early when it is reached.
     private static var mostBatches: Int { 1 << 23 }
 
-    /// Looks up all keys again and again until the plan's window is over, after a warm-up of the same kind.
+    /// Looks up all keys repeatedly until the plan's window is over, after a warm-up of the same kind.
     ///
     /// `lookup` is formed where the function's type is known, so that it is inlined here.
     @inline(__always)
@@ -53,7 +53,7 @@ struct LookupTimes {
         }
     }
 
-    /// Nanoseconds of one lookup, over all.
+    /// The mean time per lookup, in nanoseconds.
     var mean: Double {
         let passes = batches.count / ((pass + batch - 1) / batch)
         return Double(batches.reduce(0, +)) / Double(passes * pass)
@@ -86,7 +86,7 @@ struct LookupTimes {
     }
 }
 
-/// Times lookups after the processor's caches were emptied, as a program finds it that has done other work since.
+/// Times lookups with cold processor caches, as in a program that does other work between lookups.
 enum ColdLookups {
     /// Lookups in a row; the first misses load the data that the others share.
     private static let batch = 16
@@ -98,7 +98,7 @@ enum ColdLookups {
         guard plan.coldRounds > 0 else { return nil }
         let lastCache = max(sysconf(Int32(_SC_LEVEL3_CACHE_SIZE)), sysconf(Int32(_SC_LEVEL2_CACHE_SIZE)))
         let bytes = min(max(2 * lastCache, 32 << 20), 256 << 20)
-        // Written once, so that each page is memory of its own; then read, which fills the caches with it.
+        // Writing gives each page its own physical memory. Reading it later evicts everything else from the caches.
         let ballast = [UInt8](repeating: 2, count: bytes)
         var times: [UInt64] = []
         var sum: UInt64 = 0

@@ -1,14 +1,14 @@
 import Workload
 
-/// How evenly keys fell, beside what chance alone gives.
+/// How evenly keys were distributed, compared with random placement.
 public struct PlacementBalance: Sendable, Equatable, Codable {
     /// How far counts are from fair ones.
     public struct Spread: Sendable, Equatable, Codable {
-        /// The fullest node's keys over its fair share.
+        /// The fullest node's keys divided by its fair share.
         public var maxOverFair: Double
-        /// The emptiest node's keys over its fair share.
+        /// The emptiest node's keys divided by its fair share.
         public var minOverFair: Double
-        /// The standard deviation of keys over fair share.
+        /// The standard deviation of the ratio of keys to fair share.
         public var relativeDeviation: Double
 
         init(keysByNode: [Int], fair: [Double]) {
@@ -22,18 +22,18 @@ public struct PlacementBalance: Sendable, Equatable, Codable {
 
     /// Keys by node, in the nodes' order.
     public var keysByNode: [Int]
-    /// How the function placed them.
+    /// The spread that the function produced.
     public var measured: Spread
-    /// How as many keys fell that were thrown at the nodes at random, by weight.
+    /// The spread of the same number of keys placed at random, in proportion to the weights.
     public var byChance: Spread
-    /// The relative deviation to expect of the function: about 1/√V on a ring with V points a node.
+    /// The relative deviation to expect of the function: about 1/√V on a ring with V points per node.
     public var expectedRelativeDeviation: Double
-    /// Pearson's χ² with the function's own, stated unevenness taken out: about χ² with `degreesOfFreedom` if all is
-    /// well.
+    /// Pearson's χ², corrected for the function's declared overdispersion. For a correct function it approximately
+    /// follows χ² with `degreesOfFreedom`.
     public var scaledChiSquare: Double
     /// One less than the number of nodes.
     public var degreesOfFreedom: Int
-    /// The mean factor by which a node's keys vary more than with exact shares: 1 where shares are exact.
+    /// The mean factor by which a node's keys vary more than with exact shares: 1 if shares are exact.
     public var overdispersion: Double
     /// The measured value and its bound.
     var check: PlacementCheck
@@ -83,14 +83,14 @@ public struct PlacementBalance: Sendable, Equatable, Codable {
         _ shares: ShareModel, _ measured: Spread, _ chiSquare: Double, nodes: Double, leastFair: Double
     ) -> PlacementCheck {
         guard case .probes(let probes) = shares else {
-            // With few keys a node, counts are further from normal.
+            // With few keys per node, the normal approximation is less accurate.
             let deviate = PlacementTrial.tailDeviate * (1 + 1 / (2 * leastFair)).squareRoot()
             return PlacementCheck(
                 property: .balance, measured: chiSquare,
                 bound: ChiSquareTail.quantile(degreesOfFreedom: Int(nodes) - 1, deviate: deviate))
         }
-        // The paper promises something of the busiest node only, and that for many nodes. With few, their random places
-        // may be worse: the middle factor is beyond the worst of 100,000 simulated circles for each number of nodes.
+        // The paper bounds only the busiest node, and only for many nodes. A few nodes can be placed worse by chance,
+        // so the correction factor exceeds the worst of 100,000 simulated circles for each number of nodes.
         let promised = Double(probes) / Double(probes - 1) * (1 + 4 / nodes + 1 / nodes.squareRoot())
         let chance = 1 + (PlacementTrial.tailDeviate + 4) / leastFair.squareRoot()
         return PlacementCheck(property: .balance, measured: measured.maxOverFair, bound: promised * chance)

@@ -2,9 +2,9 @@
 public struct PlacementCheck: Sendable, Equatable, Codable {
     /// The checked property.
     public enum Property: String, Sendable, CaseIterable, Codable {
-        /// Every key is on a node that is there.
+        /// Every key is on an existing node.
         case membership
-        /// Keys by node are as even as the function says, within chance.
+        /// The distribution is as even as the function claims, within sampling error.
         case balance
         /// Keys that moved to anywhere but the node that was added.
         case monotoneOnAdd
@@ -14,23 +14,23 @@ public struct PlacementCheck: Sendable, Equatable, Codable {
         case monotoneOnRemovals
         /// Keys that moved to anywhere but the node that was given more weight.
         case monotoneOnWeight
-        /// Keys moved when a node was added, against the newcomer's fair share and chance.
+        /// Keys moved when a node was added, compared with its fair share plus sampling error.
         case disruptionOnAdd
-        /// Keys moved when a node was removed, against the keys that it had.
+        /// Keys moved when a node was removed, compared with the keys that it had.
         case disruptionOnRemove
-        /// Keys that an updated function places elsewhere than one that is built anew from the same nodes.
+        /// Keys placed differently by an updated function and by one rebuilt from the same nodes.
         case updateEqualsRebuild
         /// Keys that are elsewhere after a node has left and returned.
         case returnRestores
         /// Replica sets that name a node twice.
         case replicasDistinct
-        /// Replica sets of another size than asked, or the number of nodes if that's smaller.
+        /// Replica sets whose size isn't the requested one, capped at the number of nodes.
         case replicasComplete
-        /// Replica sets that don't begin with the key's own node.
+        /// Replica sets that don't begin with the key's primary node.
         case replicasLedByPrimary
         /// Replica sets in fewer zones than they could be in.
         case replicasSpreadOverZones
-        /// The fullest node's keys over what it may hold at most.
+        /// The ratio of the fullest node's load to its capacity.
         case loadBound
     }
 
@@ -38,8 +38,8 @@ public struct PlacementCheck: Sendable, Equatable, Codable {
     public var property: Property
     /// The measured value.
     public var measured: Double
-    /// The most that it may be.
+    /// The upper bound on the measured value.
     public var bound: Double
-    /// Whether it is.
+    /// Whether the measured value is within the bound.
     public var isHeld: Bool { measured <= bound }
 }

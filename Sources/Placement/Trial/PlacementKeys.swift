@@ -4,7 +4,7 @@ import Workload
 struct PlacementKeys {
     /// Each key once.
     let hashes: [UInt64]
-    /// Keys as they are looked up: popular ones again and again.
+    /// The sequence of lookups, in which popular keys repeat.
     let lookups: [UInt64]
 
     init(_ plan: PlacementPlan, count: Int) throws(PlacementError) {

@@ -1,6 +1,6 @@
 import Workload
 
-/// Which keys move when nodes come, go, or change their weight.
+/// Which keys move when nodes join, leave, or change their weight.
 struct PlacementMovement {
     private(set) var add: PlacementDisruption
     private(set) var remove: PlacementDisruption
@@ -71,7 +71,7 @@ struct PlacementMovement {
         return owners
     }
 
-    /// The keys that chance may add to those of a node with this share.
+    /// The allowance for sampling error in the key count of a node with this share.
     private static func chance(of share: Double, keys: Int, _ shares: ShareModel) -> Double {
         let keys = Double(keys)
         let variance = keys * share * (1 - share) * shares.overdispersion(keys: keys, share: share)
@@ -91,7 +91,7 @@ struct PlacementMovement {
     private mutating func examineReturn<Function: PlacementFunction>(
         _ shrunk: Function, _ leaver: PlacementNode, _ keys: [UInt64], _ owners: PlacementOwners
     ) throws(PlacementError) {
-        // A function that numbers nodes in their order has it changed by a return, unless the last one left.
+        // Skip functions that number nodes by position: rejoining changes that order, unless the last node left.
         guard Function.facts.afterReturn != .never, Function.facts.movement != .nearlyAll else { return }
         var restored = shrunk
         try restored.add(leaver)
@@ -106,7 +106,7 @@ struct PlacementMovement {
         var thinned = function
         var last = owners
         var strays = 0
-        // Step by step: a function may forget where it put the keys of the node before.
+        // Compare after each removal, because a function may reshuffle the keys of a node removed earlier.
         for leaver in leavers {
             try thinned.remove(leaver.id)
             let next = PlacementOwners(thinned, keys)

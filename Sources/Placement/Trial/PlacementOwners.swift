@@ -32,7 +32,7 @@ struct PlacementOwners {
 /// The keys that a change of nodes moved.
 struct PlacementMoves {
     private(set) var moved = 0
-    /// Keys that moved between nodes that stayed and weren't what changed.
+    /// Keys that moved between two nodes that the change didn't involve.
     private(set) var stray = 0
     private(set) var fromLeavers = 0
 

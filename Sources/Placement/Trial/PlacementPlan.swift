@@ -7,13 +7,13 @@ public struct PlacementPlan: Sendable, Equatable {
 
     /// Nodes to begin with.
     public var nodes: Int
-    /// Their weights, repeated in turn; empty for all equal.
+    /// The nodes' weights, repeated cyclically; empty if all are equal.
     public var weights: [Int]
-    /// Zones that they are spread over in turn; 0 for none.
+    /// The number of zones that the nodes are spread over, round-robin; 0 for none.
     public var zones: Int
-    /// Keys placed, 1,000 to 2²⁶. A function that looks at all nodes for each key gets fewer where there are many.
+    /// Keys placed, 1,000 to 2²⁶. A function with linear lookups gets fewer keys in large clusters.
     public var keys: Int
-    /// How often keys are looked up.
+    /// The popularity distribution of the keys that are looked up.
     public var distribution: KeyDistribution
     /// Lookups between two clock readings, 1 to 65,536.
     public var batch: Int
@@ -21,9 +21,9 @@ public struct PlacementPlan: Sendable, Equatable {
     public var replicas: Int
     /// How often building and updating are repeated; the median counts. 1 to 1,001.
     public var repetitions: Int
-    /// For how long lookups are made before they are timed; they go over all keys once at least.
+    /// The duration of the warm-up, which covers every key at least once.
     public var warmUpNanoseconds: UInt64
-    /// For how long lookups are timed; they go over all keys once at least.
+    /// The duration of the timed lookups, which cover every key at least once.
     public var windowNanoseconds: UInt64
     /// How often the processor's caches are emptied to time cold lookups, 0 to 1,000.
     public var coldRounds: Int
@@ -64,7 +64,7 @@ public struct PlacementPlan: Sendable, Equatable {
         guard range.contains(value) else { throw .planOutOfRange(name: name, value: value, allowed: range) }
     }
 
-    /// The first nodes and the one that is added later. Names carry the seed: another seed is another ring.
+    /// The first nodes and the one that is added later. Names include the seed, so each seed gives a different ring.
     var roster: (initial: [PlacementNode], newcomer: PlacementNode) {
         let all = (0...nodes).map { index in
             PlacementNode(

@@ -6,7 +6,7 @@ public struct PlacementDisruption: Sendable, Equatable, Codable {
     public var moved: Double
     /// The least share that any balanced function must move: the gain of the node, or the keys of the nodes removed.
     public var minimum: Double
-    /// Keys that moved between two nodes that stayed and weren't changed: none need to.
+    /// Keys that moved unnecessarily, between two nodes that the change didn't involve.
     public var movedBetweenSurvivors: Int
 }
 
@@ -22,7 +22,7 @@ public struct PlacementResult: Sendable, Equatable, Codable {
     public var lookupNanosecondsMean: Double
     /// Time for one lookup in nanoseconds, the median over batches.
     public var lookupNanosecondsMedian: Double
-    /// Time for one lookup in nanoseconds after the processor's caches were emptied; nil where that wasn't asked for.
+    /// Time for one lookup in nanoseconds after the processor's caches were emptied; nil if not requested.
     public var coldLookupNanoseconds: Double?
     /// The time that clock readings add to each batch, in nanoseconds; not subtracted.
     public var clockNanoseconds: Double
@@ -36,19 +36,19 @@ public struct PlacementResult: Sendable, Equatable, Codable {
     public var removeNanoseconds: UInt64
     /// Memory that lookups read, in bytes.
     public var memoryBytes: Int
-    /// Allocations to build it; nil where the allocator isn't counted.
+    /// Allocations to build it; nil if the allocator isn't counted.
     public var buildAllocations: UInt64?
-    /// Bytes allocated to build it; nil where the allocator isn't counted.
+    /// Bytes allocated to build it; nil if the allocator isn't counted.
     public var buildAllocatedBytes: UInt64?
-    /// How evenly keys fell on the nodes.
+    /// How evenly keys were distributed over the nodes.
     public var balance: PlacementBalance
     /// The moves when a node was added.
     public var add: PlacementDisruption
     /// The moves when a node was removed.
     public var remove: PlacementDisruption
-    /// The moves when several nodes were removed; nil where there are too few.
+    /// The moves when several nodes were removed; nil if there are too few.
     public var removals: PlacementDisruption?
-    /// The moves when a node's weight was doubled; nil where weights aren't supported.
+    /// The moves when a node's weight was doubled; nil if weights aren't supported.
     public var weight: PlacementDisruption?
     /// All checks.
     public var checks: [PlacementCheck]

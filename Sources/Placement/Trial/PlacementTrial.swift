@@ -8,12 +8,12 @@ typealias PlacementMeasurement = (result: PlacementResult, times: LookupTimes)
 public enum PlacementTrial {
     /// The allocator's counts so far.
     public struct Allocations: Sendable {
-        /// Calls that gave memory out.
+        /// The number of allocations.
         public var count: UInt64
-        /// Bytes given out.
+        /// The number of bytes allocated.
         public var bytes: UInt64
 
-        /// A reading.
+        /// Creates a reading of the counters.
         public init(count: UInt64, bytes: UInt64) {
             self.count = count
             self.bytes = bytes
@@ -24,16 +24,16 @@ public enum PlacementTrial {
         }
     }
 
-    /// Reads the allocator; nil where it doesn't count.
+    /// Reads the allocator's counters, or returns nil if allocations aren't counted.
     public typealias AllocationReading = @Sendable () -> Allocations?
 
-    /// The task of a trial.
+    /// The parameters of a trial.
     struct Order {
         var name: String
         var plan: PlacementPlan
         var allocations: AllocationReading = { nil }
 
-        /// The same on the nodes that a function's options ask for.
+        /// A copy that uses the weights and zones from a function's options.
         func on(_ nodes: TrialNodes) -> Order {
             var order = self
             if !nodes.weights.isEmpty { order.plan.weights = nodes.weights }
@@ -55,7 +55,7 @@ public enum PlacementTrial {
             try PlacementCatalogue.entry(named: variant.system), variant.options, plan: plan, sink: &sink)
     }
 
-    /// Runs the function of `entry`, one that the catalogue need not have.
+    /// Runs the function of `entry`, which need not be in the catalogue.
     public static func run<Sink: LookupSink>(
         _ entry: PlacementEntry, _ options: VariantOptions, plan: PlacementPlan,
         allocations: @escaping AllocationReading = { nil }, sink: inout Sink
@@ -69,10 +69,9 @@ public enum PlacementTrial {
     /// Nodes that are removed together.
     static var removals: Int { 3 }
 
-    /// How many standard deviations chance is allowed: exceeded once in about 300,000 sound trials.
+    /// The tolerance in standard deviations. A correct function exceeds it once in about 300,000 trials.
     static var tailDeviate: Double { 4.5 }
 
-    /// The trial itself.
     static func execute<Function: PlacementFunction>(
         _: Function.Type, _ configuration: Function.Configuration, _ order: Order
     ) throws(PlacementError) -> PlacementMeasurement {
@@ -104,7 +103,6 @@ public enum PlacementTrial {
 }
 
 extension PlacementFunction {
-    /// The most keys that a trial places: a function that looks at every node for each key takes as many comparisons as
-    /// others take lookups.
+    /// The maximum number of keys in a trial. It limits the total work of functions with linear lookups.
     fileprivate var mostKeys: Int { Self.facts.lookup == .linear ? max(1_000, 100_000_000 / nodes.count) : .max }
 }

@@ -1,13 +1,13 @@
 /// Checks replica sets.
 struct ReplicaAudit {
-    /// Nanoseconds of one set, the mean.
+    /// The mean time to compute one replica set, in nanoseconds.
     private(set) var nanosecondsMean: Double
     private var repeated = 0
     private var wrongSize = 0
     private var wrongLeader = 0
     private var narrow = 0
 
-    /// The most sets that are looked at: each is judged in quadratic time.
+    /// The maximum number of sets to check, since each takes quadratic time.
     private static var sampleSize: Int { 20_000 }
 
     init<Function: PlacementFunction>(

@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// The locks among threads that can be asked for by name.
+/// The in-process locks that can be selected by name.
 public enum ThreadLockCatalogue {
     /// All of them, in the order in which they are listed.
     public static let entries: [ThreadLockEntry] = spinning + queueing + parking + platform + reading
@@ -83,7 +83,7 @@ public enum ThreadLockCatalogue {
 
     /// The entry called `name`.
     ///
-    /// - Throws: ``ThreadLockError/unknownLock(name:known:)``, naming those there are.
+    /// - Throws: ``ThreadLockError/unknownLock(name:known:)``, which lists the valid names.
     public static func entry(named name: String) throws(ThreadLockError) -> ThreadLockEntry {
         guard let entry = entries.first(where: { $0.descriptor.name == name }) else {
             throw .unknownLock(name: name, known: entries.map(\.descriptor.name))

@@ -1,28 +1,29 @@
 import ProtocolKit
 
-/// A lock among threads that can be asked for by name.
+/// An in-process lock that can be selected by name.
 public struct ThreadLockEntry: Sendable {
     /// Name, source, options.
     public let descriptor: SystemDescriptor
-    /// Runs a trial: the options, the name for the result, a valid load, a drain for each thread. The closure is formed
-    /// where the lock's type is known, so the loop behind it is compiled for that lock.
+    /// Runs a trial, given the options, the name for the result, a valid load and a drain for each thread. The closure
+    /// is formed where the lock's type is known, so the loop behind it is specialised for that lock.
     let trial:
         @Sendable (VariantOptions, String, ThreadLockLoad, [LatencyDrain]) throws(ThreadLockError) -> ThreadLockResult
 
-    /// How often so many threads together have the lock in a second, by itself: for a time in nanoseconds, with so many
-    /// rounds of work inside and outside the critical section. Nil if they didn't exclude each other.
+    /// Measures total acquisitions per second without instrumentation, or returns nil if mutual exclusion was violated.
+    ///
+    /// `section` and `think` are the rounds of work inside and outside the critical section.
     public let barePace:
         @Sendable (_ threads: Int, _ nanoseconds: UInt64, _ section: UInt64, _ think: UInt64) throws(ThreadLockError)
             -> Double?
 
-    /// A lock that `make` creates free, anew for each trial.
+    /// An entry whose `make` creates a new, unlocked lock for each trial.
     public init<Lock: ThreadLock, Options: SystemOptions>(
         name: String, summary: String, source: String, make: @escaping @Sendable (Options) -> Lock
     ) {
         self.init(name: name, summary: summary, source: source, makeForThreads: { options, _ in make(options) })
     }
 
-    /// A lock that is made for a number of threads.
+    /// An entry for a lock that must know the number of threads.
     init<Lock: ThreadLock, Options: SystemOptions>(
         name: String, summary: String, source: String, makeForThreads make: @escaping @Sendable (Options, Int) -> Lock
     ) {
@@ -39,7 +40,7 @@ public struct ThreadLockEntry: Sendable {
         }
     }
 
-    /// A lock that can also be tried: its options say how threads ask for it.
+    /// An entry for a ``TryLock``, with extra options that select blocking, non-blocking or timed acquisition.
     public init<Lock: TryLock, Options: SystemOptions>(
         name: String, summary: String, source: String, make: @escaping @Sendable (Options) -> Lock
     ) {

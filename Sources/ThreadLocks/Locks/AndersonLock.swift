@@ -2,31 +2,30 @@ import Synchronization
 
 /// The array-based queueing lock (Anderson, IEEE TPDS 1(1), 1990, section 4.2).
 ///
-/// A thread draws the next place of a ring and waits at that place's gate, which the thread before it opens. There must
-/// be at least as many places as threads. First come, first served.
+/// A thread takes the next slot of a ring and waits at that slot's gate, which its predecessor opens. There must be at
+/// least as many slots as threads. First come, first served.
 public final class AndersonLock: ThreadLock, @unchecked Sendable {
     // @unchecked: the pointer is constant and leads to gates, which are atomic.
 
-    /// One thread's place.
+    /// One thread's slot.
     public struct Context {
         fileprivate var wait: SpinWait
         fileprivate var gate: Gate
         fileprivate var place: UInt32 = 0
     }
 
-    /// True: in the order of the places.
+    /// True: in the order of the slots.
     public static var isFirstComeFirstServed: Bool { true }
 
     private let options: OwnWordOptions
     private let places: UnsafeMutableRawPointer
-    // One less than the number of places, which is a power of two: so the ring goes on where the number of a draw
-    // wraps.
+    // The number of slots minus one. The number is a power of two, so indexing stays correct when the counter wraps.
     private let mask: UInt32
     private let nextPlace = IsolatedAtomic<UInt32>(0)
     private let contexts = Atomic<UInt32>(0)
     private static var placeBytes: Int { IsolatedAtomic<Bool>.isolationBytes }
 
-    /// Creates a free lock for at most so many threads.
+    /// Creates a free lock for at most `threads` threads.
     public init(_ options: OwnWordOptions = OwnWordOptions(), threads: Int) {
         precondition((1...65_536).contains(threads), "the ring has a place for each of 1 to 65,536 threads")
         self.options = options
@@ -40,7 +39,7 @@ public final class AndersonLock: ThreadLock, @unchecked Sendable {
 
     deinit { places.deallocate() }
 
-    /// A place for the number of a place. There can't be more contexts than places.
+    /// Creates a thread's context. There can't be more contexts than slots.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         let earlier = contexts.wrappingAdd(1, ordering: .relaxed).oldValue
         precondition(earlier <= mask, "the lock was made for fewer threads")
@@ -55,23 +54,23 @@ public final class AndersonLock: ThreadLock, @unchecked Sendable {
         Gate(at: places + Int(number & mask) &* Self.placeBytes)
     }
 
-    /// Draws a place.
+    /// Takes the next slot.
     @inline(__always)
     public func enterDoorway(_ context: inout Context) {
-        // Acquiring and releasing: when the ring comes round to a place again, its last user has closed the gate and
-        // some thread has drawn since. Only through these draws does the new user learn that the gate is closed.
+        // Acquiring and releasing: before a slot is reused, its last user has closed the gate and some thread has
+        // incremented the counter. Only these increments make the closed gate visible to the new user.
         context.place = nextPlace.atomic.pointee.wrappingAdd(1, ordering: .acquiringAndReleasing).oldValue
         context.gate = gate(context.place)
     }
 
-    /// Waits until the gate of the place is open.
+    /// Waits until the gate of the slot is open.
     @inline(__always)
     public func awaitTurn(_ context: inout Context) -> Acquisition {
         if context.gate.isOpen { return .immediate }
         return context.gate.pass(&context.wait) == nil ? .abandoned : .waited
     }
 
-    /// Closes the own gate for the place's next user, and opens the next gate.
+    /// Closes this thread's gate for the slot's next user, and opens the next gate.
     @inline(__always)
     public func unlock(_ context: inout Context) {
         context.gate.close()

@@ -3,7 +3,7 @@ import Synchronization
 /// The queueing lock of Craig (TR 93-02-02, University of Washington, 1993) and of Magnusson, Landin and Hagersten
 /// (IPPS 1994).
 ///
-/// The queue has no links: each thread waits at the gate of the node before its own, and takes that node over when it
+/// The queue has no links: each thread waits at the gate of its predecessor's node, and takes that node over when it
 /// leaves. A release is one store, with no case for an empty queue. First come, first served.
 public final class CLHLock: ThreadLock {
     /// The node that the thread queues with, and the one that it waits at.
@@ -32,7 +32,7 @@ public final class CLHLock: ThreadLock {
 
     deinit { nodes.withLock { for node in $0 { node.deallocate() } } }
 
-    /// Adds a node to the lock's.
+    /// Allocates a queue node for a thread. The lock owns the node.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         let node = QueueNode.allocate()
         nodes.withLock { $0.append(node) }
@@ -43,12 +43,13 @@ public final class CLHLock: ThreadLock {
     @inline(__always)
     public func enterDoorway(_ context: inout Context) {
         context.node.gate.close()
-        // Releasing: the thread that takes this tail sees the gate closed. Acquiring: the same of the node before ours.
+        // Releasing: the thread that takes this tail sees the gate closed. Acquiring: we see our predecessor's gate
+        // closed.
         let last = tail.atomic.pointee.exchange(context.node.address, ordering: .acquiringAndReleasing)
         context.predecessor = QueueNode(last) ?? context.predecessor
     }
 
-    /// Waits at the gate of the node before.
+    /// Waits at the predecessor's gate.
     @inline(__always)
     public func awaitTurn(_ context: inout Context) -> Acquisition {
         let gate = context.predecessor.gate
@@ -56,11 +57,11 @@ public final class CLHLock: ThreadLock {
         return gate.pass(&context.wait) == nil ? .abandoned : .waited
     }
 
-    /// Opens the own gate, and takes over the node before.
+    /// Opens this thread's gate, and takes over the predecessor's node.
     @inline(__always)
     public func unlock(_ context: inout Context) {
         let gate = context.node.gate
-        // No other thread looks at the predecessor's node: this one was the only one that waited there.
+        // No other thread accesses the predecessor's node: this one was the only one that waited there.
         context.node = context.predecessor
         gate.open(wakes: options.waiting.parks)
     }

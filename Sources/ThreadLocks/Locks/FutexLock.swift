@@ -2,8 +2,8 @@ import CLinux
 import ProtocolKit
 import Synchronization
 
-/// The three-state mutex of Drepper ("Futexes Are Tricky", 2011, section 6, Mutex3): free, held, or held with perhaps a
-/// sleeper.
+/// The three-state mutex of Drepper ("Futexes Are Tricky", 2011, section 6, Mutex3): free, held, or held with possible
+/// sleepers.
 ///
 /// Waiters sleep in the kernel at once. Only a release that may have a sleeper pays for a system call.
 public final class FutexLock: BargingLock {
@@ -13,7 +13,7 @@ public final class FutexLock: BargingLock {
         static let heldWithSleepers: UInt32 = 2
     }
 
-    /// When to give up.
+    /// A thread's context, which says when to abandon a wait.
     public struct Context {
         fileprivate let patience: Patience
     }
@@ -23,7 +23,7 @@ public final class FutexLock: BargingLock {
     /// Creates a free lock.
     public init() {}
 
-    /// Keeps the patience.
+    /// Creates a thread's context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context { Context(patience: patience) }
 
     /// Takes the lock, or sleeps until it is free.
@@ -54,7 +54,7 @@ public final class FutexLock: BargingLock {
         }
     }
 
-    /// Takes the lock, or sleeps for a time. True: it is taken.
+    /// Takes the lock, or sleeps for a time. Returns whether the lock was taken.
     private func sleepOnce(for nanoseconds: Int64) -> Bool {
         // The thread can't know whether it leaves other sleepers behind, so it takes the lock as if it did. Acquiring,
         // as above.
@@ -66,7 +66,7 @@ public final class FutexLock: BargingLock {
     /// Frees the lock, and wakes a sleeper if there may be one.
     @inline(__always)
     public func unlock(_ context: inout Context) {
-        // Releasing: our writes come before what the next holder does.
+        // Releasing: our writes happen before the next critical section.
         if state.atomic.pointee.exchange(State.free, ordering: .releasing) == State.heldWithSleepers { wakeSleeper() }
     }
 

@@ -22,12 +22,12 @@ public final class MCSLock: TryLock {
     /// Creates a free lock.
     public init(_ options: OwnWordOptions = OwnWordOptions()) { self.options = options }
 
-    /// Takes memory for a queue node.
+    /// Allocates a queue node.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         Context(wait: SpinWait(options.waiting, patience: patience), node: .allocate())
     }
 
-    /// Gives the queue node back.
+    /// Frees the queue node.
     public func destroyContext(_ context: Context) { context.node.deallocate() }
 
     /// Appends the thread's node to the queue.
@@ -43,7 +43,7 @@ public final class MCSLock: TryLock {
         return context.node.gate.pass(&context.wait) == nil ? .abandoned : .waited
     }
 
-    /// Makes the thread's node the queue if there is none.
+    /// Takes the lock if the queue is empty.
     @inline(__always)
     public func tryLock(_ context: inout Context) -> Bool {
         queue.appendIfEmpty(context.node)
@@ -64,7 +64,8 @@ public final class MCSLock: TryLock {
 }
 
 extension QueueNode {
-    /// Waits for a successor that has swapped the tail and is about to link itself. Nil: the wait was given up.
+    /// Waits for a successor that has swapped the tail and is about to link itself. Returns nil if the wait was
+    /// abandoned.
     @inline(never)
     func awaitSuccessor(_ wait: inout SpinWait) -> QueueNode? {
         wait.begin()

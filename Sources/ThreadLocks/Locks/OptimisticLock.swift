@@ -4,9 +4,9 @@ import Synchronization
 /// The optimistic lock of Leis, Scheibner, Kemper & Neumann ("The ART of Practical Synchronization", DaMoN 2016,
 /// section 3.3).
 ///
-/// One word is version and lock at once. A reader notes the version, reads, and reads again if the version has changed;
-/// a writer locks the version that it found. A reader that has failed a few times takes the lock, so that writers can't
-/// keep it from reading for ever.
+/// One word serves as both version and lock. A reader notes the version, reads, and reads again if the version has
+/// changed; a writer locks the version that it found. A reader that has failed a few times takes the lock, so that
+/// writers can't starve it.
 public final class OptimisticLock: BargingLock {
     /// How often to read again, and how threads wait.
     public struct Options: SystemOptions, Equatable {
@@ -43,7 +43,7 @@ public final class OptimisticLock: BargingLock {
     /// Creates a free lock.
     public init(_ options: Options = Options()) { self.options = options }
 
-    /// A place to count.
+    /// Creates a thread's context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         Context(wait: SpinWait(options.waiting, patience: patience))
     }
@@ -92,7 +92,7 @@ public final class OptimisticLock: BargingLock {
             let before = version.atomic.pointee.load(ordering: .acquiring)
             if before & 1 == 0 {
                 section()
-                // The section's reads come before the second look at the version.
+                // The section's reads come before the second load of the version.
                 atomicMemoryFence(ordering: .acquiring)
                 if version.atomic.pointee.load(ordering: .relaxed) == before {
                     return failures == 0 ? .immediate : .waited

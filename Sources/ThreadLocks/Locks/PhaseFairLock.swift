@@ -3,7 +3,7 @@ import Synchronization
 /// The phase-fair ticket lock PF-T (Brandenburg & Anderson, "Spin-Based Reader-Writer Synchronization for
 /// Multiprocessor Real-Time Systems", Real-Time Systems 46(1), 2010, section 4.2).
 ///
-/// Phases of readers and of single writers take turns. A reader that finds a writer waits for that one only, and then
+/// Phases of readers and of single writers alternate. A reader that finds a writer waits for that one only, and then
 /// enters with all other readers that wait, before the next writer. Writers are served in the order of their tickets.
 public final class PhaseFairLock: ThreadLock {
     // The word `readersIn` counts readers above the lowest byte. Its lowest bits belong to the writer that is present.
@@ -23,7 +23,7 @@ public final class PhaseFairLock: ThreadLock {
     /// True: writers are served in the order of their tickets.
     public static var isFirstComeFirstServed: Bool { true }
 
-    /// One: the phases take turns.
+    /// One, because reader and writer phases alternate.
     public static var mostWritersBeforeReader: UInt64? { 1 }
 
     private let options: SharedWordOptions
@@ -35,7 +35,7 @@ public final class PhaseFairLock: ThreadLock {
     /// Creates a free lock.
     public init(_ options: SharedWordOptions = SharedWordOptions()) { self.options = options }
 
-    /// A place for a writer's ticket.
+    /// Creates a thread's context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         Context(wait: SpinWait(options.waiting, patience: patience))
     }
@@ -62,7 +62,7 @@ public final class PhaseFairLock: ThreadLock {
         return isNext && isAlone ? .immediate : .waited
     }
 
-    /// Waits until a count has reached a value. False: the wait was given up.
+    /// Waits until a count has reached a value. Returns false if the wait was abandoned.
     @inline(never)
     private func wait(on count: borrowing IsolatedAtomic<UInt32>, for value: UInt32, _ context: inout Context) -> Bool {
         context.wait.begin()
@@ -97,7 +97,7 @@ public final class PhaseFairLock: ThreadLock {
         return acquisition
     }
 
-    /// Waits until the writer that was found has left. The next one has another phase bit.
+    /// Waits until the writer that was found has left. The next one has the opposite phase bit.
     @inline(never)
     private func awaitPhase(after found: UInt32, _ context: inout Context) -> Acquisition {
         context.wait.begin()

@@ -6,7 +6,7 @@ public final class PthreadLock: BargingLock, @unchecked Sendable {
     // @unchecked: the pointer is constant, and pthread_mutex_t is made to be shared.
     private let mutex: UnsafeMutablePointer<pthread_mutex_t>
 
-    /// Nothing: the kernel keeps the queue.
+    /// An empty context, because the kernel keeps the queue.
     public struct Context {}
 
     /// Creates a free lock.
@@ -22,7 +22,7 @@ public final class PthreadLock: BargingLock, @unchecked Sendable {
         UnsafeMutableRawPointer(mutex).deallocate()
     }
 
-    /// Nothing.
+    /// Returns an empty context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context { Context() }
 
     /// Takes the mutex, parking if it is held.
@@ -53,11 +53,11 @@ public final class PthreadLock: BargingLock, @unchecked Sendable {
 /// Memory for one value, on cache lines of its own.
 func isolatedMemory<Value: ~Copyable>(for type: Value.Type) -> UnsafeMutablePointer<Value> {
     let bytes = IsolatedAtomic<Bool>.isolationBytes
-    precondition(MemoryLayout<Value>.size <= bytes, "the value is larger than the memory that stands alone")
+    precondition(MemoryLayout<Value>.size <= bytes, "the value is larger than its isolated cache lines")
     return UnsafeMutableRawPointer.allocate(byteCount: bytes, alignment: bytes).bindMemory(to: type, capacity: 1)
 }
 
-/// A time of CLOCK_MONOTONIC as POSIX's timed functions want it: by the wall clock.
+/// Converts a CLOCK_MONOTONIC deadline to the wall-clock time that POSIX's timed functions expect.
 func wallTime(of deadline: UInt64) -> timespec {
     let now = monotonicNanoseconds()
     var time = timespec()

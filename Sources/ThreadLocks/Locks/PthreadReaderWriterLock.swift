@@ -6,7 +6,7 @@ public final class PthreadReaderWriterLock: BargingLock, @unchecked Sendable {
     // @unchecked: the pointer is constant, and pthread_rwlock_t is made to be shared.
     private let lock: UnsafeMutablePointer<pthread_rwlock_t>
 
-    /// Nothing: the kernel keeps the queue.
+    /// An empty context, because the kernel keeps the queue.
     public struct Context {}
 
     /// Creates a free lock.
@@ -22,7 +22,7 @@ public final class PthreadReaderWriterLock: BargingLock, @unchecked Sendable {
         UnsafeMutableRawPointer(lock).deallocate()
     }
 
-    /// Nothing.
+    /// Returns an empty context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context { Context() }
 
     /// Takes the lock for writing, sleeping if any thread has it.

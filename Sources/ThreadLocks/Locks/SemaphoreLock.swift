@@ -4,7 +4,7 @@ import Dispatch
 public final class SemaphoreLock: BargingLock {
     private let semaphore = DispatchSemaphore(value: 1)
 
-    /// Nothing: the semaphore counts its waiters.
+    /// An empty context, because the semaphore counts its waiters.
     public struct Context {}
 
     // DISPATCH_TIME_NOW, for which the semaphore needn't read a clock.
@@ -13,26 +13,26 @@ public final class SemaphoreLock: BargingLock {
     /// Creates a free lock.
     public init() {}
 
-    /// Nothing.
+    /// Returns an empty context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context { Context() }
 
-    /// Counts down, sleeping if the value is 0.
+    /// Decrements the semaphore, sleeping if the value is 0.
     @inline(__always)
     public func contend(_ context: inout Context) -> Acquisition {
         semaphore.wait()
         return .waited
     }
 
-    /// Counts down if the value is 1.
+    /// Decrements the semaphore if the value is 1.
     @inline(__always)
     public func tryLock(_ context: inout Context) -> Bool { semaphore.wait(timeout: Self.now) == .success }
 
-    /// Counts down, sleeping until the deadline at most.
+    /// Decrements the semaphore, sleeping until the deadline at most.
     public func lock(_ context: inout Context, before deadline: UInt64) -> Bool {
         semaphore.wait(timeout: DispatchTime(uptimeNanoseconds: deadline)) == .success
     }
 
-    /// Counts up, and wakes a waiter if there is one.
+    /// Increments the semaphore, and wakes a waiter if there is one.
     @inline(__always)
     public func unlock(_ context: inout Context) { semaphore.signal() }
 }

@@ -3,9 +3,9 @@ import Synchronization
 /// The sequence lock (Lameter, "Effective Synchronization on Linux/NUMA Systems", 2005), with the orderings of Boehm
 /// ("Can Seqlocks Get Along With Programming Language Memory Models?", MSPC 2012).
 ///
-/// A writer makes a number odd before it writes, and even again afterwards. Readers write nothing, so they never
-/// disturb each other or a writer. A reader that finds the number odd or changed reads again, for as long as writers
-/// come in its way. Writers exclude each other with a test-and-set lock of their own.
+/// A writer makes the sequence number odd before it writes, and even again afterwards. Readers write nothing, so they
+/// never disturb each other or a writer. A reader that finds the number odd or changed reads again, for as long as
+/// writers interfere. Writers exclude each other with a test-and-set lock of their own.
 public final class SequenceLock: BargingLock {
     /// How long this thread has waited, and how often it had to read again.
     public struct Context {
@@ -20,7 +20,7 @@ public final class SequenceLock: BargingLock {
     /// Creates a free lock.
     public init(_ options: SharedWordOptions = SharedWordOptions()) { self.options = options }
 
-    /// A place to count.
+    /// Creates a thread's context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         Context(wait: SpinWait(options.waiting, patience: patience))
     }
@@ -57,7 +57,7 @@ public final class SequenceLock: BargingLock {
         isWriting.atomic.pointee.store(false, ordering: .releasing)
     }
 
-    /// Reads, again and again until no writer has come in between.
+    /// Repeats the read until no writer has interfered.
     @inline(__always)
     public func read(_ context: inout Context, arrived: () -> Void, _ section: () -> Void) -> Acquisition {
         arrived()
@@ -68,7 +68,7 @@ public final class SequenceLock: BargingLock {
             let before = sequence.atomic.pointee.load(ordering: .acquiring)
             if before & 1 == 0 {
                 section()
-                // The section's reads come before the second look at the number.
+                // The section's reads come before the second load of the number.
                 atomicMemoryFence(ordering: .acquiring)
                 if sequence.atomic.pointee.load(ordering: .relaxed) == before { return acquisition }
                 context.repeatedReads &+= 1

@@ -2,14 +2,14 @@ import CLinux
 import ProtocolKit
 import Synchronization
 
-/// A mutex whose waiters spin for about as long as a switch of threads takes, and then sleep (Karlin, Li, Manasse &
+/// A mutex whose waiters spin for about as long as a context switch takes, and then sleep (Karlin, Li, Manasse &
 /// Owicki, SOSP 1991).
 ///
 /// A release frees the lock before it wakes a sleeper, so that a running thread can have it meanwhile. At most one
-/// woken thread is on its way at any time: to wake a second one would only take a processor from a thread that could
-/// use the lock.
+/// wake-up is pending at any time: waking a second thread would only take a processor from a thread that could use the
+/// lock.
 public final class SpinThenParkLock: BargingLock {
-    // The state: whether the lock is held, whether a woken thread is on its way, and how many sleep.
+    // The state: whether the lock is held, whether a wake-up is pending, and how many threads sleep.
     private enum State {
         static let held: UInt32 = 1
         static let waking: UInt32 = 2
@@ -35,13 +35,13 @@ public final class SpinThenParkLock: BargingLock {
 
     private let options: Options
     private let state = IsolatedAtomic<UInt32>(0)
-    // How many threads may stop sleeping.
+    // The number of wake-up signals that sleepers haven't consumed yet.
     private let calls = IsolatedAtomic<UInt32>(0)
 
     /// Creates a free lock.
     public init(_ options: Options = Options()) { self.options = options }
 
-    /// A place to count the pauses of a wait.
+    /// Creates a thread's context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         Context(wait: SpinWait(Waiting(spinLimit: options.spinLimit, longWait: .park), patience: patience))
     }
@@ -70,7 +70,7 @@ public final class SpinThenParkLock: BargingLock {
         }
     }
 
-    /// Takes the lock if it is free; a woken thread has then arrived.
+    /// Takes the lock if it is free. A woken thread also clears the `waking` flag.
     private func take(_ wasWoken: Bool) -> Bool {
         var old = state.atomic.pointee.load(ordering: .relaxed)
         while old & State.held == 0 {
@@ -83,13 +83,13 @@ public final class SpinThenParkLock: BargingLock {
         return false
     }
 
-    /// Counts this thread among the sleepers. False: the lock has become free, and perhaps no holder is left to wake
-    /// it.
+    /// Registers this thread as a sleeper. Returns false if the lock has become free, since there may be no holder left
+    /// to wake it.
     private func announceSleep(_ wasWoken: Bool) -> Bool {
         var old = state.atomic.pointee.load(ordering: .relaxed)
         while old & State.held != 0 {
             let new = (old & ~(wasWoken ? State.waking : 0)) + State.sleeper
-            // Relaxed: the holder's release comes after this in the order of the state's changes, and sees the sleeper.
+            // Relaxed: the holder's release comes after this in the state's modification order, and sees the sleeper.
             let result = state.atomic.pointee.compareExchange(expected: old, desired: new, ordering: .relaxed)
             if result.exchanged { return true }
             old = result.original
@@ -97,12 +97,12 @@ public final class SpinThenParkLock: BargingLock {
         return false
     }
 
-    /// Sleeps until there is a call, and answers it. False: give up.
+    /// Sleeps until it can consume a wake-up signal. Returns false if the wait is abandoned.
     private func sleep(_ wait: SpinWait) -> Bool {
         while true {
             let count = calls.atomic.pointee.load(ordering: .relaxed)
             if count > 0 {
-                // Relaxed: a call carries no data.
+                // Relaxed: a signal carries no data.
                 let isAnswered = calls.atomic.pointee.compareExchange(
                     expected: count, desired: count - 1, ordering: .relaxed
                 ).exchanged
@@ -114,18 +114,18 @@ public final class SpinThenParkLock: BargingLock {
         }
     }
 
-    /// Frees the lock, and wakes a sleeper unless one is on its way.
+    /// Frees the lock, and wakes a sleeper unless a wake-up is pending.
     @inline(__always)
     public func unlock(_ context: inout Context) {
-        // Releasing: our writes come before what the next holder does.
+        // Releasing: our writes happen before the next critical section.
         let state = state.atomic.pointee.wrappingSubtract(State.held, ordering: .releasing).newValue
         if state >= State.sleeper, state & State.waking == 0 { wakeOne() }
     }
 
     @inline(never)
     private func wakeOne() {
-        // A thread that has the lock by now wakes the sleeper when it leaves. To wait a moment for one costs far less
-        // than to wake a thread that would only compete for a processor.
+        // If another thread takes the lock now, it will wake the sleeper later. Waiting briefly for that is far cheaper
+        // than waking a thread that would only compete for a processor.
         var old = state.atomic.pointee.load(ordering: .relaxed)
         for _ in 0..<Parking.graceBeforeWaking where old & State.held == 0 {
             SpinWait.pause(1)

@@ -7,7 +7,7 @@ public final class SwiftMutexLock: BargingLock, @unchecked Sendable {
     // @unchecked: the pointer is constant and leads to a Mutex, which is Sendable.
     private let mutex: UnsafeMutablePointer<Mutex<Void>>
 
-    /// Nothing: the kernel keeps the queue.
+    /// An empty context, because the kernel keeps the queue.
     public struct Context {}
 
     /// Creates a free lock.
@@ -21,7 +21,7 @@ public final class SwiftMutexLock: BargingLock, @unchecked Sendable {
         UnsafeMutableRawPointer(mutex).deallocate()
     }
 
-    /// Nothing.
+    /// Returns an empty context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context { Context() }
 
     /// Takes the mutex, sleeping if it is held.

@@ -2,8 +2,8 @@ import Synchronization
 
 /// The test-and-set lock (Anderson, IEEE TPDS 1(1), 1990, section 3.1).
 ///
-/// A waiter tries the exchange again and again. Each try takes the lock's cache line away from the holder and from all
-/// other waiters, so the lock becomes slower with each of them. It is here to show what the other locks gain.
+/// A waiter tries the exchange in a loop. Each try takes the lock's cache line away from the holder and from all other
+/// waiters, so the lock becomes slower with each of them. It serves as a baseline for the other locks.
 public final class TestAndSetLock: BargingLock {
     /// How long this thread has waited.
     public struct Context {
@@ -16,7 +16,7 @@ public final class TestAndSetLock: BargingLock {
     /// Creates a free lock.
     public init(_ options: SharedWordOptions = SharedWordOptions()) { self.options = options }
 
-    /// A place to count the pauses of a wait.
+    /// Creates a thread's context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         Context(wait: SpinWait(options.waiting, patience: patience))
     }

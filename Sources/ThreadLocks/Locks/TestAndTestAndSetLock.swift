@@ -49,11 +49,11 @@ public final class TestAndTestAndSetLock: BargingLock {
     /// Creates a free lock.
     public init(_ options: Options = Options()) {
         precondition(options.minimumBackOff >= 1, "a back-off range must be at least one pause")
-        precondition(options.maximumBackOff >= options.minimumBackOff, "the back-off's bound lies below its start")
+        precondition(options.maximumBackOff >= options.minimumBackOff, "the maximum back-off is below the minimum")
         self.options = options
     }
 
-    /// A back-off with a generator of its own, so that waiters don't return in step.
+    /// Creates a context with its own random generator, so that waiters don't retry in lockstep.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         Context(wait: SpinWait(options.waiting, patience: patience), generator: SplitMix64(seed: seed))
     }

@@ -3,7 +3,7 @@ import Synchronization
 
 /// The ticket lock with proportional back-off (Reed & Kanodia 1979; Mellor-Crummey & Scott 1991, section 2.2).
 ///
-/// A thread draws the next ticket and waits until it is served. A waiter with `d` others before it looks again only
+/// A thread draws the next ticket and waits until it is served. A waiter with `d` others before it polls again only
 /// after about `d` critical sections. First come, first served. Tickets are 32 bits wide and wrap: comparing for
 /// equality and subtracting modulo 2³² stay right as long as fewer than 2³² threads wait.
 public final class TicketLock: TryLock {
@@ -38,7 +38,7 @@ public final class TicketLock: TryLock {
     public static var isFirstComeFirstServed: Bool { true }
 
     private let options: Options
-    // Apart: a new arrival's fetch-and-add must not take the line that the waiters read.
+    // On separate cache lines, so that a new arrival's fetch-and-add doesn't invalidate the line that waiters read.
     private let nextTicket: IsolatedAtomic<UInt32>
     private let nowServing: IsolatedAtomic<UInt32>
 
@@ -50,7 +50,7 @@ public final class TicketLock: TryLock {
         nowServing = IsolatedAtomic(firstTicket)
     }
 
-    /// A place for the thread's ticket.
+    /// Creates a thread's context.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         Context(wait: SpinWait(options.waiting, patience: patience), ticket: 0)
     }

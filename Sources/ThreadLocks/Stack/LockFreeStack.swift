@@ -3,19 +3,20 @@ import Synchronization
 /// The lock-free stack of Treiber ("Systems Programming: Coping with Parallelism", IBM RJ 5118, 1986).
 ///
 /// A pop reads the top node and the one below it, and then swings the top from the first to the second, if the first is
-/// still the top. It may be so again: other threads may have popped both, and pushed the first back. Then the top leads
-/// to a node that another thread holds. This is the ABA problem, which each conforming type solves in its own way.
+/// still the top. That check also passes if other threads have popped both and pushed the first back. Then the top
+/// points to a node that another thread holds. This is the ABA problem, which each conforming type solves in its own
+/// way.
 protocol LockFreeStack: AnyObject, Sendable {
-    /// An empty stack for so many threads.
+    /// An empty stack for `threads` threads.
     init(_ nodes: StackNodes, threads: Int)
 
     /// Puts a node on top.
     func push(_ node: UInt32)
 
-    /// Takes the top node off; 0 where the stack is empty. `hesitate` is called before each compare-and-set.
+    /// Pops the top node, or returns 0 if the stack is empty. `hesitate` is called before each compare-and-set.
     func pop(by thread: Int, hesitate: () -> Void) -> UInt32
 
-    /// Whether a thread may still look at a node that was popped, so that it must not be pushed yet.
+    /// Whether a thread may still access a node that was popped, so that it must not be pushed yet.
     func isInUse(_ node: UInt32) -> Bool
 }
 
@@ -85,14 +86,14 @@ final class TaggedStack: LockFreeStack {
 }
 
 /// A stack with hazard pointers (Michael, "Hazard Pointers: Safe Memory Reclamation for Lock-Free Objects", IEEE TPDS
-/// 15(6), 2004): a thread announces the node that it looks at, and no thread pushes that node again before it has
-/// looked away.
+/// 15(6), 2004): a thread announces the node that it is accessing, and no thread pushes that node again until the
+/// announcement is cleared.
 final class HazardStack: LockFreeStack {
     private let nodes: StackNodes
     private let top = IsolatedAtomic<UInt32>(0)
     private let hazards: [Hazard]
 
-    /// The node that one thread looks at.
+    /// One thread's hazard pointer.
     private final class Hazard: Sendable {
         let node = IsolatedAtomic<UInt32>(0)
     }

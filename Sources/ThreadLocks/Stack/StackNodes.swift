@@ -2,8 +2,8 @@ import Synchronization
 
 /// The nodes of a stack, numbered from 1; 0 stands for none. Each is on cache lines of its own.
 ///
-/// Links are numbers and nodes are never freed. So a stack that is corrupted has wrong contents, which can be shown,
-/// and no undefined behaviour.
+/// Links are numbers and nodes are never freed. A corrupted stack therefore has detectably wrong contents instead of
+/// undefined behaviour.
 final class StackNodes: @unchecked Sendable {
     // @unchecked: the pointer is constant and leads to atomics.
 
@@ -32,7 +32,7 @@ final class StackNodes: @unchecked Sendable {
         (memory + Int(node) * Self.bytes + 4).assumingMemoryBound(to: Atomic<UInt32>.self)
     }
 
-    /// Puts a node on the stack with this top, which holds the number of a node and nothing else.
+    /// Pushes a node onto a stack whose top is an untagged node number.
     func push(_ node: UInt32, on top: borrowing IsolatedAtomic<UInt32>) {
         var old = top.atomic.pointee.load(ordering: .relaxed)
         while true {

@@ -21,7 +21,7 @@ public struct StackResult: Sendable {
     public var threads: [ThreadLockThreadResult]
     /// Pops and pushes over the whole trial.
     public var operations: UInt64
-    /// Pops that other threads came in between, over the whole trial; with none, nothing was tested.
+    /// Pops that had to retry, over the whole trial. If there are none, nothing was tested.
     public var contendedPops: UInt64
     /// The first value that was popped twice, if any was.
     public var doublePop: DoublePop?
@@ -29,8 +29,8 @@ public struct StackResult: Sendable {
     public var lostValues: Int
 }
 
-/// Runs a lock-free stack under threads that take values off and put them back, and checks that every value that was
-/// pushed is popped exactly once.
+/// Runs a lock-free stack under threads that pop values and push them back, and checks that every value that was pushed
+/// is popped exactly once.
 public enum StackTrial {
     /// How the stack avoids the ABA problem.
     enum Guard: String, CaseIterable { case none, tag, hazard }
@@ -42,10 +42,10 @@ public enum StackTrial {
         init(_ options: inout OptionReader) {
             guarding = options.choice(
                 "guard", default: Guard.tag,
-                "against the ABA problem: none (and values get lost), a tag that is exchanged too, or hazard pointers")
+                "protection against the ABA problem: none (values get lost), a version tag, or hazard pointers")
             pauseInterval = options.integer(
                 "pause-interval", 0...1_000_000_000, default: 64,
-                "pops of a thread after which it pauses for 50 µs just before a compare-and-set; 0 for never")
+                "a thread pauses for 50 µs just before the compare-and-set of every nth pop; 0 for never")
         }
     }
 
@@ -55,7 +55,7 @@ public enum StackTrial {
         summary: "lock-free stack on compare-and-set, with or without a guard against the ABA problem",
         source: "Treiber 1986; Michael 2004", options: Options.self, defaultNodes: 1, nodeRange: 1...1)
 
-    /// Runs the stack under a load, of which threads, warm-up, window, think time and seed count.
+    /// Runs the stack, using the load's threads, warm-up, window, think time and seed.
     ///
     /// - Throws: `ThreadLockError` if an option or the load isn't valid, or the system refuses a thread.
     public static func run<Sink: LatencySink>(
@@ -102,8 +102,8 @@ public enum StackTrial {
             doublePop: workers.lazy.compactMap(\.doublePop).first, lostValues: lostValues(of: stack, nodes))
     }
 
-    /// Empties the stack and counts the values that neither it nor a thread had. A corrupted stack may be a ring: at
-    /// most as many pops as there are nodes.
+    /// Empties the stack and counts the values that neither it nor a thread had. A corrupted stack may contain a cycle,
+    /// so the number of pops is bounded.
     private static func lostValues<Stack: LockFreeStack>(of stack: Stack, _ nodes: StackNodes) -> Int {
         var isFound = [Bool](repeating: false, count: Int(nodes.count) + 1)
         for _ in 0..<nodes.count {
@@ -170,7 +170,7 @@ private final class StackWorker<Stack: LockFreeStack>: @unchecked Sendable {
                 hand.append(node)
             }
             think.pass()
-            // A node that another thread still looks at stays in hand for the next round.
+            // Keep a node that another thread is still accessing until the next round.
             hand.removeAll { node in
                 if stack.isInUse(node) { return false }
                 timed(isMeasured, &samples) { push(node) }

@@ -13,7 +13,7 @@ final class BareLoop<Lock: ThreadLock>: @unchecked Sendable {
     private let total = IsolatedAtomic<UInt64>(0)
     private let start = UnsafeMutablePointer<pthread_barrier_t>.allocate(capacity: 1)
 
-    /// A loop of so many rounds of work inside and outside the critical section.
+    /// A loop with `section` rounds of work inside the critical section and `think` rounds outside it.
     init(_ lock: Lock, section: UInt64, think: UInt64) {
         self.lock = lock
         self.section = section
@@ -26,8 +26,8 @@ final class BareLoop<Lock: ThreadLock>: @unchecked Sendable {
         start.deallocate()
     }
 
-    /// Lets threads compete for a time. Returns how often all of them together had the lock in a second; nil if the
-    /// counter shows that they didn't exclude each other.
+    /// Runs the threads for a time and returns their total acquisitions per second, or nil if mutual exclusion was
+    /// violated.
     func run(threads: Int, nanoseconds: UInt64) throws(ThreadLockError) -> Double? {
         pthread_barrier_init(start, nil, UInt32(threads + 1))
         defer { pthread_barrier_destroy(start) }

@@ -2,9 +2,9 @@
 public enum ThreadLockInterval: CaseIterable, Sendable {
     /// From asking for the lock to having it.
     case acquire
-    /// From asking for the lock to the start of the reading that counted.
+    /// From asking for the lock to the start of the successful read attempt.
     case read
-    /// From a release to the critical section of a thread that was waiting for it; a sample of them.
+    /// From a release to the critical section of a thread that was waiting for it. Only a sample is timed.
     case handOver
 }
 
@@ -13,15 +13,15 @@ public enum ThreadLockInterval: CaseIterable, Sendable {
 /// Each thread has a sink of its own. Samples arrive in batches, between two acquisitions, so that the sink's cost and
 /// the call to it stay out of the measured intervals.
 public protocol LatencySink: SendableMetatype {
-    /// Takes one latency in nanoseconds.
+    /// Records one latency in nanoseconds.
     mutating func record(_ nanoseconds: UInt64)
 
-    /// Takes a batch of intervals in nanoseconds.
+    /// Records a batch of intervals in nanoseconds.
     mutating func record(contentsOf batch: UnsafeBufferPointer<UInt64>, of interval: ThreadLockInterval)
 }
 
 extension LatencySink {
-    /// Takes the latencies one by one, and leaves hand-overs out.
+    /// Records the latencies one by one, and ignores hand-overs.
     @inlinable
     public mutating func record(contentsOf batch: UnsafeBufferPointer<UInt64>, of interval: ThreadLockInterval) {
         guard interval != .handOver else { return }
@@ -32,7 +32,7 @@ extension LatencySink {
 /// Takes a batch of intervals, in nanoseconds, on the thread that measured them.
 typealias LatencyDrain = @Sendable (UnsafeBufferPointer<UInt64>, ThreadLockInterval) -> Void
 
-/// Intervals on their way to a sink, handed over by the thousand.
+/// A buffer of intervals that is flushed to a sink when it is full.
 struct LatencyBatch {
     private let samples: UnsafeMutablePointer<UInt64>
     private var count = 0
@@ -59,7 +59,7 @@ struct LatencyBatch {
         count = 0
     }
 
-    /// Hands the rest over.
+    /// Flushes the remaining intervals and frees the buffer.
     mutating func finish() {
         flush()
         samples.deallocate()

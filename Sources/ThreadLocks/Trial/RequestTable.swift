@@ -7,7 +7,7 @@ struct RequestTable {
     private var position = 0
     private static var readBit: UInt16 { 0x8000 }
 
-    /// Draws the requests of a thread. One entry is enough where they are all the same.
+    /// Draws the requests of a thread. One entry is enough if they are all the same.
     init(_ load: ThreadLockLoad, thread: Int) {
         let readShare = load.behaviour(of: thread).readShare
         let isConstant = load.lockCount == 1 && (readShare == 0 || readShare == 1)

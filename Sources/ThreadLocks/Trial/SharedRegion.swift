@@ -3,14 +3,13 @@ import Synchronization
 
 /// The data that a lock of a trial guards, and the evidence of whether it does.
 ///
-/// The counters are plain memory, so only the lock keeps them whole. Words that optimistic readers look at while a
-/// writer changes them are atomic with relaxed ordering, which costs nothing and orders nothing. Access goes to masked
-/// or bounded places: a broken lock leads to wrong values, which the trial reports, and never to writes
-/// outside.
+/// The counters are plain memory, so only the lock keeps them consistent. Words that optimistic readers read while a
+/// writer changes them are atomic with relaxed ordering, which costs nothing and orders nothing. All indices are masked
+/// or bounded: a broken lock leads to wrong values, which the trial reports, and never to out-of-bounds writes.
 struct SharedRegion: @unchecked Sendable {
     // @unchecked: the pointers are constant; the lock under test guards the memory.
 
-    /// An audited acquisition: when its thread entered and left the doorway, in draws of the shared stamp.
+    /// An audited acquisition: when its thread entered and left the doorway, as values of the shared stamp counter.
     struct AuditEntry {
         var entered: UInt64
         var left: UInt64
@@ -19,7 +18,7 @@ struct SharedRegion: @unchecked Sendable {
 
     /// A thread's findings in a critical section.
     struct Visit {
-        /// Of a writer: how many critical sections there have been. Of a reader: how many writers have come in.
+        /// For a writer, the number of critical sections so far. For a reader, the number of writers that have entered.
         var count: UInt64 = 0
         /// Whether another thread's writes were half done.
         var isTorn = false
@@ -34,7 +33,7 @@ struct SharedRegion: @unchecked Sendable {
     private let holder: UnsafeMutablePointer<Atomic<UInt32>>
     private let lines: UnsafeMutablePointer<Atomic<UInt64>>
     private let lineCount: Int
-    // Where each of the four words of the invariant stands: on as many lines as there are, up to four.
+    // The offsets of the invariant's four words, which are spread over up to four cache lines.
     private let places: (Int, Int, Int, Int)
     private let order: UnsafeMutablePointer<UInt16>
     private let orderMask: Int
@@ -65,7 +64,7 @@ struct SharedRegion: @unchecked Sendable {
         audit.deallocate()
     }
 
-    /// Zeros on cache lines of their own.
+    /// Allocates zeroed memory on its own cache lines.
     private static func words(_ lineCount: Int) -> UnsafeMutableRawPointer {
         let bytes = IsolatedAtomic<Bool>.isolationBytes
         let raw = UnsafeMutableRawPointer.allocate(byteCount: lineCount * bytes, alignment: bytes)
@@ -79,7 +78,7 @@ struct SharedRegion: @unchecked Sendable {
     ///
     /// - Parameters:
     ///   - thread: the writer, counted from 1.
-    ///   - naps: whether the holder leaves its processor in the middle.
+    ///   - naps: whether the holder sleeps in the middle of the critical section.
     @inline(__always)
     func write(by thread: UInt32, work: inout SpinWork, rounds: UInt64, naps: Bool) -> Visit {
         var visit = Visit(count: counters[Slot.counter] &+ 1)
@@ -96,7 +95,7 @@ struct SharedRegion: @unchecked Sendable {
         lines[places.3].store(word &+ 1, ordering: .relaxed)
         let present = holder.pointee.load(ordering: .relaxed)
         if present != thread {
-            // Another thread has come in; if it has left again, it took the mark away.
+            // Another thread has entered. If it has already left, it has cleared the marker.
             visit.isTorn = true
             if present != 0 { visit.stranger = present }
         }
@@ -105,7 +104,7 @@ struct SharedRegion: @unchecked Sendable {
         return visit
     }
 
-    /// The critical section of a reader: looks twice at all that writers change.
+    /// The critical section of a reader: checks the shared state before and after its work.
     @inline(__always)
     func read(work: inout SpinWork, rounds: UInt64) -> Visit {
         let word = version
@@ -116,7 +115,7 @@ struct SharedRegion: @unchecked Sendable {
         return visit
     }
 
-    /// How many writers have come in.
+    /// How many writers have entered.
     var version: UInt64 {
         @inline(__always) get { lines[places.0].load(ordering: .relaxed) }
     }
@@ -134,13 +133,13 @@ struct SharedRegion: @unchecked Sendable {
         }
     }
 
-    /// Whether the further lines, which all writers change alike, are alike.
+    /// Whether the cache lines beyond the first four, which writers increment together, hold equal values.
     private func hasFurtherLines() -> Bool {
         let first = lines[4 * Self.wordsPerLine].load(ordering: .relaxed)
         return (5..<max(5, lineCount)).allSatisfy { lines[$0 * Self.wordsPerLine].load(ordering: .relaxed) == first }
     }
 
-    // MARK: notes of the holder
+    // MARK: logging by the holder
 
     /// Notes, in the critical section, which thread acquired; returns how many have been noted.
     @inline(__always)
@@ -151,16 +150,16 @@ struct SharedRegion: @unchecked Sendable {
         return count &+ 1
     }
 
-    /// Notes, in the critical section, when it ends; 0 where that is not measured.
+    /// Notes, in the critical section, when it ends; 0 if that is not measured.
     @inline(__always)
     func noteRelease(at nanoseconds: UInt64) { counters[Slot.release] = nanoseconds }
 
-    /// When the last critical section ended; 0 where that was not measured.
+    /// When the last critical section ended; 0 if that was not measured.
     var lastRelease: UInt64 {
         @inline(__always) get { counters[Slot.release] }
     }
 
-    /// Notes, in the critical section, an audited acquisition. False: the audit is complete.
+    /// Notes, in the critical section, an audited acquisition. Returns false once the audit is complete.
     func logAudit(_ entry: AuditEntry) -> Bool {
         let count = Int(truncatingIfNeeded: counters[Slot.auditCount])
         guard count >= 0, count < auditLimit else { return false }

@@ -1,4 +1,4 @@
-/// A sink on its way to a thread and back.
+/// A box that passes a sink to a thread and back.
 final class SinkBox<Sink: LatencySink>: @unchecked Sendable {
     // @unchecked: used by one thread at a time; handed over by starting and joining it.
     var sink: Sink

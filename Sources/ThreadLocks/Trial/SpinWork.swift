@@ -1,5 +1,5 @@
 /// Work that keeps a core busy for a known time without touching memory or a clock: a chain of dependent
-/// multiplications, counted out beforehand.
+/// multiplications, calibrated beforehand.
 struct SpinWork {
     private var state: UInt64
 

@@ -1,6 +1,6 @@
 import Workload
 
-/// The time between a release and the next request: work, drawn anew each time so that threads don't fall into step.
+/// Busy work between a release and the next request. Its length is random, so that threads don't run in lockstep.
 struct ThinkTime {
     private let mean: UInt32
     private var generator: SplitMix64

@@ -10,7 +10,7 @@ public struct ThreadBehaviour: Sendable, Equatable {
     /// The share of its requests that only read, 0...1.
     public var readShare: Double
 
-    /// A behaviour of its parts.
+    /// Creates a behaviour.
     public init(criticalSectionNanoseconds: UInt64 = 100, thinkNanoseconds: UInt64 = 200, readShare: Double = 0) {
         self.criticalSectionNanoseconds = criticalSectionNanoseconds
         self.thinkNanoseconds = thinkNanoseconds
@@ -22,12 +22,12 @@ public struct ThreadBehaviour: Sendable, Equatable {
 public struct ThreadLockLoad: Sendable, Equatable {
     /// How long the measured window lasts.
     public enum Length: Sendable, Equatable {
-        /// For so many nanoseconds.
+        /// A duration in nanoseconds.
         case nanoseconds(UInt64)
-        /// Until all threads together have acquired so many times.
+        /// A total number of acquisitions by all threads.
         case acquisitions(UInt64)
 
-        /// A day, or as many acquisitions.
+        /// The upper limit in either unit: one day in nanoseconds.
         static var limit: UInt64 { 86_400_000_000_000 }
 
         var amount: UInt64 {
@@ -39,13 +39,13 @@ public struct ThreadLockLoad: Sendable, Equatable {
 
     /// How many threads compete, 1 to 65,535.
     public var threads: Int
-    /// The excluded start, in the same unit as the window or not.
+    /// The unmeasured warm-up. Its unit may differ from the window's.
     public var warmUp: Length
     /// The measured window.
     public var window: Length
     /// Acquisitions, after the window, whose order is checked exactly; 0 for none.
     ///
-    /// The check stamps every request with a shared counter. That perturbs, so it is kept out of the window.
+    /// The check stamps every request with a shared counter. That perturbs the timing, so it is kept out of the window.
     public var auditedAcquisitions: Int
     /// The behaviour of the threads.
     public var behaviour: ThreadBehaviour
@@ -53,24 +53,25 @@ public struct ThreadLockLoad: Sendable, Equatable {
     public var exceptions: [ThreadBehaviour]
     /// How many locks there are, 1 to 1,024, each with shared lines of its own.
     public var lockCount: Int
-    /// Which of them the threads ask for.
+    /// The distribution of requests over the locks.
     public var keys: KeyDistribution
     /// Shared cache lines that a critical section writes, 1 to 1,024.
     public var sharedCacheLines: Int
-    /// Every so many acquisitions a thread sleeps for `holderNapMicroseconds` with the lock held, as if preempted
-    /// there, and before its next such request again; 0 for never.
+    /// The number of acquisitions between simulated preemptions; 0 for none.
+    ///
+    /// The thread sleeps for `holderNapMicroseconds` before such a request, and again while it holds the lock.
     public var holderNapInterval: UInt64
     /// Whether thread `i` is bound to the `i`-th allowed processor, modulo their number.
     public var pinsThreads: Bool
     /// The seed of think times and back-offs.
     public var seed: UInt64
-    /// After so many nanoseconds without an acquisition by any thread the trial is given up as stalled.
+    /// The trial is abandoned as stalled after this many nanoseconds without an acquisition.
     public var stallNanoseconds: UInt64
 
     /// How long a holder's nap is asked to last, in microseconds; the kernel adds its timer slack.
     public static var holderNapMicroseconds: UInt32 { 50 }
 
-    /// The most locks of a trial.
+    /// The maximum number of locks in a trial.
     public static var mostLocks: Int { 1_024 }
 
     /// Creates a load; the defaults are a short, contended one.
@@ -96,7 +97,6 @@ public struct ThreadLockLoad: Sendable, Equatable {
         self.stallNanoseconds = stallNanoseconds
     }
 
-    /// The behaviour of a thread.
     func behaviour(of thread: Int) -> ThreadBehaviour {
         thread < exceptions.count ? exceptions[thread] : behaviour
     }
@@ -104,7 +104,7 @@ public struct ThreadLockLoad: Sendable, Equatable {
     /// Whether any thread reads.
     var hasReaders: Bool { (exceptions + [behaviour]).contains { $0.readShare > 0 } }
 
-    /// Checks what may have come from a person.
+    /// Validates the values, which may come from user input.
     func validate() throws(ThreadLockError) {
         try Self.check(threads, in: 1...65_535, of: "threads")
         try Self.check(sharedCacheLines, in: 1...1_024, of: "sharedCacheLines")

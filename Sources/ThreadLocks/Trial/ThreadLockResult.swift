@@ -2,25 +2,25 @@
 public struct ThreadLockThreadResult: Sendable, Equatable {
     /// Times it acquired a lock, to read or to write.
     public var acquisitions: UInt64 = 0
-    /// Of these, to read.
+    /// The number of acquisitions for reading.
     public var reads: UInt64 = 0
     /// Acquisitions that found the lock held or others queued.
     public var contendedAcquisitions: UInt64 = 0
-    /// From having the lock to having released it, summed, in nanoseconds.
+    /// The total time spent holding locks, in nanoseconds.
     public var holdNanoseconds: UInt64 = 0
-    /// From asking for the lock to having it, summed, in nanoseconds.
+    /// The total time spent waiting for locks, in nanoseconds.
     public var waitNanoseconds: UInt64 = 0
-    /// The longest time from asking to having, in nanoseconds.
+    /// The longest wait for a lock, in nanoseconds.
     public var longestWaitNanoseconds: UInt64 = 0
     /// Processor time in user mode, in nanoseconds.
     public var userCPUNanoseconds: UInt64 = 0
     /// Processor time in the kernel, in nanoseconds.
     public var systemCPUNanoseconds: UInt64 = 0
-    /// Times it gave the processor away.
+    /// The number of voluntary context switches.
     public var voluntarySwitches: UInt64 = 0
-    /// Times the processor was taken from it.
+    /// The number of involuntary context switches.
     public var involuntarySwitches: UInt64 = 0
-    /// Attempts that came to nothing, over the whole trial: refused tries, waits that ran out, repeated reads.
+    /// Failed attempts over the whole trial: failed tries, timeouts and repeated reads.
     public var failedAttempts: UInt64 = 0
     /// The processor it was bound to, if it was.
     public var pinnedProcessor: Int?
@@ -28,9 +28,9 @@ public struct ThreadLockThreadResult: Sendable, Equatable {
 
 /// The evidence for mutual exclusion, over warm-up, window and audit together.
 public struct ExclusionEvidence: Sendable, Equatable {
-    /// All critical sections that wrote, as each thread counted its own.
+    /// The number of writing critical sections, summed over per-thread counters.
     public var acquisitions: UInt64
-    /// The plain shared counter that every critical section read and wrote back plus one.
+    /// The non-atomic shared counter that every writing critical section incremented.
     public var sharedCounter: UInt64
     /// Critical sections that found another thread's writes half done.
     public var tornInvariants: UInt64
@@ -41,7 +41,7 @@ public struct ExclusionEvidence: Sendable, Equatable {
     public struct Overlap: Sendable, Equatable {
         /// The thread that found the mark.
         public var thread: Int
-        /// The thread that the mark was of.
+        /// The thread that had set the mark.
         public var other: Int
     }
 
@@ -49,13 +49,13 @@ public struct ExclusionEvidence: Sendable, Equatable {
     public var isUpheld: Bool { sharedCounter == acquisitions && tornInvariants == 0 && overlap == nil }
 }
 
-/// How many writers readers had to let pass, from the reads audited after the window.
+/// How many writers entered ahead of waiting readers, in the reads audited after the window.
 public struct ReaderAudit: Sendable, Equatable {
     /// How many reads were audited.
     public var audited: UInt64 = 0
     /// Of these, how many had to wait: with none, no bound was tested.
     public var waited: UInt64 = 0
-    /// The most writers that came in between a reader's doorway and its reading.
+    /// The largest number of writers that entered between a reader's doorway and its read.
     public var mostWritersBefore: UInt64 = 0
 }
 
@@ -63,7 +63,8 @@ public struct ReaderAudit: Sendable, Equatable {
 public struct OrderAudit: Sendable, Equatable {
     /// How many acquisitions were audited.
     public var audited: Int
-    /// Pairs in which a request that entered its doorway after another had left its own was served before it.
+    /// The number of pairs of requests in which B entered its doorway after A had left its own, but was served before
+    /// A.
     ///
     /// For a lock that queues this is exact: first come, first served means 0. A lock without a queue has an empty
     /// doorway, and then it counts threads that asked later and were served earlier.
@@ -80,11 +81,11 @@ public struct ThreadLockResult: Sendable, Equatable {
     public var lock: String
     /// Whether the lock claims to serve in the order of arrival.
     public var claimsFirstComeFirstServed: Bool
-    /// The most writers that a reader has to let pass, if the lock promises that.
+    /// The lock's bound on the writers that enter ahead of a waiting reader, if it has one.
     public var promisedWritersBeforeReader: UInt64?
     /// The measured window, in nanoseconds.
     public var windowNanoseconds: UInt64
-    /// One a thread.
+    /// The results of each thread.
     public var threads: [ThreadLockThreadResult]
     /// The evidence for mutual exclusion.
     public var exclusion: ExclusionEvidence
@@ -92,10 +93,10 @@ public struct ThreadLockResult: Sendable, Equatable {
     public var order: OrderAudit?
     /// How readers fared, if there were any and an audit was asked for and reached.
     public var readers: ReaderAudit?
-    /// Which thread acquired the first lock to write, in order: the window's last such acquisitions, at most
-    /// `acquisitionOrderLimit`.
+    /// The threads that acquired the first lock for writing, in order. Only the window's last `acquisitionOrderLimit`
+    /// acquisitions are kept.
     public var acquisitionOrder: [UInt16]
-    /// No thread acquired for the stall limit: the lock lost one of them, and the trial was given up.
+    /// Whether the trial was abandoned because no thread made progress within the stall limit.
     public var isStalled: Bool
 
     /// How many acquisitions the order remembers.
@@ -105,7 +106,8 @@ public struct ThreadLockResult: Sendable, Equatable {
     public var acquisitions: UInt64 { threads.reduce(0) { $0 + $1.acquisitions } }
     /// Contended acquisitions of all threads in the window; with none, exclusion was never put to the test.
     public var contendedAcquisitions: UInt64 { threads.reduce(0) { $0 + $1.contendedAcquisitions } }
-    /// Time in the window in which no thread held the lock, in nanoseconds; 0 if hold times overlap it.
+    /// Time in the window in which no thread held the lock, in nanoseconds; 0 if hold times add up to more than the
+    /// window.
     public var idleNanoseconds: UInt64 {
         let held = threads.reduce(0) { $0 + $1.holdNanoseconds }
         return windowNanoseconds > held ? windowNanoseconds - held : 0

@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// Runs an in-process lock under threads of its own, and gathers what shows whether it works and what it costs.
+/// Runs an in-process lock on dedicated threads, checks its correctness and measures its cost.
 public enum ThreadLockTrial {
     /// Runs the lock that `text` names, such as `ttas` or `ticket[spin-limit=64]`, under `load`.
     ///
@@ -18,7 +18,7 @@ public enum ThreadLockTrial {
             try ThreadLockCatalogue.entry(named: variant.system), variant.options, load: load, makeSink: makeSink)
     }
 
-    /// Runs the lock of `entry`, one that the catalogue need not have. Otherwise as `run(lock:load:makeSink:)` by name.
+    /// Runs the lock of `entry`, which need not be in the catalogue. Otherwise as `run(lock:load:makeSink:)` by name.
     public static func run<Sink: LatencySink>(
         _ entry: ThreadLockEntry, _ options: VariantOptions, load: ThreadLockLoad, makeSink: (Int) -> Sink
     ) throws(ThreadLockError) -> (result: ThreadLockResult, sinks: [Sink]) {

@@ -6,7 +6,7 @@ enum TrialPhase: UInt32, Sendable {
     case warmUp, window, audit, finished
 }
 
-/// Directs the threads of a trial with the start gate, the phase, the stamp of the order audit.
+/// Coordinates the threads of a trial: the start gate, the current phase and the stamp counter of the order audit.
 final class TrialControl: @unchecked Sendable {
     // @unchecked: the pointer is constant and leads to atomics.
 
@@ -20,7 +20,7 @@ final class TrialControl: @unchecked Sendable {
     private let running: IsolatedAtomic<UInt32>
     private let phaseWord = IsolatedAtomic<UInt32>(TrialPhase.warmUp.rawValue)
     private let acquisitionsSeen = IsolatedAtomic<UInt64>(0)
-    // Its value when the current phase began.
+    // The value of `acquisitionsSeen` when the current phase began.
     private let notesAtPhase = IsolatedAtomic<UInt64>(0)
     // When each phase began, by its raw value; 0 before that. No mutex: ThreadSanitizer can't see into the library's.
     private let beginnings: UnsafeMutablePointer<Atomic<UInt64>>
@@ -38,7 +38,7 @@ final class TrialControl: @unchecked Sendable {
         beginnings.deallocate()
     }
 
-    /// Relaxed: a late view of the phase only moves an acquisition to its neighbour.
+    /// Relaxed: a stale value only attributes an acquisition to the adjacent phase.
     var phase: TrialPhase {
         @inline(__always) get {
             TrialPhase(rawValue: phaseWord.atomic.pointee.load(ordering: .relaxed)) ?? .finished
@@ -62,11 +62,11 @@ final class TrialControl: @unchecked Sendable {
         clinux_futex_wake_all(running.cell)
     }
 
-    /// After so many rounds a thread notes its progress; a power of two.
+    /// The number of rounds between a thread's progress reports; a power of two.
     static var roundsPerNote: UInt64 { 16 }
 
-    /// Shows life to the stall watch; called once in ``roundsPerNote`` rounds. With `ends` it also ends a phase in
-    /// which the threads have done enough.
+    /// Reports progress to the stall detector, once per ``roundsPerNote`` rounds. With `ends`, it also ends a phase
+    /// that has reached its number of acquisitions.
     func noteProgress(ends: Bool = false) {
         let notes = acquisitionsSeen.atomic.pointee.wrappingAdd(1, ordering: .relaxed).newValue
         guard ends else { return }
@@ -108,7 +108,7 @@ final class TrialControl: @unchecked Sendable {
 
     // MARK: the coordinator
 
-    /// Opens the gate when all threads stand at it.
+    /// Opens the gate when all threads are waiting at it.
     func start() {
         while true {
             let waiting = waitingAtGate.atomic.pointee.load(ordering: .acquiring)
@@ -119,7 +119,7 @@ final class TrialControl: @unchecked Sendable {
         openGate()
     }
 
-    /// Sends away the threads that did start, after one could not.
+    /// Tells the started threads to exit, after another has failed to start.
     func cancel() {
         phaseWord.atomic.pointee.store(TrialPhase.finished.rawValue, ordering: .releasing)
         openGate()
@@ -130,7 +130,7 @@ final class TrialControl: @unchecked Sendable {
         clinux_futex_wake_all(gate.cell)
     }
 
-    /// Moves the trial through its phases by the clock, and watches for a stall. True: it was given up.
+    /// Moves the trial through its phases by the clock, and watches for a stall. Returns true if the trial stalled.
     func conduct() -> Bool {
         var watch = StallWatch(limit: load.stallNanoseconds)
         while true {
@@ -139,7 +139,7 @@ final class TrialControl: @unchecked Sendable {
             if current == .finished {
                 let left = running.atomic.pointee.load(ordering: .acquiring)
                 if left == 0 { return watch.hasStalled }
-                // A thread may be lost though the others went on to the end: now it has the lock to itself.
+                // A thread can be stuck even though the others finished and it no longer has competition.
                 if watch.check(progress: UInt64(left), at: now) { patience.exhaust() }
                 clinux_futex_wait(running.cell, left, 10_000_000)
                 continue
@@ -178,7 +178,7 @@ final class TrialControl: @unchecked Sendable {
     }
 }
 
-/// Notices that a count has stood still for too long.
+/// Detects a counter that hasn't changed for too long.
 struct StallWatch {
     let limit: UInt64
     private(set) var hasStalled = false

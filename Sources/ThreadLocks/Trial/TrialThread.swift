@@ -27,7 +27,7 @@ struct TrialThread {
         self.handle = handle
     }
 
-    /// Starts a thread for each body. If the system refuses one, those that did start end without a load.
+    /// Starts a thread for each body. If the system refuses one, those that did start exit without doing any work.
     static func start(
         _ bodies: [@Sendable () -> Void], _ control: TrialControl
     ) throws(ThreadLockError) -> [TrialThread] {

@@ -22,8 +22,8 @@ final class TrialWorker<Lock: ThreadLock>: @unchecked Sendable {
     private let drain: LatencyDrain
     private let behaviour: ThreadBehaviour
     private let roundsPerNanosecond: Double
-    // Whether all requests write under one lock. Then they are counted there, and hand-overs are timed. Otherwise the
-    // control counts requests, roughly.
+    // Whether all requests are writes to a single lock. If so, they are counted under that lock and hand-overs are
+    // timed. Otherwise `control` counts them approximately.
     private let writesOneLock: Bool
 
     private(set) var window = ThreadLockThreadResult()
@@ -71,7 +71,7 @@ final class TrialWorker<Lock: ThreadLock>: @unchecked Sendable {
         UnsafeMutableRawPointer(contexts).deallocate()
     }
 
-    /// The life of the thread.
+    /// The thread's main function.
     func run() {
         if control.load.pinsThreads {
             let processor = clinux_pin_thread(UInt32(index))
@@ -138,7 +138,7 @@ final class TrialWorker<Lock: ThreadLock>: @unchecked Sendable {
             rounds &+= 1
             if rounds & (TrialControl.roundsPerNote - 1) == 1 { control.noteProgress(ends: !writesOneLock) }
             think.pass()
-            // After a nap with the lock held comes one without: on a busy core waiters would never run while it's free.
+            // Also sleep without the lock. Otherwise, on a busy core, waiters would never run while it is free.
             if napsNow { usleep(ThreadLockLoad.holderNapMicroseconds) }
         }
         if phase == .window { noteTransition(from: .window, to: .finished, &local) }
@@ -146,7 +146,8 @@ final class TrialWorker<Lock: ThreadLock>: @unchecked Sendable {
         checksum = work.checksum
     }
 
-    // Before an acquisition, so that the division stays out of the critical section.
+    // Whether this round sleeps. Evaluate it before the acquisition, so that the division stays out of the critical
+    // section.
     private var napsNow: Bool {
         @inline(__always) get {
             let interval = control.load.holderNapInterval
@@ -156,7 +157,7 @@ final class TrialWorker<Lock: ThreadLock>: @unchecked Sendable {
 
     // MARK: writers
 
-    /// The critical section and what it shows.
+    /// Runs a writer's critical section and records any violation.
     @inline(__always)
     private func write(_ shared: SharedRegion, _ work: inout SpinWork, _ length: UInt64, naps: Bool) -> UInt64 {
         let visit = shared.write(by: UInt32(index + 1), work: &work, rounds: length, naps: naps)
@@ -185,8 +186,8 @@ final class TrialWorker<Lock: ThreadLock>: @unchecked Sendable {
         }
     }
 
-    /// Ends a phase that is as long as it should be, by the count under the lock. A broken lock loses counts: no thread
-    /// goes past the limit alone.
+    /// Ends a phase once the count under the lock reaches its limit. The thread's own count is checked too, because a
+    /// broken lock loses updates.
     @inline(__always)
     private func endPhase(_ phase: TrialPhase, after length: ThreadLockLoad.Length, counted: UInt64, own: UInt64) {
         guard writesOneLock, case .acquisitions(let limit) = length, max(counted, own) >= limit else { return }
@@ -255,8 +256,8 @@ final class TrialWorker<Lock: ThreadLock>: @unchecked Sendable {
 
     // MARK: readers
 
-    /// A reading and what it shows: when it began, how many writers had come in by then and since `arrived`, and
-    /// whether it had to wait. Nil: the wait was given up.
+    /// Performs a read and records any violation. Returns its start time, the number of writers that entered since its
+    /// doorway, and whether it waited; nil if the wait was abandoned.
     @inline(__always)
     private func reading(
         _ place: Int, _ work: inout SpinWork, _ length: UInt64
