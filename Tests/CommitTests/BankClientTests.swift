@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Bank client")
 struct BankClientTests {
-    @Test("a transaction that needs an absent participant has failed, and its user learns it after a pause")
+    @Test("a transaction that needs an unavailable participant fails after a pause")
     func absentParticipant() throws {
         typealias Client = BankClient<TwoPhaseCommit>
         var client = Client(members: [NodeID(0)], preferred: NodeID(0), timeoutNanoseconds: .seconds(1))

@@ -5,7 +5,7 @@ import Workload
 
 @testable import Commit
 
-/// A bank's history gets the same verdicts whether its judge settles now and then or not.
+/// A bank's history gets the same verdicts whether its judge settles periodically or not.
 @Suite("Judging a bank in pieces")
 struct BankJudgeTests {
     enum Fault: CaseIterable { case none, lostTransfer, audit }
@@ -46,7 +46,7 @@ struct BankJudgeTests {
         return (judge, judge.verdicts(budgetNanoseconds: .seconds(10)))
     }
 
-    @Test("settling changes no verdict, and keeps the transfers of unknown fate", arguments: Fault.allCases)
+    @Test("settling changes no verdict, and keeps the transfers of unknown outcome", arguments: Fault.allCases)
     func same(fault: Fault) throws {
         var violated = 0
         for seed in 0..<50 as Range<UInt64> {

@@ -28,11 +28,11 @@ struct Blocking: CustomStringConvertible {
         result = try Simulation(system, options: options).run()
     }
 
-    /// Parts of transactions that had voted and waited for an outcome, with their locks.
+    /// The number of prepared branches that were blocked while holding their locks.
     var blocked: UInt64 { result.coverage[.participantBlocked] }
     /// How long each of them waited on average, in nanoseconds.
     var wait: UInt64 { .milliseconds(result.coverage[.blockedMilliseconds]) / max(1, blocked) }
-    /// How long of it the first node was back, on average.
+    /// The average part of that wait that came after the first node's restart.
     var waitAfterReturn: UInt64 { .milliseconds(result.coverage[.blockedAfterReturnMilliseconds]) / max(1, blocked) }
 
     var description: String {
@@ -44,7 +44,7 @@ struct Blocking: CustomStringConvertible {
 
 @Suite("A coordinator that is killed")
 struct BlockingTests {
-    @Test("blocks two-phase commit until it returns, and the others for no longer than they need to notice")
+    @Test("a coordinator crash blocks 2PC until the restart, and the other protocols only until they detect it")
     func votesIn() throws {
         let rows = try ["2pc", "3pc", "paxos-commit"].map { try Blocking($0, at: "votes-in") }
         for row in rows {
@@ -58,7 +58,7 @@ struct BlockingTests {
     }
 
     /// Prints the table of all points: `COORDBENCH_BLOCKING=1 Tests/run --filter BlockingTests`.
-    @Test("is survived at every point", .enabled(if: ProcessInfo.processInfo.environment["COORDBENCH_BLOCKING"] != nil))
+    @Test("the protocols survive a coordinator crash at every crash point", .enabled(if: ProcessInfo.processInfo.environment["COORDBENCH_BLOCKING"] != nil))
     func table() throws {
         print(
             "| protocol | killed at | blocked | for | after its return | accounts | locks met | answered | failed | |")

@@ -3,7 +3,7 @@ import ProtocolKit
 import RESP
 import Testing
 
-/// Checks that a message is read back as it was written, and refused where it is cut or longer.
+/// Checks that a message round-trips, and that truncated or padded encodings are rejected.
 func checkCoding<Message: WireCodable & Equatable>(of message: Message) throws {
     let bytes = message.encoded()
     #expect(try Message(decoding: bytes) == message)
@@ -13,7 +13,7 @@ func checkCoding<Message: WireCodable & Equatable>(of message: Message) throws {
     #expect(throws: WireError.self) { try Message(decoding: Bytes(bytes.array + [0])) }
 }
 
-/// A request as a node reads it; nil where its bytes aren't exactly one command.
+/// A request as a node reads it; nil if its bytes aren't exactly one command.
 func readBack<Request: ClientRequest>(_ request: Request) throws -> Request? {
     var writer = ByteWriter()
     request.encode(into: &writer)
@@ -21,7 +21,7 @@ func readBack<Request: ClientRequest>(_ request: Request) throws -> Request? {
     return try Request(command)
 }
 
-/// A response as a client reads it; nil where its bytes aren't exactly one value.
+/// A response as a client reads it; nil if its bytes aren't exactly one value.
 func readBack<Response: ClientResponse>(_ response: Response) throws -> Response? {
     var writer = ByteWriter()
     response.encode(into: &writer)

@@ -19,10 +19,10 @@ struct CommitCodecTests {
         CommitBench.begin(4, .find(transfer: .max, payer: 16_777_215)),
     ]
 
-    @Test("a message is read back as it was written, and refused where it is cut or longer", arguments: samples)
+    @Test("a message round-trips, and truncated or padded encodings are rejected", arguments: samples)
     func messages(message: TwoPhaseMessage) throws { try checkCoding(of: message) }
 
-    @Test("random and damaged bytes are refused or read, never trapped on", arguments: 0..<50)
+    @Test("decoding random or corrupt bytes never traps", arguments: 0..<50)
     func random(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         for _ in 0..<200 {
@@ -37,7 +37,7 @@ struct CommitCodecTests {
         }
     }
 
-    @Test("a count that the bytes can't hold is refused before room is made for it")
+    @Test("a count that exceeds the input is rejected before memory is allocated")
     func counts() {
         var writer = ByteWriter()
         writer.write(UInt8(5))
@@ -83,7 +83,7 @@ struct CommitCodecTests {
     func responses(response: BankResponse) throws { #expect(try readBack(response) == response) }
 
     @Test(
-        "a malformed command says what is possible",
+        "the error for a malformed command shows the valid usage",
         arguments: [
             ("TRANSFER 1 2 3 4 1001", "count (1 to 1000)"), ("TRANSFER 1 16777216 3 4", "account (0 to 16777215)"),
             ("BALANCES 0 1001", "count (1 to 1000)"), ("OUTCOME 0 1", "id (from 1)"), ("OUTCOME 7", "OUTCOME id from"),

@@ -7,7 +7,8 @@ import Testing
 
 @Suite("Costs of commit protocols")
 struct CommitCostTests {
-    /// Three participants have operations that touch one, two and all. `COORDBENCH_SEEDS` adds all other numbers.
+    /// With three participants, operations touch one, two or all of them. `COORDBENCH_SEEDS` adds the other cluster
+    /// sizes.
     static let participants: [Int] =
         ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"] == nil ? [1, 3] : Array(1...8)
 
@@ -39,7 +40,7 @@ struct CommitCostTests {
         arguments: ["saga", "saga[first=payees]", "tcc", "outbox"])
     func longLived(variant: String) throws { try Self.check(variant, others: 1) }
 
-    @Test("Paxos Commit: the paper's formulas, and those of two-phase commit without faults", arguments: 0...2)
+    @Test("Paxos Commit matches the paper's formulas, and two-phase commit's for F = 0", arguments: 0...2)
     func paxos(faults: Int) throws {
         for learning in ["leader", "direct"] {
             try Self.check("paxos-commit[faults=\(faults),learn=\(learning)]", others: 2 * faults + 1)

@@ -8,7 +8,7 @@ import Testing
 @Suite("Commit protocols, simulated")
 struct CommitSimulationTests {
     @Test(
-        "every property is kept under faults",
+        "every property holds under faults",
         arguments: [
             ("2pc", CommitShape.chaos), ("2pc", .crowded), ("2pc", .crashes), ("2pc[locking=no-wait]", .crowded),
             ("2pc[presumed=nothing]", .chaos), ("2pc[presumed=commit]", .chaos), ("2pc[presumed=commit]", .crashes),
@@ -57,7 +57,7 @@ struct CommitSimulationTests {
     }
 
     @Test(
-        "each planted fault is noticed",
+        "each planted fault is detected",
         arguments: [
             ("2pc", "commit-on-missing-vote", CommitShape.chaos), ("2pc", "forget-prepare", .crashes),
             ("2pc", "reply-before-force", .crashes), ("2pc", "wrong-presumption", .chaos),

@@ -18,13 +18,13 @@ struct CommitSystems: SystemRegistry {
     }
 }
 
-/// A load and faults that bring out some of the rules.
+/// A combination of load and faults that exercises particular rules.
 enum CommitShape: String, CaseIterable {
-    /// Every kind of fault, and accounts enough that the balances tell which transfers without an answer happened.
+    /// Every kind of fault, with enough accounts for the balances to reveal which unanswered transfers happened.
     case chaos
     /// The same on a few accounts: many lock conflicts, and empty accounts.
     case crowded
-    /// Crashes only, often during a sync, of which disks take long.
+    /// Crashes only, with slow disks so that many happen during a sync.
     case crashes
 
     func options(_ text: String, mutation: String? = nil) throws -> (system: SimulatedSystem, SimulationOptions) {
@@ -32,8 +32,7 @@ enum CommitShape: String, CaseIterable {
         guard let system = CommitSystems.all[variant.system] else { throw OptionError.malformed(text) }
         var options = SimulationOptions.chaos(for: system)
         let isLongLived = ["saga", "tcc", "outbox"].contains(variant.system)
-        // With so many retries the last reads outlast the time that participants of three-phase commit take to end what
-        // a dead coordinator has left.
+        // The high retry count lets the final reads outlast the termination protocol of three-phase commit.
         let usual =
             isLongLived
             ? [("step-timeout", "40")]

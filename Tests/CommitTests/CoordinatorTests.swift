@@ -8,7 +8,7 @@ struct CoordinatorTests {
     static let first = UInt64(1) << 40 | 1
     static let transfer = BankOperation.transfer(id: 7, from: 0, to: 1, amount: 10)
 
-    @Test("all votes of yes: the commit record is forced before client and participants are told")
+    @Test("if all vote yes, the commit record is forced before the client and the participants are notified")
     func commits() throws {
         let bench = try CommitBench(0)
         let begun = bench.ask(Self.transfer)
@@ -23,7 +23,7 @@ struct CoordinatorTests {
         #expect(decided.sends.allSatisfy { $0.after == bench.effects.lastTicket })
     }
 
-    @Test("the same vote twice is one vote")
+    @Test("a duplicate vote counts once")
     func oneVoteEach() throws {
         let bench = try CommitBench(0)
         bench.ask(Self.transfer)
@@ -32,7 +32,7 @@ struct CoordinatorTests {
         #expect(bench.receive(CommitBench.yes(Self.first), from: 3).kinds.isEmpty, "a stranger's vote")
     }
 
-    @Test("one no: aborted without a record, told to the others only, and forgotten")
+    @Test("a no vote aborts without a log record, and only the other participants are notified")
     func aborts() throws {
         let bench = try CommitBench(0)
         bench.ask(Self.transfer)
@@ -46,7 +46,7 @@ struct CoordinatorTests {
         #expect(bench.log.isEmpty)
     }
 
-    @Test("a missing vote is an abort when its time is up")
+    @Test("a missing vote aborts the transaction after the timeout")
     func timesOut() throws {
         let bench = try CommitBench(0)
         bench.ask(Self.transfer)
@@ -59,7 +59,7 @@ struct CoordinatorTests {
         #expect(effects.messages == [.abort(id: Self.first), .abort(id: Self.first)])
     }
 
-    @Test("many time-outs at once leave the later transactions to be sent again")
+    @Test("when many transactions time out at once, the later ones are still resent")
     func manyTimeouts() throws {
         let bench = try CommitBench(0)
         for number in UInt64(0)..<1_100 { bench.ask(Self.transfer, number) }
@@ -86,7 +86,7 @@ struct CoordinatorTests {
         #expect(answer.sends[0].after == bench.effects.lastTicket, "not before the record is durable")
     }
 
-    @Test("all acknowledgements: the transaction is forgotten, and the end recorded with the next commit")
+    @Test("a fully acknowledged transaction is forgotten, and its end is logged with the next commit")
     func ends() throws {
         let bench = try CommitBench(0)
         bench.ask(Self.transfer)
@@ -102,7 +102,7 @@ struct CoordinatorTests {
         #expect(try bench.restarted().table.count == 1)
     }
 
-    @Test("a commit without its acknowledgements is sent again, after a restart too")
+    @Test("an unacknowledged commit is resent, even after a restart")
     func sendsAgain() throws {
         let bench = try CommitBench(0)
         bench.ask(Self.transfer)
@@ -119,7 +119,7 @@ struct CoordinatorTests {
         #expect(restarted.receive(.inquire(id: Self.first), from: 2).messages == [.commit(id: Self.first)])
     }
 
-    @Test("a lock conflict is tried again under a new number, then given up")
+    @Test("a lock conflict causes a retry under a new number, and an abort once retries run out")
     func retries() throws {
         let bench = try CommitBench(0, options: VariantOptions([("retries", "1")]))
         bench.ask(Self.transfer)
@@ -162,7 +162,7 @@ struct CoordinatorTests {
         #expect(bench.effects.list.replies.map(\.response) == [.result(.values([102, 103, 104, 105]))])
     }
 
-    @Test("a transfer to the same account makes no sense; a participant sends clients to the coordinator")
+    @Test("a transfer to the same account is rejected, and a participant redirects clients to the coordinator")
     func refuses() throws {
         let bench = try CommitBench(0)
         let same = bench.ask(.transfer(id: 1, from: 3, to: 3, amount: 1))
@@ -228,7 +228,7 @@ struct CoordinatorTests {
         #expect(bench.ask(Self.transfer, 11).sends.map(\.to) == [1, 2])
     }
 
-    @Test("a participant that is linked and silent is tried by one transaction in a while")
+    @Test("a connected but silent participant is probed by an occasional transaction")
     func silence() throws {
         let bench = try CommitBench(0)
         bench.ask(Self.transfer)
@@ -253,7 +253,7 @@ struct CoordinatorTests {
         #expect(bench.ask(Self.transfer, 4).sends.map(\.to) == [1, 2])
     }
 
-    @Test("a participant that leaves too many commits unacknowledged is given no more")
+    @Test("a participant that leaves too many commits unacknowledged gets no new transactions")
     func arrears() throws {
         let bench = try CommitBench(0) { $0.bank.unacknowledgedLimit = 5 }
         for number in UInt64(0)..<5 { commit(bench, number, [1, 2], acknowledging: [1]) }

@@ -38,7 +38,7 @@ struct DoubtTests {
         #expect(standing(7, try bench.restarted(), question: 60) == .committed, "from a checkpoint")
     }
 
-    @Test("a transfer that hasn't come yet is given up, and refused when it comes")
+    @Test("a queried transfer that hasn't arrived yet is cancelled, and refused when it arrives")
     func givenUp() throws {
         let bench = try ParticipantTests.open()
         #expect(standing(7, bench, question: 20) == .givenUp)
@@ -49,7 +49,7 @@ struct DoubtTests {
         }
     }
 
-    @Test("a transfer that waits for its locks is given up too")
+    @Test("a queried transfer that is waiting for locks is cancelled")
     func givenUpWhileWaiting() throws {
         let bench = try ParticipantTests.open()
         bench.receive(CommitBench.begin(30, Self.pay(6)))
@@ -67,7 +67,7 @@ struct DoubtTests {
         #expect(bench.balance(0) == 990)
     }
 
-    @Test("the coordinator asks the payer's participant, and says 'pending' where that is away")
+    @Test("the coordinator asks the payer's participant, and answers PENDING if it is unavailable")
     func coordinator() throws {
         let bench = try CommitBench(0)
         let asked = bench.ask(.outcome(transfer: 7, payer: 4))
@@ -117,7 +117,7 @@ struct DoubtTests {
         return doubts
     }
 
-    @Test("a transaction in doubt is listed with what it locks")
+    @Test("a transaction in doubt is listed with its locked accounts")
     func listed() throws {
         let bench = try ParticipantTests.open()
         #expect(Self.list(bench).isEmpty)
@@ -131,7 +131,7 @@ struct DoubtTests {
             ])
     }
 
-    @Test("a decision by hand lets the locks go, and the participant goes on asking", arguments: [true, false])
+    @Test("a manual decision releases the locks, and the participant keeps inquiring", arguments: [true, false])
     func byHand(committed: Bool) throws {
         let bench = try Self.resolved(committed: committed)
         for bench in [bench, try bench.restarted()] {
@@ -147,7 +147,7 @@ struct DoubtTests {
     }
 
     @Test(
-        "a decision that contradicts the outcome stays on the list until a person takes it off",
+        "a decision that contradicts the outcome stays on the list until an operator removes it",
         arguments: [true, false])
     func contradicted(committed: Bool) throws {
         let bench = try Self.resolved(committed: committed)
@@ -197,12 +197,12 @@ struct DoubtTests {
             #expect(reason.contains("99") && reason.contains("INDOUBT"))
         }
         let coordinator = try CommitBench(0).ask(.inDoubt).replies.first?.response
-        #expect(coordinator == .refused(.rejected("this node coordinates; ask the participant that waits")))
+        #expect(coordinator == .refused(.rejected("this node is a coordinator; ask the participant that is in doubt")))
     }
 
     // MARK: Wrong clusters
 
-    @Test("a transaction that names a participant that isn't there is refused")
+    @Test("a transaction that names a nonexistent participant is refused")
     func stranger() throws {
         let bench = try ParticipantTests.open()
         for participants in [NodeSet(0).union(NodeSet(7)), NodeSet(1)] {

@@ -22,7 +22,7 @@ struct ParticipantTests {
                 ? Payment(from: account, to: 1, amount: -delta) : Payment(from: 1, to: account, amount: delta))
     }
 
-    @Test("a yes leaves only when the prepare record is durable")
+    @Test("a yes vote is sent only when the prepare record is durable")
     func forcesPrepare() throws {
         let bench = try Self.open()
         let effects = bench.receive(CommitBench.begin(10, Self.post(0, -10)))
@@ -44,7 +44,7 @@ struct ParticipantTests {
         #expect(flushed.sends[0].after == bench.effects.lastTicket)
     }
 
-    @Test("an acknowledgement travels with the next yes")
+    @Test("an acknowledgement is piggybacked on the next yes vote")
     func carries() throws {
         let bench = try Self.open()
         bench.receive(CommitBench.begin(10, Self.post(0, -10)))
@@ -56,7 +56,7 @@ struct ParticipantTests {
     }
 
     @Test(
-        "an overdrawn or unknown account is a vote of no, of which nothing is written",
+        "an overdraft or an unknown account causes a no vote, which isn't logged",
         arguments: [(UInt32(0), Int64(-1_001), AbortReason.insufficientFunds), (30, 1, .noSuchAccount)])
     func votesNo(account: UInt32, delta: Int64, reason: AbortReason) throws {
         let bench = try Self.open()
@@ -66,7 +66,7 @@ struct ParticipantTests {
         #expect(bench.receive(CommitBench.begin(11, Self.post(0, -1))).votes == [.yes], "no lock is left")
     }
 
-    @Test("an abort leaves the balance and lets the lock go; its record isn't waited for")
+    @Test("an abort keeps the balance and releases the lock without forcing its record")
     func aborts() throws {
         let bench = try Self.open()
         bench.receive(CommitBench.begin(10, Self.post(0, -10)))
@@ -78,7 +78,7 @@ struct ParticipantTests {
         #expect(next.votes == [.yes])
     }
 
-    @Test("under wait-die the older waits and goes on after the holder; the younger dies")
+    @Test("under wait-die an older transaction waits for the holder, and a younger one dies")
     func waitDie() throws {
         let bench = try Self.open()
         bench.receive(CommitBench.begin(20, Self.post(0, -10)))
@@ -100,7 +100,7 @@ struct ParticipantTests {
         #expect(effects.votes == [.yes, .no(.lockConflict)], "12 goes on, and 15 may not wait for it")
     }
 
-    @Test("under no-wait every conflict is a vote of no")
+    @Test("under no-wait every conflict causes a no vote")
     func noWait() throws {
         let bench = try Self.open(options: VariantOptions([("locking", "no-wait")]))
         bench.receive(CommitBench.begin(20, Self.post(0, -10)))
@@ -131,7 +131,7 @@ struct ParticipantTests {
         #expect(values == [9_990])
     }
 
-    @Test("a PREPARE that comes again is answered alike, and one of a decided transaction not at all")
+    @Test("a duplicate PREPARE gets the same vote, and is ignored once the transaction is decided")
     func repeated() throws {
         let bench = try Self.open()
         let message = CommitBench.begin(10, Self.post(0, -10))
@@ -160,7 +160,7 @@ struct ParticipantTests {
         #expect(again.balance(0) == 990)
     }
 
-    @Test("a commit that comes again is acknowledged once its record is durable")
+    @Test("a duplicate COMMIT is acknowledged once its record is durable")
     func repeatedCommit() throws {
         let bench = try Self.open()
         bench.receive(CommitBench.begin(10, Self.post(0, -10)))
@@ -223,7 +223,7 @@ struct ParticipantTests {
         #expect(again.balance(0) == 996)
     }
 
-    @Test("readers and waiters of a silent coordinator are removed; prepared branches never")
+    @Test("readers and waiters of a silent coordinator are removed, but prepared branches stay")
     func lettingGo() throws {
         let bench = try Self.open()
         bench.receive(CommitBench.begin(10, Self.post(0, -10)))
@@ -248,7 +248,7 @@ private struct Failure: Error {}
 
 @Suite("Sharding")
 struct ShardingTests {
-    @Test("a range's places at all participants are the range", arguments: 1...8)
+    @Test("the local indices at all participants cover exactly the range of accounts", arguments: 1...8)
     func places(participants: Int) {
         let sharding = Sharding(participants: participants)
         for first in UInt32(0)..<12 {

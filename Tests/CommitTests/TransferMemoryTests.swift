@@ -7,7 +7,7 @@ import Testing
 struct TransferMemoryTests {
     private static func id(_ user: UInt64, _ count: UInt64) -> UInt64 { user << 32 | count }
 
-    @Test("an id is spent by a commit and by giving it up; those around it aren't")
+    @Test("committing or cancelling a transfer spends its id, but not the neighbouring ids")
     func window() {
         var memory = TransferMemory()
         memory.note(Self.id(1, 10), committed: true)
@@ -26,14 +26,14 @@ struct TransferMemoryTests {
         #expect(memory.standing(of: Self.id(2, 9)) == .unused, "another user's")
     }
 
-    @Test("the id 0 names nothing")
+    @Test("the id 0 is never spent")
     func anonymous() {
         var memory = TransferMemory()
         memory.note(0, committed: true)
         #expect(!memory.isSpent(0))
     }
 
-    @Test("there is a bound to the users, and a checkpoint keeps them")
+    @Test("the number of remembered users is bounded, and a checkpoint preserves them")
     func bound() throws {
         var memory = TransferMemory(limit: 3)
         for user in UInt64(1)...4 { memory.note(Self.id(user, 1), committed: true) }

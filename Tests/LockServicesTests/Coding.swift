@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import RESP
 
-/// A request as a node reads it; nil where its bytes aren't exactly one command.
+/// A request as a node reads it; nil if its bytes aren't exactly one command.
 func readBack<Request: ClientRequest>(_ request: Request) throws -> Request? {
     var writer = ByteWriter()
     request.encode(into: &writer)
@@ -10,7 +10,7 @@ func readBack<Request: ClientRequest>(_ request: Request) throws -> Request? {
     return try Request(command)
 }
 
-/// A response as a client reads it; nil where its bytes aren't exactly one value.
+/// A response as a client reads it; nil if its bytes aren't exactly one value.
 func readBack<Response: ClientResponse>(_ response: Response) throws -> Response? {
     var writer = ByteWriter()
     response.encode(into: &writer)

@@ -44,7 +44,7 @@ struct LockClientTests {
         }
     }
 
-    @Test("an acquisition whose time is up is cancelled, and its late grant is ignored")
+    @Test("an acquisition that times out is cancelled, and its late grant is ignored")
     func cancels() {
         let bench = Bench()
         _ = bench.step(.invoke(OperationID(1), Bench.acquire(1)))
@@ -58,7 +58,7 @@ struct LockClientTests {
         #expect(bench.step(.response(Bench.grant(1), to: bench.lastRequest, from: NodeID(0))).isEmpty)
     }
 
-    @Test("one acquisition is under way at a time, and releases overtake those that wait")
+    @Test("only one acquisition is outstanding at a time, and releases bypass queued acquisitions")
     func oneWait() {
         let bench = Bench()
         #expect(Bench.requests(bench.step(.invoke(OperationID(1), Bench.acquire(1)))).count == 1)
@@ -72,7 +72,7 @@ struct LockClientTests {
                 == [.acquire(name: ShortName("lock:", 1), owner: ShortName("user:", 2), leaseMilliseconds: 50)])
     }
 
-    @Test("an acquisition that was never sent surely had no effect")
+    @Test("an acquisition that was never sent is a definite failure")
     func unsent() {
         let bench = Bench()
         _ = bench.step(.invoke(OperationID(1), Bench.acquire(1)))
@@ -86,7 +86,7 @@ struct LockClientTests {
         }
     }
 
-    @Test("after an acquisition that was given up the next one is sent")
+    @Test("the next acquisition is sent after one has timed out")
     func goesOn() {
         let bench = Bench()
         _ = bench.step(.invoke(OperationID(1), Bench.acquire(1)))

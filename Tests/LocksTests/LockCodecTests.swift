@@ -37,7 +37,7 @@ struct LockCodecTests {
         #expect(LockResponse(value) == response)
     }
 
-    @Test("a cut request is incomplete, never a shorter one", arguments: samples)
+    @Test("a truncated request is incomplete, and never parsed as a shorter one", arguments: samples)
     func truncated(request: LockRequest) throws {
         var writer = ByteWriter()
         request.encode(into: &writer)
@@ -61,7 +61,7 @@ struct LockCodecTests {
         #expect(throws: CommandError.self) { try Self.parse(line: line) }
     }
 
-    @Test("random bytes are refused or read, never trapped on", arguments: 0..<50)
+    @Test("decoding random bytes never traps", arguments: 0..<50)
     func random(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let words = ["LOCK", "unlock", "Cancel", "FENCEDSET", "", "\u{0}", "9223372036854775807", "-1", "a"]
@@ -82,7 +82,7 @@ struct LockCodecTests {
         }
     }
 
-    @Test("names keep every byte up to 23 of them and no more")
+    @Test("names of 1 to 23 bytes are preserved, and others are rejected")
     func names() {
         for count in 0...30 {
             let bytes = (0..<count).map { UInt8(97 + $0 % 26) }

@@ -5,7 +5,7 @@ import Workload
 
 @testable import Locks
 
-/// A lock service's history gets the same verdicts whether its judge settles now and then or not.
+/// A lock service's history gets the same verdicts whether its judge settles periodically or not.
 @Suite("Judging locks in pieces")
 struct LockJudgeTests {
     /// A fault in a history, in a later piece than the records that it contradicts.
@@ -127,7 +127,7 @@ struct LockJudgeTests {
             promise: LockPromise(exclusion: exclusion, order: .any, isFenced: false))
     }
 
-    @Test("a lock that is released at the moment of its grant was held")
+    @Test("a lock that is released at the moment of its grant counts as a hold")
     func shortHold() throws {
         var judge = try judge(.withinLeases)
         hold(1, from: 10, to: 20, in: &judge)
@@ -140,7 +140,7 @@ struct LockJudgeTests {
         judge.figures.first { $0.name == "lock_overlaps" }?.value
     }
 
-    @Test("a hold counts though its release wasn't answered, unless a lock may be lost with its connection")
+    @Test("a hold counts even if its release wasn't answered, unless a lock may be lost with its connection")
     func unansweredRelease() throws {
         for exclusion in [LockPromise.Exclusion.withinLeases, .whileConnected] {
             var judge = try judge(exclusion)
@@ -152,7 +152,7 @@ struct LockJudgeTests {
         }
     }
 
-    @Test("a user that goes on after its lease overlaps with the next holder, which isn't the lock's fault")
+    @Test("a user that outlasts its lease overlaps with the next holder, which isn't the lock's fault")
     func outlivedLease() throws {
         var judge = try judge(.withinLeases)
         hold(1, from: 10, to: 5_000, in: &judge)
@@ -166,7 +166,7 @@ struct LockJudgeTests {
         }
     }
 
-    @Test("holders that share a lock don't exclude each other, and one that needs it alone excludes them")
+    @Test("shared holds may overlap each other, but not an exclusive hold")
     func shared() throws {
         for third in [true, false] {
             var judge = try judge(.withinLeases)
@@ -179,7 +179,7 @@ struct LockJudgeTests {
         }
     }
 
-    @Test("a renewal moves the end of a hold on")
+    @Test("a renewal extends a hold")
     func renewed() throws {
         var judge = try judge(.withinLeases)
         let grant = LockGrant(token: 1, arrival: 1, waitedMicroseconds: 0)

@@ -30,7 +30,7 @@ struct LockServerTests {
         #expect(isReleased)
     }
 
-    @Test("a lease that ends gives the lock to the next, and a release after that is answered 0")
+    @Test("an expired lease passes the lock to the next waiter, and a late release returns 0")
     func expiry() throws {
         let bench = try LockServerBench()
         let grant = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 100))
@@ -41,7 +41,7 @@ struct LockServerTests {
         #expect(bench.release("a", by: 1, token: grant.token).map(\.1) == [.number(0)])
     }
 
-    @Test("with disconnect=release a lost connection's locks are free and its waits are over")
+    @Test("with disconnect=release a lost connection's locks are free and its waits are cancelled")
     func disconnect() throws {
         let bench = try LockServerBench(options: VariantOptions([("disconnect", "release")]))
         _ = try #require(bench.acquire("a", by: 1))
@@ -52,7 +52,7 @@ struct LockServerTests {
         #expect(LockServerBench.grants(answers).keys.sorted() == [3])
     }
 
-    @Test("a lost connection's lock stays held until its lease ends, and its waits are over")
+    @Test("a lost connection's lock stays held until its lease ends, and its waits are cancelled")
     func disconnectKeepsLease() throws {
         let bench = try LockServerBench()
         _ = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 100))
@@ -63,7 +63,7 @@ struct LockServerTests {
         #expect(LockServerBench.grants(bench.advance(milliseconds: 100)).keys.sorted() == [3])
     }
 
-    /// Asks for a lock in another way than by waiting for it alone; the grant if it came at once.
+    /// Sends a shared or non-blocking request, and returns the grant if it is immediate.
     private func ask(
         _ bench: LockServerBench, _ connection: UInt64,
         _ request: (ShortName, ShortName, UInt32) -> LockRequest
@@ -72,7 +72,7 @@ struct LockServerTests {
         return LockServerBench.grants(answers)[connection]
     }
 
-    @Test("a try gets a free lock at once, and null where it is held or awaited")
+    @Test("a try gets a free lock at once, and null if it is held or awaited")
     func tries() throws {
         let bench = try LockServerBench()
         func attempt(_ connection: UInt64) -> LockGrant? {
@@ -84,7 +84,7 @@ struct LockServerTests {
         #expect(attempt(2) != nil)
     }
 
-    @Test("those that share a lock hold it together; one that needs it alone waits for all, and is overtaken by none")
+    @Test("shared holders coexist, and an exclusive request waits for them all without being overtaken")
     func shares() throws {
         let bench = try LockServerBench()
         func share(_ connection: UInt64) -> LockGrant? {
@@ -99,7 +99,7 @@ struct LockServerTests {
         #expect(rest.keys.sorted() == [4, 5])
     }
 
-    @Test("a renewal begins the lease anew, for the holder only")
+    @Test("a renewal restarts the lease, for the holder only")
     func renews() throws {
         let bench = try LockServerBench()
         let grant = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 100))
@@ -130,7 +130,7 @@ struct LockServerTests {
         #expect(nothing.map(\.1) == [.number(0)])
     }
 
-    @Test("a full queue refuses")
+    @Test("a full queue refuses requests")
     func bounded() throws {
         let bench = try LockServerBench(options: VariantOptions([("queue", "1")]))
         _ = try #require(bench.acquire("a", by: 1))
@@ -152,7 +152,7 @@ struct LockServerTests {
         #expect(try #require(bench.write("a", token: new.token + 1)) < 0, "a token that was never granted")
     }
 
-    @Test("after a restart nothing is granted until the longest former lease has passed, and tokens go on")
+    @Test("after a restart nothing is granted until earlier leases have expired, and tokens keep increasing")
     func restart() throws {
         let bench = try LockServerBench()
         let before = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 300))
@@ -165,14 +165,14 @@ struct LockServerTests {
         #expect(try #require(again.write("a", token: before.token)) < 0)
     }
 
-    @Test("a restart without a single grant before it waits for nothing")
+    @Test("a restart needs no grace period if nothing was ever granted")
     func restartUnused() throws {
         let bench = try LockServerBench()
         let again = try LockServerBench(incarnation: 2, hardState: bench.hardState)
         #expect(again.acquire("a", by: 1) != nil)
     }
 
-    @Test("a grant never leaves before its token and lease are covered on disk")
+    @Test("a grant is never sent before its token and lease are covered on disk")
     func reserve() throws {
         let bench = try LockServerBench(persists: false)
         var covered = UInt64(0)
@@ -222,7 +222,7 @@ struct LockServerTests {
         #expect(!isAccepted("a", stale.token) && isAccepted("a", last.token))
     }
 
-    @Test("idle locks are forgotten, written behind or not")
+    @Test("idle locks are forgotten, even after fenced writes")
     func forgets() throws {
         let bench = try LockServerBench()
         for number in 0..<1_000 {
@@ -238,7 +238,7 @@ struct LockServerTests {
 
 @Suite("Lease heap")
 struct LeaseHeapTests {
-    @Test("gives leases in the order of their ends, after any additions and removals", arguments: 0..<20)
+    @Test("the heap yields the earliest expiry after any insertions and removals", arguments: 0..<20)
     func order(seed: UInt64) {
         var heap = LeaseHeap()
         var model: [Int32: UInt64] = [:]

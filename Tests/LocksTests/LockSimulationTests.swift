@@ -6,14 +6,13 @@ import Testing
 
 @Suite("Lock server, simulated")
 struct LockSimulationTests {
-    /// A load that brings out some of the rules.
+    /// A load that exercises particular rules.
     enum Shape: CaseIterable {
         /// Holds well within their leases.
         case ordinary
         /// Every hold outlasts its lease.
         case overlong
-        /// As overlong, with messages that come late: what a holder writes after its lease comes after the next
-        /// holder's.
+        /// Like `overlong`, with delayed messages, so that an expired holder's write arrives after the next holder's.
         case late
         /// Holds outlast crashes: locks survive their connections.
         case surviving
@@ -48,7 +47,7 @@ struct LockSimulationTests {
 
     static let seeds: ClosedRange<UInt64> = 1...40
 
-    @Test("keeps every property under faults", arguments: Shape.allCases)
+    @Test("every property holds under faults", arguments: Shape.allCases)
     func holds(shape: Shape) throws {
         let summary = try SimulationCampaign.run(
             LockServerSystem.self, seeds: Self.seeds, options: shape.options(), workers: 2)
@@ -59,7 +58,7 @@ struct LockSimulationTests {
     }
 
     @Test(
-        "notices each planted fault",
+        "each planted fault is detected",
         arguments: [
             ("grant-twice", Shape.overlong), ("tokens-in-memory", .ordinary), ("ignore-owner", .overlong),
             ("lifo", .ordinary), ("no-wait-after-restart", .surviving), ("no-fence", .late),
@@ -71,7 +70,7 @@ struct LockSimulationTests {
         #expect(summary.failureCount > 0, "\(name) survived \(summary.seeds) seeds")
     }
 
-    @Test("costs exactly what its doc comment says")
+    @Test("measured costs equal the declared costs")
     func costs() throws {
         let rows = try CostAudit.run(LockServerSystem.self, nodes: [1])
         #expect(rows.map(\.expected.kind) == LockService.kinds)

@@ -5,7 +5,7 @@ import Workload
 
 @Suite("Consistent hashing on a ring")
 struct ConsistentHashRingTests {
-    /// The paper's rule without an index: the owner of the nearest point going round.
+    /// The paper's rule without an index: the owner of the nearest point clockwise.
     private func nearest(_ nodes: [PlacementNode], virtualNodes: Int, hash: UInt64) -> PlacementNodeID {
         var best: (distance: UInt64, id: PlacementNodeID)?
         for node in nodes {
@@ -43,7 +43,7 @@ struct ConsistentHashRingTests {
         }
     }
 
-    @Test("a circle that has changed equals one that is made of the same points at once")
+    @Test("an updated circle equals one built from the same points")
     func changes() {
         var generator = SeededGenerator(seed: 5)
         let points = (0..<6).map { _ in (0..<50).map { _ in generator.next() } + [7, .max] }
@@ -62,7 +62,7 @@ struct ConsistentHashRingTests {
         #expect(changed.firstPoints == whole.firstPoints)
     }
 
-    @Test("neither the order of arrival nor what has come and gone matters")
+    @Test("placement doesn't depend on the history of additions and removals")
     func history() throws {
         let nodes = someNodes(8)
         let straight = try ConsistentHashRing(nodes: nodes)

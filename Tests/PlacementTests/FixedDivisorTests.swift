@@ -5,7 +5,7 @@ import Testing
 @Suite("Remainders without a division")
 struct FixedDivisorTests {
     @Test(
-        "are the same as with one",
+        "remainders equal those of a division",
         arguments: [2, 3, 7, 64, 65_537, 1_000_003, 1 << 26, .max - 58, .max] as [UInt64])
     func equalsDivision(divisor: UInt64) {
         let fixed = FixedDivisor(divisor)

@@ -46,7 +46,7 @@ struct MovementTests {
         #expect(strays.stray == 0 && strays.moved > 0, "with another: \(strays)")
     }
 
-    @Test("where any node may go, exactly the keys of the changed node move")
+    @Test("functions that can remove any node move only the changed node's keys")
     func anyNode() throws {
         let nodes = someNodes(12)
         try expectMinimal(ConsistentHashRing(nodes: nodes))
@@ -94,7 +94,7 @@ struct MovementTests {
         }
     }
 
-    @Test("a node that returns has its keys again, in any order of the others' changes")
+    @Test("rejoining nodes get their keys back, in any order")
     func returns() throws {
         var ring = try MultiProbe(nodes: someNodes(9))
         let before = ring
@@ -110,7 +110,7 @@ struct MovementTests {
         #expect(hashes.allSatisfy { function.node(forKeyHash: $0) == before.node(forKeyHash: $0) })
     }
 
-    @Test("buckets have their keys again if nodes return in the reverse order")
+    @Test("buckets get their keys back if nodes return in the reverse order")
     func returnsInReverse() throws {
         try expectReturnInReverse(BucketPlacement<AnchorBuckets>(nodes: someNodes(9)))
         try expectReturnInReverse(BucketPlacement<DXBuckets>(nodes: someNodes(9)))
@@ -127,7 +127,7 @@ struct MovementTests {
         }
     }
 
-    @Test("another weight moves keys to or from that node only")
+    @Test("a weight change moves keys to or from that node only")
     func weight() throws {
         let nodes = someNodes(8, weights: [3])
         try expectMinimalWeight(ConsistentHashRing(nodes: nodes))
@@ -166,7 +166,7 @@ struct AnchorTests {
         }
     }
 
-    @Test("agrees with the paper's simple form, which stores what the fast one works out", arguments: 1...4)
+    @Test("the fast algorithm agrees with the paper's simple one, which stores the working sets", arguments: 1...4)
     func simpleForm(seed: Int) throws {
         var generator = SeededGenerator(seed: UInt64(seed))
         var anchor = try AnchorBuckets(buckets: 20, configuration: FixedRoom(room: 3))

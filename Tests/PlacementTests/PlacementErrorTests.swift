@@ -35,7 +35,7 @@ struct PlacementErrorTests {
         #expect(placer.nodes == someNodes(1))
     }
 
-    @Test("functions that number nodes remove the last only, and take no weights", arguments: ["jump", "jumpback"])
+    @Test("jump and jumpback can remove only the last node, and reject weights", arguments: ["jump", "jumpback"])
     func lastOnly(name: String) throws {
         var placer = try make(name, someNodes(4))
         #expect(throws: PlacementError.unsupported(function: name, operation: "remove a node other than the last")) {
@@ -62,7 +62,7 @@ struct PlacementErrorTests {
         #expect(!expected.description.isEmpty)
     }
 
-    @Test("a ring that would be too large, and a full anchor, stay as they are")
+    @Test("exceeding a size limit throws and leaves the function unchanged")
     func limits() throws {
         var ring = try ConsistentHashRing(nodes: someNodes(2), configuration: .init(virtualNodes: 65_536))
         #expect(throws: PlacementError.tooLarge(points: (1_024 + 2) * 65_536, limit: 1 << 26)) {

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("The page about placement")
 struct PlacementPageTests {
-    @Test("has the table of the functions' capabilities")
+    @Test("the placement page has the table of the functions' capabilities")
     func capabilities() throws {
         let package = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()

@@ -4,7 +4,7 @@ import Workload
 
 @testable import Placement
 
-/// Sums what it gets.
+/// Sums the recorded times and lookups.
 struct LookupTally: LookupSink {
     var nanoseconds: UInt64 = 0
     var lookups = 0
@@ -31,7 +31,7 @@ extension PlacementTrial {
 @Suite("Trials of placement functions")
 struct PlacementTrialTests {
     @Test(
-        "every function of the catalogue keeps what it promises",
+        "every function of the catalogue meets its guarantees",
         arguments: PlacementCatalogue.entries.map(\.facts.name) + ["ring[vnodes=1]", "maglev[table=1009]"], [2, 30])
     func promises(text: String, nodes: Int) throws {
         var plan = PlacementPlan.small
@@ -48,7 +48,7 @@ struct PlacementTrialTests {
     }
 
     @Test(
-        "functions that take weights keep them",
+        "weighted functions distribute keys by weight",
         arguments: PlacementCatalogue.entries.filter(\.facts.takesWeights).map(\.facts.name))
     func weights(name: String) throws {
         let result = try PlacementTrial.run("\(name)[weights=1/2/4]")
@@ -68,7 +68,7 @@ struct PlacementTrialTests {
         #expect((250...470).contains(total), "\(total)")
     }
 
-    @Test("the same plan gives the same places")
+    @Test("the same plan gives the same placement")
     func repeatable() throws {
         let first = try PlacementTrial.run("ring")
         let second = try PlacementTrial.run("ring")
@@ -100,7 +100,7 @@ struct PlacementTrialTests {
     }
 
     @Test(
-        "errors name the part that isn't understood",
+        "errors name the invalid part of a variant",
         arguments: [
             ("ring[vnodes]", .options(.malformed("ring[vnodes]"))),
             ("jump[vnodes=1]", .options(.unknownOption("vnodes", system: "jump", valid: ["zones"]))),
@@ -110,7 +110,7 @@ struct PlacementTrialTests {
         #expect(throws: expected) { try PlacementTrial.run(text) }
     }
 
-    @Test("a plan out of range is refused by name")
+    @Test("the error for an invalid plan names the parameter")
     func badPlan() {
         #expect(throws: PlacementError.planOutOfRange(name: "nodes", value: 1, allowed: 2...100_000)) {
             try PlacementTrial.run("jump", PlacementPlan(nodes: 1))

@@ -4,7 +4,7 @@ import Testing
 @testable import Placement
 
 extension PlacementFacts {
-    /// The facts of a planted function, which claims more than it keeps.
+    /// The facts of a planted function, which claims more than it delivers.
     fileprivate static func planted(removal: Removal = .anyNode, afterReturn: Return = .always) -> PlacementFacts {
         PlacementFacts(name: "planted", summary: "", source: "", removal: removal, afterReturn: afterReturn)
     }
@@ -77,7 +77,7 @@ struct FaultyRing: PlacementFunction {
     }
 }
 
-/// Jump consistent hash with a number of the figure wrong.
+/// Jump consistent hash with a wrong constant.
 struct FaultyJump<Fault: JumpFault>: CountedBuckets {
     static var facts: PlacementFacts { .planted(removal: .lastNode, afterReturn: .inReverseOrder) }
     var count: Int
@@ -110,8 +110,8 @@ enum LongJump: JumpFault {
     static let offset: Int64 = 1
 }
 
-/// Buckets that can be removed in any order, where keys of a removed one are hashed among the numbers of those that are
-/// left now, instead of those that were left when it was removed: the rule at the heart of AnchorHash and MementoHash.
+/// Buckets that rehash a removed bucket's keys among the buckets left now, instead of those left at its removal. This
+/// breaks the central rule of AnchorHash and MementoHash.
 struct ForgetfulBuckets: BucketFunction {
     static let facts = PlacementFacts.planted(afterReturn: .inReverseOrder)
     private var inUse: [Int]
@@ -140,7 +140,7 @@ struct ForgetfulBuckets: BucketFunction {
     }
 }
 
-/// A table filled as maglev's, but always from the start of a node's permutation: others' slots change hands.
+/// A table of Maglev's size that is filled round-robin, so that a change moves other nodes' slots.
 struct RestlessTable: PlacementFunction {
     static let facts = PlacementFacts.planted()
     private(set) var roster: PlacementRoster
@@ -192,7 +192,7 @@ struct PlantedFaultTests {
         #expect(try violations(RestlessTable.self, NoOptions()) == Self.movement)
     }
 
-    @Test("buckets that forget how many were left move keys between others as soon as two are gone")
+    @Test("rehashing among the current buckets moves extra keys after two removals")
     func forgetful() throws {
         #expect(try violations(BucketPlacement<ForgetfulBuckets>.self, NoOptions()).contains(.monotoneOnRemovals))
     }
@@ -212,12 +212,12 @@ struct PlantedFaultTests {
         #expect(try violations(FaultyRing.self, .repeatsReplicas) == [.replicasDistinct])
     }
 
-    @Test("points that don't cover the circle are caught by the balance")
+    @Test("points that don't cover the circle are caught by the balance check")
     func uneven() throws {
         #expect(try violations(FaultyRing.self, .placesPointsInOneHalf).contains(.balance))
     }
 
-    @Test("a wrong constant in jump hash is caught by the balance")
+    @Test("a wrong constant in jump hash is caught by the balance check")
     func wrongConstant() throws {
         #expect(try violations(BucketPlacement<FaultyJump<HalvedJump>>.self, NoOptions()).contains(.balance))
         #expect(try violations(BucketPlacement<FaultyJump<LongJump>>.self, NoOptions()).contains(.balance))

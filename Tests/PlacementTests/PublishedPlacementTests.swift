@@ -72,7 +72,7 @@ struct PublishedPlacementTests {
             #expect(ketama.point(forKeyHash: hash) == vector.point)
             #expect(ketama.node(forKeyHash: hash).rawValue == vector.server)
         }
-        // This key lies after the last point and goes round.
+        // This key lies after the last point and wraps around.
         let beyond = KeyHash.md5.hash("VDEAAAAA")
         #expect(UInt32(truncatingIfNeeded: beyond) == 0xFFFC_D1B5)
         #expect(ketama.point(forKeyHash: beyond) == ketama.point(forKeyHash: 0))
@@ -135,7 +135,7 @@ struct PublishedPlacementTests {
         #expect(MD5.text(of: places.joined(separator: "\n") + "\n") == "3c8c617b8f193a12b04c414da353b700")
     }
 
-    @Test("slots are dealt out as redis-cli does when it creates a cluster of three")
+    @Test("slots are assigned as redis-cli does when it creates a cluster of three")
     func redisCluster() throws {
         let slots = try HashSlots(nodes: someNodes(3))
         let owners = [0, 5_460, 5_461, 10_922, 10_923, 16_383].map { slots.node(forKeyHash: $0).rawValue }

@@ -21,7 +21,7 @@ struct ReplicaTests {
         #expect(sets(ring, 9) == full.map { $0.filter { $0 != 2 } })
     }
 
-    @Test("as many replicas as nodes are all of them", arguments: PlacementCatalogue.entries.map(\.facts.name), [1, 5])
+    @Test("too many replicas yield every node once", arguments: PlacementCatalogue.entries.map(\.facts.name), [1, 5])
     func all(name: String, nodes: Int) throws {
         guard !name.hasPrefix("bounded") else { return }
         var placer = try PlacementCatalogue.entry(named: name).make(someNodes(nodes), .init())
@@ -70,7 +70,7 @@ struct ReplicaTests {
         #expect(ring.nodes.reduce(0) { $0 + loads.load(of: $1.id) } == 2_000)
     }
 
-    @Test("a key goes to its own node while that has room")
+    @Test("a key goes to its primary node while that node has room")
     func ownNode() throws {
         let ring = try ConsistentHashRing(nodes: someNodes(5))
         for hash in someHashes(50) {

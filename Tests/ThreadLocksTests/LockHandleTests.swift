@@ -28,7 +28,7 @@ struct LockHandleTests {
         try handle.acquire()
     }
 
-    @Test("a handle that ends with the lock held gives it back")
+    @Test("destroying a handle releases the lock that it holds")
     func end() throws {
         let lock = CLHLock()
         func leave() throws {

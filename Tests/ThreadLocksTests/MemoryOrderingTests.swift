@@ -26,13 +26,13 @@ final class UnorderedReleaseLock: ThreadLock {
 private let isSanitized = dlsym(nil, "__tsan_init") != nil
 
 /// A processor may order more than the program asks for, so a missing ordering can't be seen by running the lock. The
-/// thread sanitizer checks the orderings that are written down.
+/// thread sanitizer checks the orderings in the source.
 @Suite(
     "The orderings of locks under ThreadSanitizer",
     .enabled(if: isSanitized, "needs swift test --sanitize=thread --filter MemoryOrderingTests"),
     .serialized, .timeLimit(.minutes(20)))
 struct MemoryOrderingTests {
-    /// How a process ends in which the sanitizer has reported a race.
+    /// The exit status of a process in which the sanitizer has reported a race.
     static let raceStatus: Int32 = 66
 
     static let load = ThreadLockLoad.contended.with { $0.window = .acquisitions(1_000) }

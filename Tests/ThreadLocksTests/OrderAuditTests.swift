@@ -9,7 +9,7 @@ struct OrderAuditTests {
         OrderAudit(doorways.map { SharedRegion.AuditEntry(entered: $0.0, left: $0.1, waited: true) })
     }
 
-    @Test("service in the order of the doorways has none")
+    @Test("service in the order of the doorways has no overtakes")
     func inOrder() {
         #expect(audit([(0, 1), (2, 3), (4, 5)]).overtakes == 0)
     }
@@ -28,7 +28,7 @@ struct OrderAuditTests {
         #expect(result.audited == 4)
     }
 
-    @Test("agrees with counting every pair")
+    @Test("the count agrees with a brute-force count of all pairs")
     func againstPairs() {
         var generator = SplitMix64(seed: 5)
         for _ in 0..<50 {

@@ -4,7 +4,7 @@ import Testing
 
 @testable import ThreadLocks
 
-/// Test-and-set in two steps: another thread can come between the look and the store.
+/// Test-and-set in two steps: another thread can come between the load and the store.
 final class NonAtomicLock: ThreadLock {
     struct Context { var wait: SpinWait }
     private let held = IsolatedAtomic(false)
@@ -17,7 +17,7 @@ final class NonAtomicLock: ThreadLock {
         while held.atomic.pointee.load(ordering: .acquiring) {
             guard context.wait.pass(pauses: 4) else { return .abandoned }
         }
-        // The window between look and store, held open so that one core, or two busy ones, show the fault too.
+        // Widen the window between load and store, so that one core, or two busy ones, show the fault too.
         usleep(200)
         held.atomic.pointee.store(true, ordering: .sequentiallyConsistent)
         return .immediate
@@ -28,7 +28,7 @@ final class NonAtomicLock: ThreadLock {
 }
 
 /// A ticket lock with tickets of `bits` bits and a comparison that doesn't survive their wrapping: the ticket just
-/// below the wrap is larger than the number served after it, and its holder's successors walk straight in.
+/// below the wrap is larger than the number served after it, and its holder's successors enter without waiting.
 final class WrappingTicketLock: ThreadLock {
     struct Context {
         var wait: SpinWait
@@ -62,7 +62,7 @@ final class WrappingTicketLock: ThreadLock {
     }
 }
 
-/// A queue lock in one of two ways wrong.
+/// A queue lock with one of two faults.
 final class BrokenQueueLock: ThreadLock {
     enum Fault { case forgetsToLink, forgetsToWait }
 
@@ -107,8 +107,8 @@ final class BrokenQueueLock: ThreadLock {
     }
 }
 
-/// A reader-writer lock in one of two ways wrong: readers don't look whether a writer came in between, or they wait
-/// until ten more writers have passed.
+/// A reader-writer lock with one of two faults: readers don't validate their reads, or they wait until ten more writers
+/// have passed.
 final class BrokenReaderLock: ThreadLock {
     enum Fault { case readsWithoutValidating, letsWritersPass }
 
@@ -136,7 +136,7 @@ final class BrokenReaderLock: ThreadLock {
             return .immediate
         }
         let before = written.atomic.pointee.load(ordering: .relaxed)
-        // Gives up after a time, for the writers may have ended.
+        // Bound the wait, because the writers may have finished.
         for _ in 0..<200 where written.atomic.pointee.load(ordering: .relaxed) &- before < 10 { usleep(50) }
         guard inner.lock(&context) != .abandoned else { return .abandoned }
         section()
@@ -145,7 +145,7 @@ final class BrokenReaderLock: ThreadLock {
     }
 }
 
-/// Excludes, and claims to queue, but serves the quickest thread.
+/// A lock that provides mutual exclusion and claims to be FIFO, but serves the quickest thread.
 final class QueueJumpingLock: ThreadLock {
     final class Context {
         var inner: TestAndTestAndSetLock.Context
@@ -175,8 +175,8 @@ final class QueueJumpingLock: ThreadLock {
         inner.unlock(&context.inner)
     }
 
-    /// Waits until one of the others must have come later and been served first: each of them had at most one
-    /// acquisition begun. Gives up after a time, for they may have ended.
+    /// Waits until a later request must have overtaken this one, given that each other thread had at most one pending.
+    /// The wait is bounded, because the others may have finished.
     private func letOthersPass() {
         let others = contexts.atomic.pointee.load(ordering: .relaxed) - 1
         let before = served.atomic.pointee.load(ordering: .relaxed)
@@ -209,7 +209,7 @@ struct PlantedFaultTests {
         #expect((0..<4).contains(overlap.thread) && (0..<4).contains(overlap.other))
     }
 
-    @Test("a reader that doesn't look whether a writer came in between is caught")
+    @Test("a reader that doesn't validate its read is caught")
     func readerWithoutValidation() throws {
         let load = Self.load.with { $0.behaviour.readShare = 0.5 }
         #expect(try !run(BrokenReaderLock(.readsWithoutValidating), load: load).exclusion.isUpheld)
@@ -247,7 +247,8 @@ struct PlantedFaultTests {
 
     @Test("a queue that forgets to link its waiters ends as a stall, not as a hang")
     func queueWithoutLink() throws {
-        // Elsewhere threads that a busy machine keeps waiting are no stall; here they never run again.
+        // Other tests need a long stall limit for busy machines. Here the threads never run again, so a short one is
+        // safe.
         let load = Self.load.with { $0.stallNanoseconds = 1_000_000_000 }
         #expect(try run(BrokenQueueLock(.forgetsToLink), load: load).isStalled)
     }

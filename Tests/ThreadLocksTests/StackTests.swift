@@ -16,7 +16,7 @@ struct StackTests {
 
     @Test("without a guard, a value is popped twice or lost: the ABA problem")
     func corrupted() throws {
-        // The trial ends with the corruption. The window is only there for the case that it never comes.
+        // The trial ends with the corruption. The window is only a timeout.
         let result = try run("cas-stack[guard=none,pause-interval=8]", window: .nanoseconds(20_000_000_000))
         #expect(result.doublePop != nil || result.lostValues > 0)
         #expect(result.windowNanoseconds < 20_000_000_000)

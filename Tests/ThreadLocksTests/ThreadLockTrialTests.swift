@@ -46,8 +46,8 @@ struct ThreadLockTrialTests {
         try ThreadLockTrial.run(lock: name, load: load) { _ in SampleList() }.result
     }
 
-    /// Runs a trial again until threads have met at the lock. On a machine with much else to do, the first thread may
-    /// be done before the others run at all.
+    /// Repeats a trial until there is contention. On a busy machine, the first thread may finish before the others
+    /// start.
     private func runUntilContended(
         _ name: String, _ load: ThreadLockLoad
     ) throws -> (result: ThreadLockResult, sinks: [SampleList]) {
@@ -60,7 +60,7 @@ struct ThreadLockTrialTests {
         return trial
     }
 
-    @Test("every lock excludes, serves in the order that it claims, and counts what it does", arguments: names)
+    @Test("every lock provides mutual exclusion and its claimed order, and its counts add up", arguments: names)
     func contended(name: String) throws {
         let (result, sinks) = try runUntilContended(name, .contended)
         #expect(!result.isStalled)
@@ -103,7 +103,7 @@ struct ThreadLockTrialTests {
         #expect(sinks.allSatisfy { $0.handOvers.isEmpty })
     }
 
-    @Test("no reader sees half of a writer's work, and a promised bound on writers before it holds", arguments: names)
+    @Test("no reader sees a partial write, or waits for more writers than the lock promises", arguments: names)
     func readers(name: String) throws {
         let load = ThreadLockLoad.contended.with {
             $0.behaviour.readShare = 0.8
@@ -123,7 +123,7 @@ struct ThreadLockTrialTests {
     }
 
     @Test(
-        "each way to wait and to ask works",
+        "every waiting strategy and acquisition mode works",
         arguments: [
             "tas[wait=spin]", "ticket[spin-limit=0]", "array[wait=park]", "mcs[wait=park,spin-limit=0]",
             "clh[wait=park]",
@@ -140,9 +140,9 @@ struct ThreadLockTrialTests {
         if result.claimsFirstComeFirstServed { #expect(result.order?.overtakes == 0) }
     }
 
-    @Test("a timed request gives up at its limit, and the thread comes back")
+    @Test("a timed request gives up at its limit, and the thread retries")
     func timeouts() throws {
-        // Every holder naps for 50 µs, and a request waits for one.
+        // Every holder naps for 50 µs, and a request waits for 1 µs.
         let load = ThreadLockLoad.contended.with {
             $0.holderNapInterval = 1
             $0.window = .acquisitions(500)
@@ -152,7 +152,7 @@ struct ThreadLockTrialTests {
         #expect(result.exclusion.isUpheld)
     }
 
-    @Test("hand-overs are timed where a thread waits")
+    @Test("hand-overs are timed when a thread waits")
     func handOvers() throws {
         let load = ThreadLockLoad.contended.with { $0.holderNapInterval = 1 }
         let (_, sinks) = try ThreadLockTrial.run(lock: "mcs", load: load) { _ in SampleList() }
@@ -161,7 +161,7 @@ struct ThreadLockTrialTests {
         #expect(handOvers.allSatisfy { $0 > 0 })
     }
 
-    @Test("many locks exclude each by itself, and threads can behave differently")
+    @Test("each of several locks provides mutual exclusion, and threads can behave differently")
     func manyLocks() throws {
         let load = ThreadLockLoad.contended.with {
             $0.lockCount = 9
@@ -177,13 +177,13 @@ struct ThreadLockTrialTests {
         #expect(holds[0] > holds[1])
     }
 
-    @Test("the bare loop excludes too", arguments: ThreadLockCatalogue.entries.indices)
+    @Test("mutual exclusion holds in the bare loop", arguments: ThreadLockCatalogue.entries.indices)
     func barePace(index: Int) throws {
         let pace = try ThreadLockCatalogue.entries[index].barePace(3, 1_000_000, 1, 1)
         #expect(try #require(pace) > 0)
     }
 
-    @Test("a window can be a time, and critical sections can touch many lines", arguments: [1, 2, 4, 9])
+    @Test("a window can be a duration, and critical sections can touch many lines", arguments: [1, 2, 4, 9])
     func timedWindow(lines: Int) throws {
         let load = ThreadLockLoad(
             threads: 3, warmUp: .nanoseconds(1_000_000), window: .nanoseconds(20_000_000), auditedAcquisitions: 0,
@@ -198,7 +198,7 @@ struct ThreadLockTrialTests {
         #expect(result.threads.reduce(0) { $0 + $1.userCPUNanoseconds + $1.systemCPUNanoseconds } > 0)
     }
 
-    @Test("tickets go on past 2³²")
+    @Test("tickets wrap around correctly at 2³²")
     func ticketsWrap() throws {
         let result = try ThreadLockTrial.run(TicketLock(firstTicket: .max - 1_000), load: .contended)
         #expect(result.exclusion.isUpheld)
@@ -225,7 +225,7 @@ struct ThreadLockTrialTests {
     static let acquisitions = ProcessInfo.processInfo.environment["COORDBENCH_ACQUISITIONS"].flatMap { UInt64($0) }
 
     @Test(
-        "a load out of range is refused by name",
+        "the error for an invalid load names the parameter",
         arguments: [
             ("threads", ThreadLockLoad(threads: 0)), ("threads", ThreadLockLoad(threads: 1_000_000)),
             ("sharedCacheLines", ThreadLockLoad(sharedCacheLines: 0)),

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Locks by name")
 struct ThreadLockVariantTests {
-    @Test("a lock is made of the options that are given, and of defaults")
+    @Test("a lock uses the given options, and defaults for the rest")
     func options() throws {
         let descriptor = try ThreadLockCatalogue.entry(named: "ttas").descriptor
         let chosen = try Variant(parsing: "ttas[spin-limit=9,min-back-off=100,wait=spin,ask=timed,limit-us=7]").options
@@ -17,7 +17,7 @@ struct ThreadLockVariantTests {
     }
 
     @Test(
-        "what isn't understood is named",
+        "errors name the invalid part of a variant",
         arguments: [
             ("peterson", .unknownLock(name: "peterson", known: ThreadLockCatalogue.entries.map(\.descriptor.name))),
             ("mcs[", .options(.malformed("mcs["))),

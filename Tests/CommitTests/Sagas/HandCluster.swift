@@ -3,8 +3,8 @@ import ProtocolKit
 
 @testable import Commit
 
-/// A few nodes of a protocol of long-lived transactions, whose messages arrive when the test says so. Everything that
-/// they write is durable at once.
+/// A small cluster for long-lived transactions in which the test controls message delivery. Writes are durable
+/// immediately.
 final class HandCluster<System: ClusterSystem> where System.Node: LongLivedNode {
     typealias Node = System.Node
 
@@ -128,7 +128,7 @@ final class HandCluster<System: ClusterSystem> where System.Node: LongLivedNode 
 
     // MARK: - Messages and time
 
-    /// Delivers the oldest message; false without any.
+    /// Delivers the oldest message; returns false if there is none.
     func deliver() -> Bool {
         guard !messages.isEmpty else { return false }
         let message = messages.removeFirst()

@@ -24,10 +24,10 @@ struct LongLivedCodecTests {
         answer(.values([.min, 0, .max])),
     ]
 
-    @Test("a message is read back as it was written, and refused where it is cut or longer", arguments: samples)
+    @Test("a message round-trips, and truncated or padded encodings are rejected", arguments: samples)
     func messages(message: LongLivedMessage) throws { try checkCoding(of: message) }
 
-    @Test("damaged bytes are refused or read, never trapped on")
+    @Test("decoding corrupt bytes never traps")
     func damaged() {
         var random = SeededGenerator(seed: 1)
         for _ in 0..<5_000 {
@@ -38,7 +38,7 @@ struct LongLivedCodecTests {
         }
     }
 
-    @Test("a question that reads is no work, and work is no reading")
+    @Test("a local transaction is rejected if its kind and work don't match or its number is invalid")
     func mixedUp() {
         let wrong = [
             Self.ask(4, .read, .open(first: 0, count: 1, balance: 0)),

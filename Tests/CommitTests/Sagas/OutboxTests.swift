@@ -23,7 +23,7 @@ struct OutboxTests {
         }
     }
 
-    @Test("a message that comes again is executed once")
+    @Test("a duplicate message is executed once")
     func duplicate() throws {
         for mutation in [nil, "consume-twice"] {
             let cluster = try Cluster(mutation: mutation)
@@ -35,7 +35,7 @@ struct OutboxTests {
         }
     }
 
-    @Test("how long messages are on their way is counted, and how often they came again")
+    @Test("delivery times and duplicates are counted")
     func lag() throws {
         let cluster = try Cluster()
         let before = cluster.counts[.duplicateIgnored, default: 0]

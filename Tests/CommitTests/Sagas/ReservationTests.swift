@@ -3,7 +3,7 @@ import Testing
 
 @testable import Commit
 
-/// The three traps that networks set for TCC, at one participant.
+/// TCC's three pitfalls on an unreliable network, tested at one participant.
 @Suite("Try, confirm, cancel")
 struct ReservationTests {
     /// A participant that keeps account 0 with 1,000.
@@ -30,7 +30,7 @@ struct ReservationTests {
         var balance: Int64? { ledger.accounts.balances.first ?? nil }
     }
 
-    @Test("a local transaction that comes twice is executed once")
+    @Test("a local transaction that arrives twice is executed once")
     func twice() throws {
         let participant = try Participant()
         for _ in 0..<2 { #expect(participant.ask(8, .try) == .done) }

@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Long-lived transactions, simulated")
 struct SagaSimulationTests {
-    @Test("refuse a try that its cancel has overtaken")
+    @Test("TCC refuses a try that its cancel has overtaken")
     func overtaken() throws {
         for mutation in [nil, "accept-late-try"] {
             var (system, options) = try CommitShape.chaos.options("tcc[step-timeout=10]", mutation: mutation)
@@ -22,17 +22,17 @@ struct SagaSimulationTests {
         }
     }
 
-    @Test("let audits see money on its way, from which the judge derives how long that takes")
+    @Test("audits see money in flight, from which the judge derives the time in flight")
     func dirtyReads() throws {
-        // A message takes 1 ms and a sync hardly anything. Money is on its way from the payer's step to the payee's: an
-        // answer and a question between them make 2 ms, the outbox's message 1 ms.
+        // A message takes 1 ms and a sync almost no time. Money is in flight between the payer's step and the payee's:
+        // 2 ms via the coordinator, or 1 ms with the outbox.
         #expect(try Self.halfDone(SagaSystem.self) == 2)
         #expect(try Self.halfDone(TryConfirmCancelSystem.self) == 2)
         #expect(try Self.halfDone(OutboxSystem.self) == 1)
         #expect(try Self.halfDone(TwoPhaseCommitSystem.self) == nil)
     }
 
-    /// How long transfers are half done, as the judge derives it, in milliseconds; nil where no audit sees any.
+    /// How long transfers are half done, as the judge derives it, in milliseconds; nil if no audit sees any.
     private static func halfDone<System: ClusterSystem>(_ type: System.Type) throws -> Double?
     where System.ProvidedService == BankService {
         var options = SimulationOptions(for: type)

@@ -8,7 +8,7 @@ import Testing
 struct SagaTests {
     typealias Cluster = HandCluster<SagaSystem>
 
-    @Test("a refused step has those before it compensated, whichever side comes first", arguments: ["payer", "payees"])
+    @Test("the steps before a refused step are compensated, in either step order", arguments: ["payer", "payees"])
     func compensated(first: String) throws {
         let cluster = try Cluster([("first", first)])
         // Account 100 isn't open; 0, 1 and 2 are at different participants.
@@ -22,7 +22,7 @@ struct SagaTests {
 
     private let poor = BankResponse.result(.aborted(.insufficientFunds))
 
-    @Test("an overdue step is compensated though it never came, and refused when it does")
+    @Test("an overdue step is compensated even if it never arrived, and refused if it arrives later")
     func overdue() throws {
         let cluster = try Cluster()
         let transfer = cluster.ask(.transfer(id: 1, from: 0, to: 1, amount: 10))
@@ -36,7 +36,7 @@ struct SagaTests {
         #expect(cluster.balances == Array(repeating: 1_000, count: 12))
     }
 
-    @Test("the last step is the point of no return: it is asked for until it is done")
+    @Test("the last step is the point of no return: it is retried until it succeeds")
     func pointOfNoReturn() throws {
         let cluster = try Cluster()
         let transfer = cluster.ask(.transfer(id: 1, from: 0, to: 1, amount: 10))
@@ -52,7 +52,7 @@ struct SagaTests {
     }
 
     @Test(
-        "a compensation that is refused again and again is parked, listed, kept over a restart, and tried again by hand"
+        "a repeatedly refused compensation is parked, listed, kept across a restart, and retried manually"
     )
     func parked() throws {
         let cluster = try Cluster([("first", "payees"), ("retries", "2")])
@@ -61,7 +61,7 @@ struct SagaTests {
         _ = cluster.deliver()
         #expect(cluster.answer(to: .transfer(id: 2, from: 1, to: 2, amount: 5_500)) == .result(.committed))
         #expect(cluster.answers[transfer] == .result(.aborted(.parked)))
-        #expect(cluster.balances == nil, "what is parked leaves accounts as they shouldn't stay")
+        #expect(cluster.balances == nil, "the accounts of a parked saga can't be read")
         #expect(cluster.answer(to: .balances(first: 3, count: 2)) == .result(.values([1_000, 1_000])))
 
         cluster.restart(0)
@@ -83,7 +83,7 @@ struct SagaTests {
         #expect(reason.contains("PARKED"))
     }
 
-    @Test("a log of a cluster with more participants is refused")
+    @Test("a log from a cluster with more participants is refused")
     func foreignLog() throws {
         let cluster = try Cluster()
         let record = StandingRecord(

@@ -16,7 +16,7 @@ struct OptimisticUpdateTests {
             OptimisticUpdateSystem.self, seeds: seeds, options: options, workers: 2, stopsAtFailure: true)
     }
 
-    @Test("lose none under faults")
+    @Test("no update is lost under faults")
     func keeps() throws {
         let summary = try run(1...3, mutation: nil)
         let wrong = summary.failures + summary.unknown
@@ -24,12 +24,12 @@ struct OptimisticUpdateTests {
         #expect(summary.coverage.crashes > 0)
     }
 
-    @Test("that don't look whether the value has changed are noticed")
+    @Test("blind writes are detected")
     func planted() throws {
         #expect(try run(1...8, mutation: "blind-write").failureCount > 0)
     }
 
-    @Test("cost exactly a read and a compare-and-set")
+    @Test("an update costs exactly a read and a compare-and-set")
     func costs() throws {
         let rows = try CostAudit.run(OptimisticUpdateSystem.self, nodes: [3, 5])
         #expect(rows.count == 4)

@@ -33,7 +33,7 @@ final class LockMachineBench {
         return SessionID(UInt64(id))
     }
 
-    /// Asks for a lock in a session's first request, unless another is named.
+    /// Requests a lock in a session, by default as request number 1.
     @discardableResult
     func lock(
         _ name: String, _ session: SessionID, number: UInt64 = 1, lease: UInt32 = 100, isShared: Bool = false
@@ -59,7 +59,7 @@ final class LockMachineBench {
         return decision > 0
     }
 
-    /// Moves replicated time on.
+    /// Advances replicated time.
     func wait(_ milliseconds: UInt64) {
         machine.advance(toReplicatedMilliseconds: machine.replicatedMilliseconds + milliseconds)
     }

@@ -8,7 +8,7 @@ import Workload
 
 @Suite("Replicated locks, command by command")
 struct LockMachineTests {
-    @Test("a lock goes from one to the next in the order of the log, under tokens that are positions in it")
+    @Test("a lock is granted in log order, and its tokens are log positions")
     func order() throws {
         let bench = LockMachineBench()
         let sessions = (0..<3).map { _ in bench.open() }
@@ -52,7 +52,7 @@ struct LockMachineTests {
         #expect(bench.machine.table.claimCount == 0)
     }
 
-    @Test("a new leader grants leases and sessions their full time again")
+    @Test("a new leader restarts leases and session timeouts")
     func newLeader() {
         let bench = LockMachineBench()
         let session = bench.open(timeoutMilliseconds: 200)
@@ -70,7 +70,7 @@ struct LockMachineTests {
         #expect(bench.machine.nextChange == .max, "an idle service needs no clock")
     }
 
-    @Test("a silent session loses its places in queues and keeps what it holds until the lease ends")
+    @Test("an expired session leaves all queues, but keeps its locks until their leases expire")
     func sessions() throws {
         let bench = LockMachineBench()
         let (silent, alive) = (bench.open(timeoutMilliseconds: 100), bench.open(timeoutMilliseconds: 100))
@@ -105,7 +105,7 @@ struct LockMachineTests {
         #expect(bench.told().keys.sorted() == [other])
     }
 
-    @Test("sessions that share a lock hold it together, and none of them overtakes one that needs it alone")
+    @Test("shared holders coexist, and no shared request overtakes an exclusive one")
     func shared() throws {
         let bench = LockMachineBench()
         let sessions = (0..<5).map { _ in bench.open() }
@@ -142,7 +142,7 @@ struct LockMachineTests {
         #expect(bench.lock("b", session, number: 4).token != nil)
     }
 
-    @Test("no stale write passes the fence, though idle locks are forgotten")
+    @Test("no stale write passes the fence, even though idle locks are forgotten")
     func fence() throws {
         let bench = LockMachineBench()
         let session = bench.open()
@@ -162,7 +162,7 @@ struct LockMachineTests {
         #expect(!bench.write("a", token: bench.index + 9), "a token that was never granted")
     }
 
-    @Test("a snapshot holds everything: a replica that is made of it goes on like the others", arguments: 0..<8)
+    @Test("a replica restored from a snapshot behaves like the original", arguments: 0..<8)
     func snapshots(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let bench = LockMachineBench()

@@ -34,7 +34,7 @@ struct RaftLockClientTests {
             step(.response(response, to: sent[0].id, from: sent[0].server))
         }
 
-        /// Opens a session and asks for a lock, which has to be waited for.
+        /// Opens a session and requests a lock. The request is queued.
         mutating func wait() {
             step(.invoke(OperationID(1), .acquire(lock: 1, owner: 2, leaseMilliseconds: 50)))
             answer(.number(17))
@@ -72,7 +72,7 @@ struct RaftLockClientTests {
         #expect(bench.sent.isEmpty && bench.ended.isEmpty, "a repeated notice is one grant")
     }
 
-    @Test("after a lost connection it asks another server under the same number")
+    @Test("after a lost connection the client asks another server under the same request number")
     func lostConnection() {
         var bench = Bench()
         bench.wait()
@@ -83,7 +83,7 @@ struct RaftLockClientTests {
         #expect(bench.ended.count == 1)
     }
 
-    @Test("a change of the leader shows while it waits: by a redirect, or by silence", arguments: [true, false])
+    @Test("a waiting client detects a leader change by a redirect or by silence", arguments: [true, false])
     func newLeader(isRedirected: Bool) {
         var bench = Bench()
         bench.wait()
@@ -101,7 +101,7 @@ struct RaftLockClientTests {
         #expect(bench.sent.map(\.server) == [NodeID(isRedirected ? 2 : 1)])
     }
 
-    @Test("a wait that timed out is cancelled, and so is a grant that comes all the same")
+    @Test("a wait that timed out is cancelled, and so is a late grant")
     func cancels() {
         var bench = Bench()
         bench.wait()
@@ -133,7 +133,7 @@ struct RaftLockClientTests {
         }
     }
 
-    @Test("a release is of unknown effect if a repeated one finds the lock gone")
+    @Test("a release is indeterminate if its retry finds the lock gone")
     func repeatedRelease() {
         var bench = Bench()
         bench.step(.invoke(OperationID(1), .release(lock: 1, owner: 2, token: 30)))

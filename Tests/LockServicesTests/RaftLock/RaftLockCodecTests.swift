@@ -53,7 +53,7 @@ struct RaftLockCodecTests {
         }
     }
 
-    @Test("any bytes in the log or in a snapshot are refused or read, never trapped on", arguments: 0..<20)
+    @Test("corrupt log entries and snapshots never cause a trap", arguments: 0..<20)
     func random(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let bench = LockMachineBench()

@@ -7,14 +7,14 @@ import Workload
 
 @testable import LockServices
 
-/// `COORDBENCH_SEEDS` asks for more runs than the fixed few.
+/// The seeds for each load. `COORDBENCH_SEEDS` overrides their number.
 private let seeds = 1...(ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"].flatMap(UInt64.init) ?? 6)
 
 @Suite("Replicated locks, simulated")
 struct RaftLockSimulationTests {
-    /// A load that brings out some of the rules.
+    /// A load that exercises particular rules.
     enum Shape: CaseIterable {
-        /// Holds well within their leases, locks that are shared, tried for and renewed.
+        /// Holds well within their leases, with shared locks, non-blocking requests and renewals.
         case ordinary
         /// Every hold outlasts its lease, and messages are slow: users write and release when others hold the lock.
         case overlong
@@ -44,7 +44,7 @@ struct RaftLockSimulationTests {
         }
     }
 
-    @Test("keep every property under faults", arguments: Shape.allCases)
+    @Test("every property holds under faults", arguments: Shape.allCases)
     func holds(shape: Shape) throws {
         let summary = try SimulationCampaign.run(RaftLockSystem.self, seeds: seeds, options: try shape.options())
         #expect(summary.failureCount == 0, "\(summary.failures.first.map { "seed \($0.seed): \($0.outcome)" } ?? "")")
@@ -53,7 +53,7 @@ struct RaftLockSimulationTests {
     }
 
     @Test(
-        "notice each planted fault",
+        "each planted fault is detected",
         arguments: [
             ("counted-tokens", Shape.overlong), ("lease-from-request", .overlong), ("anyone-releases", .overlong),
             ("waits-outlive-sessions", .overlong), ("last-first", .overlong), ("no-fence", .overlong),
@@ -64,7 +64,7 @@ struct RaftLockSimulationTests {
         #expect(summary.failureCount > 0, "\(name) survived \(summary.seeds) seeds")
     }
 
-    @Test("cost exactly what the system says")
+    @Test("measured costs equal the declared costs")
     func costs() throws {
         let rows = try CostAudit.run(RaftLockSystem.self, nodes: [1, 3, 5])
         #expect(rows.count == 3 * LockService.kinds.count)

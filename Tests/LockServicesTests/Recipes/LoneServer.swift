@@ -20,7 +20,7 @@ extension EtcdRecipeSystem: RecipeSystem {
 /// Both recipes.
 let recipeSystems: [any RecipeSystem.Type] = [ZooKeeperRecipeSystem.self, EtcdRecipeSystem.self]
 
-/// The only server of a cluster, whose disk takes no time. A test moves the time.
+/// The only server of a cluster, whose disk takes no time. A test advances the clock.
 struct LoneServer<System: RecipeSystem> {
     typealias Node = System.Node
 

@@ -72,7 +72,7 @@ struct RecipeBench<System: RecipeSystem> {
         if case .answered(.granted(let grant))? = completions[id] { grant.token } else { nil }
     }
 
-    /// Whether a release was answered with this.
+    /// Whether a release was answered with `wasHeld`.
     func isReleased(_ id: OperationID, _ wasHeld: Bool = true) -> Bool {
         if case .answered(.released(wasHeld))? = completions[id] { true } else { false }
     }
@@ -93,7 +93,7 @@ struct RecipeBench<System: RecipeSystem> {
     /// From now on a client's requests arrive, and their answers don't.
     mutating func loseAnswers(of client: Int) { seats[client].losesAnswers = true }
 
-    /// From now on a client's requests stay under way.
+    /// From now on a client's requests are held back.
     mutating func delayRequests(of client: Int) { seats[client].delaysRequests = true }
 
     /// Ends a client's connection; the next one is as good as new.
@@ -166,7 +166,7 @@ struct RecipeBench<System: RecipeSystem> {
         }
     }
 
-    /// The client of a connection; nil where nothing comes through.
+    /// The client of a connection; nil if the connection is closed or loses answers.
     private func client(at connection: ConnectionID) -> Int? {
         let client = Int(connection.rawValue >> 32)
         return self.connection(client) == connection && !seats[client].losesAnswers ? client : nil

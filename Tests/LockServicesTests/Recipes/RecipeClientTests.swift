@@ -8,7 +8,7 @@ import Testing
 @Suite("Clients of the lock recipes")
 struct RecipeClientTests {
     @Test(
-        "the lock goes from client to client in the order of their nodes, with growing tokens, and one is woken each time"
+        "the lock is granted in node order with increasing tokens, and each release wakes one client"
     )
     func inLine() throws {
         func check<System: RecipeSystem>(_ system: System.Type) throws {
@@ -62,8 +62,8 @@ struct RecipeClientTests {
         for system in recipeSystems { try check(system) }
     }
 
-    // Curator's issues 79 and 732 of kazoo.
-    @Test("an acquisition whose time is up leaves nothing behind, and isn't granted later")
+    // Curator's issue 79; kazoo's issue 732.
+    @Test("an acquisition that times out leaves nothing behind, and isn't granted later")
     func withdrawn() throws {
         func check<System: RecipeSystem>(_ system: System.Type) throws {
             var bench = try RecipeBench<System>(clients: 3, timeout: .milliseconds(200))
@@ -109,7 +109,7 @@ struct RecipeClientTests {
     }
 
     // Curator's issues 206, 498 and 604; etcd's 19597.
-    @Test("a client that was silent for too long has lost its locks, knows it, and begins anew in another session")
+    @Test("a client that was silent for too long has lost its locks, knows it, and starts a new session")
     func expiredSession() throws {
         func check<System: RecipeSystem>(_ system: System.Type) throws {
             var bench = try RecipeBench<System>(clients: 3)
@@ -130,7 +130,7 @@ struct RecipeClientTests {
         for system in recipeSystems { try check(system) }
     }
 
-    @Test("a client that has its turn when its session may have ended renews it first")
+    @Test("a client whose session may have expired renews it before taking the lock")
     func uncertainSession() throws {
         func check<System: RecipeSystem>(_ system: System.Type) throws {
             var bench = try RecipeBench<System>(clients: 2)
@@ -162,7 +162,7 @@ struct RecipeClientTests {
         for system in recipeSystems { try check(system) }
     }
 
-    @Test("a lease that is longer than the session's life prolongs it first")
+    @Test("a lease longer than the session timeout first extends that timeout")
     func longerLease() throws {
         func check<System: RecipeSystem>(_ system: System.Type) throws {
             var bench = try RecipeBench<System>(clients: 2)
@@ -175,7 +175,7 @@ struct RecipeClientTests {
         for system in recipeSystems { try check(system) }
     }
 
-    @Test("a lease of no time or of more than an hour is refused", arguments: [0, 3_600_001] as [UInt32])
+    @Test("a lease of zero or of more than an hour is refused", arguments: [0, 3_600_001] as [UInt32])
     func impossibleLease(lease: UInt32) throws {
         var bench = try RecipeBench<EtcdRecipeSystem>(clients: 1)
         let refused = bench.acquire(0, lease: lease)

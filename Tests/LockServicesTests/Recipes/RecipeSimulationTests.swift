@@ -6,12 +6,12 @@ import Testing
 
 @testable import LockServices
 
-/// Seeds a run; `COORDBENCH_SEEDS` asks for more than the fixed few.
+/// The number of seeds per case, if `COORDBENCH_SEEDS` overrides the default.
 private let seedCount = ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"].flatMap(UInt64.init)
 
 @Suite("Lock recipes, simulated")
 struct RecipeSimulationTests {
-    /// A load that brings out some of the rules.
+    /// A load that exercises particular rules.
     enum Shape: CaseIterable {
         /// Holds well within their leases, on two locks.
         case ordinary
@@ -75,14 +75,14 @@ struct RecipeSimulationTests {
         }
     }
 
-    /// The planted faults, each with a load that brings it out.
+    /// The planted faults, each with a load that exposes it.
     static let faults: [(name: String, shape: Shape)] = [
         ("no-second-look", .impatient), ("late-watch", .patient), ("keep-withdrawn", .impatient),
         ("forget-lost-reply", .impatient), ("lose-watches", .patient), ("end-keys-early", .impatient),
         ("no-fence", .paused),
     ]
 
-    @Test("keep every property under faults of nodes, links and clients", arguments: Recipe.allCases, Shape.allCases)
+    @Test("every property holds under node, link and client faults", arguments: Recipe.allCases, Shape.allCases)
     func holds(recipe: Recipe, shape: Shape) throws {
         let system = recipe.system
         let summary = try SimulationCampaign.run(
@@ -109,7 +109,7 @@ struct RecipeSimulationTests {
         #expect(recipe.system.descriptor.mutations.map(\.name).sorted() == Self.faults.map(\.name).sorted())
     }
 
-    @Test("cost exactly what their doc comments say", arguments: Recipe.allCases)
+    @Test("measured costs equal the declared costs", arguments: Recipe.allCases)
     func costs(recipe: Recipe) throws {
         let rows = try CostAudit.run(recipe.system, nodes: [1, 3, 5])
         #expect(rows.count == 9)

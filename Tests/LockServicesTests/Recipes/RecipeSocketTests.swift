@@ -11,7 +11,7 @@ import Testing
 @Suite("Lock recipes on sockets", .timeLimit(.minutes(20)))
 struct RecipeSocketTests {
     @Test(
-        "a lock goes round among the clients, under larger tokens each time, also while the server that led is away")
+        "a lock passes between clients with increasing tokens, even while the former leader is down")
     func passesOn() async throws {
         func check<System: RecipeSystem>(_ system: System.Type) async throws {
             // The waiting is done on a thread of its own, not in the tests' pool.
@@ -84,7 +84,7 @@ private final class LockUsers<System: RecipeSystem>: @unchecked Sendable {  // c
         }
     }
 
-    /// Blocks the caller's thread until there were so many more.
+    /// Blocks the calling thread until `count` more grants have happened.
     func wait(forGrants count: Int) {
         for _ in 0..<count { grants.wait() }
     }
@@ -97,7 +97,7 @@ private final class LockUsers<System: RecipeSystem>: @unchecked Sendable {  // c
         holder = client
         tokens.append(grant.token)
         grants.signal()
-        // Others would be granted the lock in the meantime.
+        // Release later, so that a wrong grant to another client would overlap with this hold.
         loop.perform { [self] in
             holder = nil
             invoke(client, .release(lock: 1, owner: UInt32(client), token: grant.token))

@@ -36,7 +36,7 @@ private struct SpokenStore<Operation: StoreOperation> {
 
 @Suite("The replicated tree")
 struct TreeTests {
-    @Test("creates, changes, lists and deletes nodes")
+    @Test("the tree creates, changes, lists and deletes nodes")
     func nodes() throws {
         var tree = SpokenStore<TreeOperation>()
         #expect(try tree.ask("CREATE /a one 0") == .key("/a"))
@@ -59,7 +59,7 @@ struct TreeTests {
         #expect(tree.store.keys.count == 0 && tree.store.keys.digest == 0)
     }
 
-    @Test("numbers sequential nodes upwards, though their parent has vanished meanwhile")
+    @Test("sequence numbers keep increasing after the parent node has vanished")
     func sequentialNodes() throws {
         var tree = SpokenStore<TreeOperation>()
         #expect(try tree.ask("CREATE /lock/n- x 2") == .key("/lock/n-0000000001"))
@@ -69,7 +69,7 @@ struct TreeTests {
         #expect(try tree.ask("CREATE /lock/n- x 2") == .key("/lock/n-0000000003"))
     }
 
-    @Test("ends a session a moment after its time, with its nodes, and not before")
+    @Test("a session and its ephemeral nodes expire just after the timeout, and not before")
     func sessions() throws {
         var tree = SpokenStore<TreeOperation>()
         #expect(try tree.ask("SESSION.OPEN 200") == .number(1))
@@ -88,7 +88,7 @@ struct TreeTests {
         #expect(try tree.ask("CREATE /a x 1") == .refused(.rejected("an ephemeral node belongs to a session")))
     }
 
-    @Test("tells a session once of a node that it watches, where it is connected last")
+    @Test("a watch fires once, on the session's latest connection")
     func watches() throws {
         var tree = SpokenStore<TreeOperation>()
         for _ in 1...2 { _ = try tree.ask("SESSION.OPEN 1000") }
@@ -108,7 +108,7 @@ struct TreeTests {
         #expect(tree.store.keys.sessions.map(\.watched) == [[]])
     }
 
-    @Test("takes a session's commands by its latest connection only")
+    @Test("a session's commands are accepted only on its latest connection")
     func connections() throws {
         var tree = SpokenStore<TreeOperation>()
         _ = try tree.ask("SESSION.OPEN 1000")
@@ -122,7 +122,7 @@ struct TreeTests {
 
 @Suite("The store with revisions")
 struct RevisionTests {
-    @Test("tells a key's place among those of its prefix, in the order of creation")
+    @Test("keys with the same prefix are ordered by creation")
     func places() throws {
         var store = SpokenStore<RevisionOperation>()
         for _ in 1...2 { _ = try store.ask("SESSION.OPEN 1000") }
@@ -140,7 +140,7 @@ struct RevisionTests {
         #expect(try store.ask("PLACE lock/b") == .absent)
     }
 
-    @Test("keeps values with their revisions")
+    @Test("values are stored with their revisions")
     func values() throws {
         var store = SpokenStore<RevisionOperation>()
         #expect(try store.ask("PUT a one") == .number(1))
@@ -153,7 +153,7 @@ struct RevisionTests {
 
 @Suite("Stores with sessions")
 struct SessionStoreTests {
-    @Test("are the same after a snapshot in chunks of any size", arguments: [1, 100, 1 << 16])
+    @Test("a store is restored from a snapshot in chunks of any size", arguments: [1, 100, 1 << 16])
     func snapshot(chunkBytes: Int) throws {
         var tree = SpokenStore<TreeOperation>()
         for _ in 1...5 { _ = try tree.ask("SESSION.OPEN 1000") }
@@ -173,12 +173,12 @@ struct SessionStoreTests {
         while let chunk = snapshot.nextChunk(bytes: chunkBytes) { try copy.restore(chunk: chunk) }
         #expect(copy.digest == digest)
         #expect(copy.fault == .noFence && copy.nextChange == 1_001)
-        // What the sessions own and watch is known again: it ends with them.
+        // Keys and watches are linked to their sessions again, so they expire with them.
         copy.advance(toReplicatedMilliseconds: 5_000)
         #expect(copy.keys.count == 0 && copy.keys.sessions.isEmpty && copy.keys.digest == 0)
     }
 
-    @Test("refuse requests that they have no room for, and serve other clients")
+    @Test("a full directory refuses new keys, and other directories still work")
     func bounds() throws {
         var tree = SpokenStore<TreeOperation>()
         _ = try tree.ask("SESSION.OPEN 1000")
@@ -192,7 +192,7 @@ struct SessionStoreTests {
         #expect(try readBack(StoreAnswer.names(names)) == .names(names), "a client can read the longest list")
     }
 
-    @Test("forget the oldest guarded resources when there are too many, and still refuse stale tokens")
+    @Test("the oldest guarded resources are evicted at the limit, and stale tokens are still refused")
     func resources() {
         var resources = GuardedResources()
         for token in 1...UInt64(StoreLimits.resources) + 1 {
@@ -208,7 +208,7 @@ struct SessionStoreTests {
     }
 
     @Test(
-        "refuse a malformed command with the reason",
+        "a malformed command is refused with the reason",
         arguments: [
             ("LOCK a b", "unknown command 'LOCK'"), ("GET", "wrong number of arguments: GET path"),
             ("CREATE /a x", "wrong number of arguments: CREATE path value flags"),
@@ -224,7 +224,7 @@ struct SessionStoreTests {
         #expect(error?.description == message)
     }
 
-    @Test("refuse paths that are none", arguments: ["a", "/", "/a/", "//a", "/a//b"])
+    @Test("invalid paths are refused", arguments: ["a", "/", "/a/", "//a", "/a//b"])
     func paths(path: String) throws {
         var tree = SpokenStore<TreeOperation>()
         guard case .refused(.rejected) = try tree.ask("CREATE \(path) x 0") else {
@@ -234,7 +234,7 @@ struct SessionStoreTests {
         #expect(tree.store.keys.count == 0)
     }
 
-    @Test("write requests as they read them")
+    @Test("a parsed request encodes to the original command")
     func requests() throws {
         let commands = [
             "SESSION.OPEN 100", "SESSION 7 2 SESSION.RENEW 100", "FENCEDSET lock:1 17", "SESSION 7 2 CREATE /a x 3",
@@ -251,7 +251,7 @@ struct SessionStoreTests {
         }
     }
 
-    @Test("refuse malformed commands of the log")
+    @Test("malformed log entries are refused")
     func malformed() {
         var store = SessionStore<RevisionOperation>()
         for payload: Bytes in ["", "x", Bytes([UInt8](repeating: 0xFF, count: 40))] {

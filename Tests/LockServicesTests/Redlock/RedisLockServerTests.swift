@@ -38,7 +38,7 @@ final class RedisLockServerBench {
         step(.start(recovery))
     }
 
-    /// Sends a command, whose words have spaces between them. The word `script` stands for the text of one.
+    /// Sends a space-separated command. The word `script` is replaced by the script's text.
     @discardableResult
     func ask(_ line: String, script: String? = nil) throws -> RedisLockResponse? {
         let request: RedisLockRequest = try parse(
@@ -99,7 +99,7 @@ struct RedisLockServerTests {
         #expect(try bench.ask("SET a mine NX PX 100") == .done)
     }
 
-    @Test("the published scripts let only the owner delete and extend, however they are laid out")
+    @Test("the published scripts let only the owner delete and extend, in any formatting")
     func scripts() throws {
         let bench = try RedisLockServerBench()
         try bench.ask("SET a mine NX PX 100")
@@ -113,7 +113,7 @@ struct RedisLockServerTests {
         #expect(try bench.ask("EVAL script 1 a mine 500", script: Self.extend) == .number(0), "it isn't written anew")
     }
 
-    @Test("PEXPIRE sets the expiry, and deletes the key where it is not in the future")
+    @Test("PEXPIRE sets the expiry, and deletes the key if the expiry is not in the future")
     func expire() throws {
         let bench = try RedisLockServerBench()
         #expect(try bench.ask("PEXPIRE a 10") == .number(0))
@@ -133,7 +133,7 @@ struct RedisLockServerTests {
     }
 
     @Test(
-        "after a restart it grants nothing that may still be held, unless it is told to forget",
+        "a restarted server grants no lock that may still be held, except with restart=forget",
         arguments: [("delay", false), ("log", false), ("log", true), ("forget", false)])
     func restart(rule: String, isReplacement: Bool) throws {
         let bench = try RedisLockServerBench([("restart", rule), ("longest-lease", "1000")])
@@ -158,7 +158,7 @@ struct RedisLockServerTests {
         #expect(try bench.ask("SET a theirs NX PX 1000") == .done)
     }
 
-    @Test("the log holds only the records of the longest lease's time")
+    @Test("the log keeps only the records written within the longest lease")
     func logEnds() throws {
         let bench = try RedisLockServerBench([("restart", "log")])
         for number in 0..<10_000 {
@@ -215,7 +215,7 @@ struct RedisLockServerTests {
         #expect(error?.description.contains(reason) == true, "\(error?.description ?? "")")
     }
 
-    @Test("a script by its digest is unknown, so that clients send its text")
+    @Test("EVALSHA returns NOSCRIPT, so that clients fall back to EVAL")
     func loadedScript() throws {
         guard case .failure(let line)? = try RedisLockServerBench().ask("EVALSHA 0123 1 a b") else {
             Issue.record("it can't have run a script")
@@ -248,7 +248,7 @@ struct RedisLockCodecTests {
         ])
     func requests(request: RedisLockRequest) throws { #expect(try readBack(request) == request) }
 
-    @Test("null has the form that the client's version of the protocol knows", arguments: [false, true])
+    @Test("null is encoded for the client's protocol version", arguments: [false, true])
     func null(speaksRESP3: Bool) {
         var writer = ByteWriter()
         writer.speaksRESP3 = speaksRESP3

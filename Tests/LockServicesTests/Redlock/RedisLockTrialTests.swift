@@ -9,7 +9,7 @@ import Testing
 
 @testable import Harness
 
-@Suite("Locks on servers that run elsewhere", .serialized, .timeLimit(.minutes(20)))
+@Suite("Locks on external servers", .serialized, .timeLimit(.minutes(20)))
 struct RedisLockTrialTests {
     /// Empty Redis servers, as `127.0.0.1:7001,127.0.0.1:7002`, that the tests may use too.
     private static let redis = ProcessInfo.processInfo.environment["COORDBENCH_REDIS"]
@@ -20,7 +20,7 @@ struct RedisLockTrialTests {
     ])
 
     @Test(
-        "are taken on all servers that are named, judged, and given back",
+        "a trial acquires, checks and releases locks on all the given servers",
         arguments: [("redlock", 3), ("redis-lock", 1)])
     func ownServers(system: String, nodes: Int) async throws {
         try await onThread {
@@ -38,7 +38,7 @@ struct RedisLockTrialTests {
         }
     }
 
-    @Test("are taken on real Redis servers", .enabled(if: redis != nil))
+    @Test("a trial runs on real Redis servers", .enabled(if: redis != nil))
     func realServers() async throws {
         let addresses = (Self.redis ?? "").split(separator: ",").map(String.init)
         try await onThread {
@@ -51,7 +51,7 @@ struct RedisLockTrialTests {
         }
     }
 
-    @Test("are planned on as many Redis servers as the algorithm needs")
+    @Test("a plan requires as many Redis servers as the algorithm needs")
     func planned() throws {
         let facts = try #require(ServerIdentity(facts: ["redis_version": "7.0.15", "aof_enabled": "0"]))
         let addresses = (1...5).map { "127.0.0.1:700\($0)" }
@@ -79,7 +79,7 @@ struct RedisLockTrialTests {
         }
     }
 
-    /// Runs a short trial on servers and looks at its record.
+    /// Runs a short trial on servers and checks its record.
     private static func run(_ system: String, on addresses: [String]) throws {
         let folder = NSTemporaryDirectory() + "redis-lock-\(UUID().uuidString)"
         try AtomicFile.makeFolder(folder)

@@ -4,7 +4,7 @@ import ProtocolKit
 
 @testable import LockServices
 
-/// Servers and clients of Redlock in a time of their own: requests arrive at once, answers after ``latency``.
+/// Servers and clients of Redlock in virtual time: requests arrive at once, answers after ``latency``.
 final class RedlockBench {
     private struct Event {
         var time: UInt64
@@ -66,12 +66,12 @@ final class RedlockBench {
         return OperationID(operations)
     }
 
-    /// The grant that an operation got; nil where there is none.
+    /// The grant that an operation got; nil if there is none.
     func grant(_ operation: OperationID) -> LockGrant? {
         if case .answered(.granted(let grant))? = completions[operation] { grant } else { nil }
     }
 
-    /// Whether a release found the lock still held; nil where it wasn't answered.
+    /// Whether a release found the lock still held; nil if it wasn't answered.
     func wasHeld(_ operation: OperationID) -> Bool? {
         if case .answered(.released(let wasHeld))? = completions[operation] { wasHeld } else { nil }
     }

@@ -23,7 +23,7 @@ struct RedlockClientTests {
         #expect(bench.keyCount == 0)
     }
 
-    @Test("a majority is enough, and a minority is given back", arguments: [2, 3])
+    @Test("a majority of servers grants the lock, and keys on a minority are released", arguments: [2, 3])
     func majority(silent: Int) throws {
         let bench = try RedlockBench(timeoutMilliseconds: 300)
         bench.silent = Set(0..<silent)
@@ -97,7 +97,7 @@ struct RedlockClientTests {
         #expect(bench.wasHeld(bench.release(1)) == true)
     }
 
-    @Test("an operation that Redis can't do, or that a server refuses for good, ends at once")
+    @Test("an unsupported or permanently refused operation fails immediately")
     func rejected() throws {
         let bench = try RedlockBench([("longest-lease", "1000")])
         let operations = [
@@ -113,7 +113,7 @@ struct RedlockClientTests {
         #expect(bench.wasHeld(bench.release(0)) == false)
     }
 
-    @Test("a release that no majority answers is of unknown effect")
+    @Test("a release that no majority answers is indeterminate")
     func unknownRelease() throws {
         let bench = try RedlockBench()
         _ = bench.acquire(0, leaseMilliseconds: 10_000)

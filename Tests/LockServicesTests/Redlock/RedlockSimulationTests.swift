@@ -6,13 +6,13 @@ import Testing
 
 @testable import LockServices
 
-/// A load that brings out some of the rules.
+/// A load that exercises particular rules.
 enum RedlockShape: CaseIterable {
     /// Holds well within their leases.
     case ordinary
     /// Every hold outlasts its lease, and messages may come late.
     case overlong
-    /// Clients take servers from each other, under leases that outlast the run. Nothing fails.
+    /// Clients split the servers among themselves, under leases that outlast the run. Nothing fails.
     case splitting
 
     func options<System: RedisLocks>(for system: System.Type, mutation: String? = nil) -> SimulationOptions {
@@ -47,7 +47,7 @@ enum RedlockShape: CaseIterable {
 
 @Suite("Redis's locks, simulated")
 struct RedlockSimulationTests {
-    /// Seeds a load; `COORDBENCH_SEEDS` asks for more than the fixed few.
+    /// The seeds for each load. `COORDBENCH_SEEDS` overrides their number.
     static let seeds = 1...(ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"].flatMap(UInt64.init) ?? 5)
 
     private func keeps<System: RedisLocks>(_ system: System.Type, _ shape: RedlockShape) throws {
@@ -73,7 +73,7 @@ struct RedlockSimulationTests {
     }
 
     @Test(
-        "each fault planted in Redlock is noticed",
+        "each fault planted in Redlock is detected",
         arguments: [
             ("delete-unchecked", RedlockShape.overlong), ("full-validity", .overlong), ("half-quorum", .ordinary),
             ("no-release", .splitting),
@@ -82,7 +82,7 @@ struct RedlockSimulationTests {
         try notices(RedlockSystem.self, mutation, shape)
     }
 
-    @Test("each fault planted in the lock on one server is noticed", arguments: ["delete-unchecked", "full-validity"])
+    @Test("each fault planted in the single-server lock is detected", arguments: ["delete-unchecked", "full-validity"])
     func plantedInRedisLock(mutation: String) throws { try notices(RedisLockSystem.self, mutation, .overlong) }
 
     @Test("every planted fault has a test")
@@ -91,7 +91,7 @@ struct RedlockSimulationTests {
         #expect(RedisLockSystem.descriptor.mutations.count == 2)
     }
 
-    @Test("costs exactly what its doc comment says", arguments: ["delay", "log"])
+    @Test("measured costs equal the declared costs", arguments: ["delay", "log"])
     func costs(restart: String) throws {
         let variant = VariantOptions([("restart", restart)])
         var rows = try CostAudit.run(RedlockSystem.self, variant: variant, nodes: [3, 5, 7])
@@ -133,7 +133,7 @@ struct RedlockFailureTests {
         }
     }
 
-    @Test("a server that waits or reads its log after a restart gives it to one", arguments: ["delay", "log"])
+    @Test("a delayed restart or a synced log preserves mutual exclusion", arguments: ["delay", "log"])
     func keeps(restart: String) throws {
         let result = try verdict(Self.restart, restart, seed: 1)
         #expect(result.outcome == .passed)

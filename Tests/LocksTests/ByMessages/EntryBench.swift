@@ -14,8 +14,8 @@ struct EntryCost: Equatable {
     }
 }
 
-/// Nodes that run an algorithm for one lock, on links that lose nothing and keep the order. It counts messages and
-/// time; a message takes one unit of time, or more where `random` is given.
+/// Nodes that run an algorithm for one lock, on reliable FIFO links. It counts messages and time; a message takes one
+/// unit of time, or more if `random` is given.
 struct EntryBench<Algorithm: MutualExclusion> {
     private struct Flight {
         var arrival: Int
@@ -82,7 +82,7 @@ struct EntryBench<Algorithm: MutualExclusion> {
     /// Delivers everything.
     mutating func rest() { while deliver() {} }
 
-    /// Lets a node enter and leave, and everything come to rest.
+    /// Lets a node enter and leave, and delivers all messages.
     mutating func visit(_ site: Int) -> EntryCost {
         let (before, start) = (messages, now)
         request(site)

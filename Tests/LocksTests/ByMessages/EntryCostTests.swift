@@ -4,10 +4,10 @@ import Workload
 
 @testable import Locks
 
-/// The costs that the papers state, for every place that the lock can be left at.
-@Suite("What an entry by messages costs")
+/// The costs that the papers state, for every possible previous holder.
+@Suite("Costs of message-passing locks")
 struct EntryCostTests {
-    /// Checks every pair of nodes: one enters after the other has left, and one after the other while it waits.
+    /// Checks every pair of nodes, both for an uncontended entry and for a hand-over to a waiting node.
     private func check<Algorithm: MutualExclusion>(
         _ sites: Int, _ make: (Int) -> Algorithm, cost: (_ former: Int, _ next: Int) -> EntryCost,
         handOver: (_ former: Int, _ next: Int) -> Int
@@ -25,14 +25,14 @@ struct EntryCostTests {
         }
     }
 
-    @Test("lamport: 3(N − 1) messages and two delays, and one to the next node", arguments: [2, 3, 5])
+    @Test("lamport: 3(N − 1) messages and two delays, and one per hand-over", arguments: [2, 3, 5])
     func lamport(sites: Int) {
         check(
             sites, { Lamport(site: $0, sites: sites, fault: nil) }, cost: { _, _ in EntryCost(3 * (sites - 1), 2) },
             handOver: { _, _ in 1 })
     }
 
-    @Test("ricart-agrawala: 2(N − 1) messages and two delays, and one to the next node", arguments: [2, 3, 5])
+    @Test("ricart-agrawala: 2(N − 1) messages and two delays, and one per hand-over", arguments: [2, 3, 5])
     func ricartAgrawala(sites: Int) {
         check(
             sites, { _ in RicartAgrawala(fault: nil) }, cost: { _, _ in EntryCost(2 * (sites - 1), 2) },
@@ -40,7 +40,7 @@ struct EntryCostTests {
     }
 
     @Test(
-        "maekawa: 3(K − 1) messages for K = 2√N − 1 and two delays, and two to the next node",
+        "maekawa: 3(K − 1) messages for K = 2√N − 1 and two delays, and two per hand-over",
         arguments: [4, 9])
     func maekawa(sites: Int) {
         let side = Int(Double(sites).squareRoot())
@@ -48,13 +48,13 @@ struct EntryCostTests {
         check(
             sites, { Maekawa(quorum: MaekawaSystem.quorum(of: $0, nodes: sites), fault: nil) },
             cost: { _, _ in EntryCost(3 * (2 * side - 2), 2) },
-            // One delay where the two vote for each other and no other node votes for both, as neighbours in a square of
+            // One delay if the two vote for each other and no other node votes for both, as neighbours in a square of
             // four.
             handOver: { quorums[$0].intersection(quorums[$1]) == [$0, $1] ? 1 : 2 })
     }
 
     @Test(
-        "suzuki-kasami: N messages and two delays, none where the token is, and one to the next node",
+        "suzuki-kasami: N messages and two delays, none for the token's holder, and one per hand-over",
         arguments: [2, 3, 5])
     func suzukiKasami(sites: Int) {
         check(
@@ -63,7 +63,7 @@ struct EntryCostTests {
     }
 
     @Test(
-        "token-ring: N messages and delays, none where the token is, and the ring to the next node",
+        "token-ring: N messages and delays, none for the token's holder, and the ring distance per hand-over",
         arguments: [2, 3, 5])
     func tokenRing(sites: Int) {
         check(
@@ -73,7 +73,7 @@ struct EntryCostTests {
     }
 
     @Test(
-        "raymond: twice the distance in messages and delays, and the distance to the next node", arguments: [1, 2, 63])
+        "raymond: twice the distance in messages and delays, and the distance per hand-over", arguments: [1, 2, 63])
     func raymond(children: Int) {
         let tree = RaymondTree(children: children)
         check(
@@ -82,7 +82,7 @@ struct EntryCostTests {
             handOver: { tree.distance($0, $1) })
     }
 
-    @Test("distances in a tree are those of its drawing")
+    @Test("tree distances match hand-computed examples")
     func distances() {
         // A line, and a root with two children of which the first has two more.
         #expect(RaymondTree(children: 1).distance(0, 6) == 6)
@@ -93,7 +93,7 @@ struct EntryCostTests {
 
     // MARK: Contention
 
-    /// Messages for each entry where `busy` nodes of so many ask again as soon as they have left.
+    /// The messages per entry if `busy` of the nodes request again as soon as they leave.
     private func costUnderContention<Algorithm: MutualExclusion>(
         _ sites: Int, busy: Int, seed: UInt64, _ make: (Int) -> Algorithm
     ) -> Double {
@@ -114,7 +114,7 @@ struct EntryCostTests {
         return Double(bench.messages) / Double(bench.entries.count)
     }
 
-    @Test("stays within its bound under contention", arguments: 1...5 as ClosedRange<UInt64>)
+    @Test("the cost stays within its bound under contention", arguments: 1...5 as ClosedRange<UInt64>)
     func contention(seed: UInt64) {
         for busy in [2, 5, 9] {
             func cost<Algorithm: MutualExclusion>(_ make: (Int) -> Algorithm) -> Double {

@@ -3,8 +3,8 @@ import Workload
 
 @testable import Locks
 
-/// Nodes that are restarted one by one, and what they say about their starts.
-@Suite("Nodes that gather for a lock")
+/// The exchange of incarnation numbers while nodes restart one by one.
+@Suite("Start-up handshake of message-passing locks")
 struct GatheringTests {
     private struct Cluster {
         private struct Word {
@@ -34,7 +34,7 @@ struct GatheringTests {
                     other: nodes[site].knownStart(of: peer)))
         }
 
-        /// Delivers the next word that is for a node, if it is up.
+        /// Delivers the next message for a node, if it is up.
         mutating func deliver(to site: Int) {
             guard !words[site].isEmpty else { return }
             let word = words[site].removeFirst()
@@ -50,7 +50,7 @@ struct GatheringTests {
     }
 
     @Test(
-        "two nodes that take part go with each other's present start, after any restarts",
+        "active nodes agree on each other's current incarnation after any restarts",
         arguments: 0..<200 as Range<UInt64>)
     func consistent(seed: UInt64) {
         var random = SeededGenerator(seed: seed)

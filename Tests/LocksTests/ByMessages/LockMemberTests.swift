@@ -4,7 +4,7 @@ import Testing
 @testable import Locks
 
 /// One node by itself, with its clients.
-@Suite("A node of a lock by messages")
+@Suite("A node of a message-passing lock")
 struct LockMemberTests {
     private final class Bench {
         typealias Node = LockMember<RicartAgrawala>
@@ -46,7 +46,7 @@ struct LockMemberTests {
         return nil
     }
 
-    @Test("serves its clients in the order of their requests, with growing tokens")
+    @Test("a node serves its clients in request order, with increasing tokens")
     func order() throws {
         let bench = Bench()
         let first = try #require(token(bench.lock(1)))
@@ -59,7 +59,7 @@ struct LockMemberTests {
         #expect(bench.unlock(3, third) == [.number(1)])
     }
 
-    @Test("takes a lock back when its lease or its connection ends")
+    @Test("a node revokes a lock when its lease expires or its connection closes")
     func ends() throws {
         let bench = Bench()
         let first = try #require(token(bench.lock(1, leaseMilliseconds: 10)))
@@ -70,7 +70,7 @@ struct LockMemberTests {
         #expect(token(bench.step(.clientGone(ConnectionID(2)))) != nil)
     }
 
-    @Test("forgets a client that doesn't wait any longer")
+    @Test("a cancelled request leaves the queue")
     func cancels() throws {
         let bench = Bench()
         let first = try #require(token(bench.lock(1)))
@@ -81,7 +81,7 @@ struct LockMemberTests {
         #expect(token(bench.unlock(1, first)) != nil, "the third is next")
     }
 
-    @Test("gives larger tokens after a restart of all nodes, and refuses what it doesn't have")
+    @Test("tokens increase across a cluster restart, and unsupported commands are refused")
     func restarts() throws {
         let before = try #require(token(Bench(start: 1).lock(1)))
         let bench = Bench(start: 2)
@@ -93,7 +93,7 @@ struct LockMemberTests {
         }
     }
 
-    @Test("takes the numbers of nodes that its quorums are made for")
+    @Test("maekawa accepts only square cluster sizes, and its quorums intersect")
     func nodes() throws {
         let system = try MaekawaSystem(options: VariantOptions(), mutation: nil)
         for nodes in MaekawaSystem.descriptor.nodeRange {

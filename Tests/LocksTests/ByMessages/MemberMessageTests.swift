@@ -21,7 +21,7 @@ struct MemberMessageTests {
         }
     }
 
-    @Test("are read back as they were written, and never when they are cut short")
+    @Test("messages round-trip, and truncated ones are rejected")
     func roundTrip() throws {
         try check([Lamport.Message.request, .acknowledgement, .release])
         try check([RicartAgrawala.Message.request, .reply])
@@ -33,7 +33,7 @@ struct MemberMessageTests {
         ])
     }
 
-    @Test("that make no sense are refused")
+    @Test("invalid messages are rejected")
     func malformed() {
         func bytes(_ body: (inout ByteWriter) -> Void) -> Bytes {
             var writer = ByteWriter()
@@ -51,7 +51,7 @@ struct MemberMessageTests {
         }
     }
 
-    @Test("random bytes are refused or read, never trapped on", arguments: 0..<20 as Range<UInt64>)
+    @Test("decoding random bytes never traps", arguments: 0..<20 as Range<UInt64>)
     func random(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         for _ in 0..<500 {

@@ -5,12 +5,12 @@ import Testing
 
 @testable import Locks
 
-/// Seeds a case; `COORDBENCH_SEEDS` asks for more than the fixed few.
+/// The number of seeds per case, which `COORDBENCH_SEEDS` overrides.
 private let seedCount = ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"].flatMap(UInt64.init) ?? 12
 
-@Suite("Locks by messages, simulated")
+@Suite("Message-passing locks, simulated")
 struct MessageLockSimulationTests {
-    /// A system on so many nodes.
+    /// A system and its cluster size.
     struct Subject: Sendable, CustomTestStringConvertible {
         let system: SimulatedSystem
         let nodes: Int
@@ -41,7 +41,7 @@ struct MessageLockSimulationTests {
         Subject(SuzukiKasamiSystem.self, nodes: 3), Subject(RaymondSystem.self, nodes: 5),
     ]
 
-    @Test("no user enters while another is inside, and all that wait enter in the end", arguments: subjects)
+    @Test("mutual exclusion holds, and every waiting user eventually enters", arguments: subjects)
     func holds(subject: Subject) throws {
         let summary = try SimulationCampaign.run(
             subject.system, seeds: 1...seedCount, options: subject.options(), workers: 2)
@@ -54,7 +54,7 @@ struct MessageLockSimulationTests {
     /// Every planted fault of every system.
     static let faults = subjects.flatMap { subject in subject.system.descriptor.mutations.map { (subject, $0.name) } }
 
-    @Test("every planted fault is noticed", arguments: faults)
+    @Test("every planted fault is detected", arguments: faults)
     func mutation(subject: Subject, name: String) throws {
         let summary = try SimulationCampaign.run(
             subject.system, seeds: 1...100, options: subject.options(mutation: name), workers: 2, stopsAtFailure: true)

@@ -7,7 +7,7 @@ import Testing
 @testable import Locks
 
 /// The same nodes as in the simulator, on sockets.
-@Suite("Locks by messages on sockets", .timeLimit(.minutes(20)))
+@Suite("Message-passing locks on sockets", .timeLimit(.minutes(20)))
 struct MessageLockSocketTests {
     /// A cluster that is started for one test.
     struct Subject: Sendable, CustomTestStringConvertible {
@@ -32,7 +32,7 @@ struct MessageLockSocketTests {
         Subject(SuzukiKasamiSystem.self, nodes: 3), Subject(RaymondSystem.self, nodes: 3),
     ]
 
-    @Test("a lock goes from node to node, with larger tokens, and goes on after a restart of all", arguments: subjects)
+    @Test("a lock passes between nodes with increasing tokens, even across a cluster restart", arguments: subjects)
     func passesOn(subject: Subject) async throws {
         // The waiting is done on a thread of its own, not in the tests' pool.
         let tokens = try await withCheckedThrowingContinuation { continuation in
