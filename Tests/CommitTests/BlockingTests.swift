@@ -58,7 +58,9 @@ struct BlockingTests {
     }
 
     /// Prints the table of all points: `COORDBENCH_BLOCKING=1 Tests/run --filter BlockingTests`.
-    @Test("the protocols survive a coordinator crash at every crash point", .enabled(if: ProcessInfo.processInfo.environment["COORDBENCH_BLOCKING"] != nil))
+    @Test(
+        "the protocols survive a coordinator crash at every crash point",
+        .enabled(if: ProcessInfo.processInfo.environment["COORDBENCH_BLOCKING"] != nil))
     func table() throws {
         print(
             "| protocol | killed at | blocked | for | after its return | accounts | locks met | answered | failed | |")

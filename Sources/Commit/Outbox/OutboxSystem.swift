@@ -38,7 +38,7 @@ public struct OutboxSystem: BankSystem {
     public static var crashPoints: [CrashPoint] {
         [
             CrashPoint("executed", "participant: it has executed a transfer or a message, which isn't on disk"),
-            CrashPoint("answered", "participant: a message has arrived, which isn't written down"),
+            CrashPoint("answered", "participant: a message has arrived, which isn't logged"),
         ]
     }
 

@@ -8,7 +8,7 @@ import ProtocolKit
 ///       │              │◀── vote of yes ──────────────┼◀─────────────────┤
 ///       │              │ all votes on disk            │ all votes on disk│
 ///       │              │◀── votes accepted ───────────┤                  │
-///       │◀─ COMMITTED ─┤── COMMIT ────────────────────┼─────────────────▶│ locks go
+///       │◀─ COMMITTED ─┤── COMMIT ────────────────────┼─────────────────▶│ locks released
 ///       │              │◀── acknowledgement, later ───┼──────────────────┤
 ///
 /// In the faster variant (`learn=direct`) the acceptors also notify the participants, so no COMMIT is needed.

@@ -92,13 +92,13 @@ public struct PaxosCommitSystem: BankSystem {
 
     public static var crashPoints: [CrashPoint] {
         [
-            CrashPoint("prepare-sent", "leader: PREPARE has left, no vote is in"),
-            CrashPoint("votes-in", "acceptor: all votes are in and go to the disk; the leader doesn't know yet"),
+            CrashPoint("prepare-sent", "leader: PREPARE has been sent, no vote is in"),
+            CrashPoint("votes-in", "acceptor: all votes are in and are being written; the leader doesn't know yet"),
             CrashPoint("decided", "leader: a majority has all votes; no participant knows the decision yet"),
-            CrashPoint("outcome-sent", "leader: the outcome has left, not all have acknowledged it"),
-            CrashPoint("prepared", "participant: the prepare record goes to the disk, no vote has left"),
-            CrashPoint("voted", "participant: its votes have left, the outcome isn't known"),
-            CrashPoint("executed", "participant: it has done what was decided, which isn't on disk"),
+            CrashPoint("outcome-sent", "leader: the outcome has been sent, not all have acknowledged it"),
+            CrashPoint("prepared", "participant: the prepare record is being written, no vote has been sent"),
+            CrashPoint("voted", "participant: its votes have been sent, the outcome isn't known"),
+            CrashPoint("executed", "participant: it has applied the outcome, which isn't on disk"),
         ]
     }
 

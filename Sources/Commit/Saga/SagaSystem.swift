@@ -13,7 +13,7 @@ struct SagaOptions: SystemOptions {
             &options, faults: [.forgetBegin, .forgetStep, .skipCompensation, .repeatCompensation, .compensateAtOnce])
         let first = options.choice(
             "first", default: Side.payer,
-            "whose step comes first: the payer's, which may be refused, or the payees', who may then spend what has to be"
+            "whose step comes first: the payer's, which may be refused, or the payees', who may spend money that must be "
                 + "taken back")
         beginsWithPayer = first == .payer
         retries = options.integer(
@@ -49,7 +49,7 @@ public struct SagaSystem: BankSystem {
 
     public static var crashPoints: [CrashPoint] {
         [
-            CrashPoint("begun", "coordinator: the saga's record goes to the disk, no participant knows of it"),
+            CrashPoint("begun", "coordinator: the saga's record is being written, no participant knows of it"),
             CrashPoint("answered", "coordinator: a step or compensation is done, the next isn't asked for"),
             CrashPoint("turned-back", "coordinator: a step is refused or overdue, nothing is compensated"),
             CrashPoint("executed", "participant: it has executed a step or compensation, which isn't on disk"),

@@ -66,7 +66,7 @@ extension BankResponse: ClientResponse {
         case .doubts(let doubts):
             writer.writeArrayHeader(doubts.count)
             for doubt in doubts { doubt.encode(into: &writer) }
-        case .refused: preconditionFailure("a refusal is coded by the client port")
+        case .refused: preconditionFailure("a refusal is encoded by the client port")
         }
     }
 }

@@ -5,10 +5,12 @@ import RESP
 /// A client's request to a node of a commit protocol: a bank request, a query after a lost answer, or a command for
 /// operators while a coordinator is down.
 ///
-/// | command | answer | |---|---| | `OUTCOME id from` | to the coordinator: `COMMITTED`, `ABORTED not-done` or
-/// `PENDING` for a transfer of account `from` | | `INDOUBT` | to a participant: its transactions in doubt, and those
-/// that were decided by hand | | `RESOLVE transaction COMMIT` | to a participant: ends a transaction in doubt by hand;
-/// `ABORT` likewise | | `FORGET transaction` | to a participant: takes a contradiction off the list |
+/// Commands and their answers:
+/// - `OUTCOME id from` (to the coordinator): `COMMITTED`, `ABORTED not-done` or `PENDING` for a transfer of account
+///   `from`.
+/// - `INDOUBT` (to a participant): its transactions in doubt, and those that were decided by hand.
+/// - `RESOLVE transaction COMMIT` (to a participant): ends a transaction in doubt by hand; `ABORT` likewise.
+/// - `FORGET transaction` (to a participant): takes a contradiction off the list.
 public enum CommitRequest: Hashable, Sendable {
     case bank(BankRequest)
     /// Asks for the outcome of a transfer, and stops the transfer if that is still possible.

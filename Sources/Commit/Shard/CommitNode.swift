@@ -19,7 +19,7 @@ protocol CommitMessage {
 ///       │              ├── READ ─────────────────────────▶│ locks
 ///       │              │◀── values ───────────────────────┤
 ///       │              ├── PREPARE ──────────────────────▶│
-///       │              │◀── read-only vote ───────────────┤ locks go
+///       │              │◀── read-only vote ───────────────┤ locks released
 ///       │◀── values ───┤                                  │
 ///
 /// A reader has nothing to commit. So no protocol gives it a second phase, and nothing is written (Mohan, Lindsay &

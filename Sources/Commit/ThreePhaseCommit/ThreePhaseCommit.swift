@@ -9,7 +9,7 @@ import ProtocolKit
 ///       │              ├── PRE-COMMIT ───────────────────▶│ committable
 ///       │              │◀── answer ───────────────────────┤
 ///       │              │ commit record on disk            │
-///       │◀─ COMMITTED ─┤── COMMIT ───────────────────────▶│ locks go
+///       │◀─ COMMITTED ─┤── COMMIT ───────────────────────▶│ locks released
 ///       │              │◀── acknowledgement, later ───────┤
 ///
 /// Sources: Skeen, "Nonblocking Commit Protocols", SIGMOD 1981; Bernstein, Hadzilacos & Goodman, "Concurrency Control

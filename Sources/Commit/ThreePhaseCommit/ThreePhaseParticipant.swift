@@ -2,9 +2,9 @@ import ProtocolKit
 
 /// A participant of three-phase commit, with the termination protocol.
 ///
-/// A participant that has voted yes and hears nothing takes the coordinator for dead. It ends the transaction together
+/// A participant that has voted yes and hears nothing presumes the coordinator dead. It ends the transaction together
 /// with the other participants that are up (Bernstein, Hadzilacos & Goodman 1987, section 7.5): 1. It asks all for
-/// their state. A participant that knows the outcome tells it. One that hasn't voted aborts. 2. If one of them is
+/// their state. A participant that knows the outcome sends it. One that hasn't voted aborts. 2. If one of them is
 /// committable, all have voted yes. Then it sends PRE-COMMIT, waits for the answers, and commits. If all
 ///    are uncertain, none can have committed, and it aborts.
 ///

@@ -38,8 +38,8 @@ public struct TryConfirmCancelSystem: BankSystem {
 
     public static var crashPoints: [CrashPoint] {
         [
-            CrashPoint("begun", "coordinator: the transaction's record goes to the disk, no participant knows of it"),
-            CrashPoint("answered", "coordinator: all have reserved, or confirmed, or cancelled; no answer has left"),
+            CrashPoint("begun", "coordinator: the transaction's record is being written, no participant knows of it"),
+            CrashPoint("answered", "coordinator: all have reserved, confirmed or cancelled; no answer has been sent"),
             CrashPoint("turned-back", "coordinator: a reservation is refused or overdue, nothing is cancelled"),
             CrashPoint("executed", "participant: it has reserved, confirmed or cancelled, which isn't on disk"),
         ]

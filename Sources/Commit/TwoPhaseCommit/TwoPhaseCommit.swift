@@ -7,7 +7,7 @@ import ProtocolKit
 ///       │              ├── PREPARE(work) ────────────────▶│ locks, prepare record on disk
 ///       │              │◀── vote of yes ──────────────────┤
 ///       │              │ commit record on disk            │
-///       │◀─ COMMITTED ─┤── COMMIT ───────────────────────▶│ locks go
+///       │◀─ COMMITTED ─┤── COMMIT ───────────────────────▶│ locks released
 ///       │              │◀── acknowledgement, later ───────┤
 ///
 /// With one participant:

@@ -26,15 +26,15 @@ public struct TwoPhaseCommitSystem: BankSystem {
 
     public static var crashPoints: [CrashPoint] {
         [
-            CrashPoint("prepare-sent", "coordinator: PREPARE has left, no vote is in"),
+            CrashPoint("prepare-sent", "coordinator: PREPARE has been sent, no vote is in"),
             CrashPoint("votes-in", "coordinator: all have voted yes, nothing is decided"),
             CrashPoint("delegated", "coordinator: a participant is to decide, and doesn't know yet"),
-            CrashPoint("decided", "coordinator: the decision goes to the disk; no participant knows it yet"),
+            CrashPoint("decided", "coordinator: the decision is being written; no participant knows it yet"),
             CrashPoint(
-                "outcome-sent", "coordinator: the decision is on disk and has left, not all have acknowledged it"),
-            CrashPoint("prepared", "participant: the prepare record goes to the disk, the vote hasn't left"),
-            CrashPoint("voted", "participant: a vote of yes has left, the outcome isn't known"),
-            CrashPoint("executed", "participant: it has done what was decided, which isn't on disk"),
+                "outcome-sent", "coordinator: the decision is durable and sent, not all have acknowledged it"),
+            CrashPoint("prepared", "participant: the prepare record is being written, the vote isn't sent"),
+            CrashPoint("voted", "participant: a yes vote has been sent, the outcome isn't known"),
+            CrashPoint("executed", "participant: it has applied the outcome, which isn't on disk"),
         ]
     }
 

@@ -30,7 +30,7 @@ struct TwoPhaseOptions: SystemOptions {
             "when participants log an outcome and acknowledge it: with their next vote, or at once")
         bank.acknowledgesAtOnce = acknowledgement == .atOnce
         hasLastAgent = options.toggle(
-            "last-agent", default: false, "whether the last participant decides, which saves its two votes a message")
+            "last-agent", default: false, "whether the last participant decides, which saves it a message")
         if hasLastAgent, presumption != .abort {
             options.refuse(.unsuitable("last-agent=on goes with presumed=abort only", system: "2pc"))
         }

@@ -8,12 +8,15 @@ import RESP
 /// A late answer would hold back all answers behind it. So a request that has to wait needs a session, to which the
 /// grant is pushed. A client that has lost the grant sends the request again with the same number.
 ///
-/// | command | answer | |---|---| | `SESSION.OPEN timeout-ms` | the session's number | | `SESSION.ALIVE session` | 1 |
-/// | `SESSION session request LOCK name owner lease-ms` | an array of token, request and microseconds waited, or
-/// `QUEUED`; the array then follows as a notice | | `SESSION session request RLOCK ...`, `TRYLOCK ...` | the same for a
-/// shared lock; null where a lock isn't free | | `SESSION session request CANCEL` | 1 when the request's wait or grant
-/// was given up, else 0 | | `LOCK`, `RLOCK`, `TRYLOCK` without a session | the array, or null where the lock isn't free
-/// | | `RENEW`, `UNLOCK`, `FENCEDSET` | as a lock server answers (``LockRequest``) |
+/// Commands and their answers:
+/// - `SESSION.OPEN timeout-ms`: the session's number.
+/// - `SESSION.ALIVE session`: 1.
+/// - `SESSION session request LOCK name owner lease-ms`: an array of token, request and microseconds waited, or
+///   `QUEUED`; the array then follows as a notice.
+/// - `SESSION session request RLOCK ...`, `TRYLOCK ...`: the same for a shared lock; null if a lock isn't free.
+/// - `SESSION session request CANCEL`: 1 when the request's wait or grant was cancelled, else 0.
+/// - `LOCK`, `RLOCK`, `TRYLOCK` without a session: the array, or null if the lock isn't free.
+/// - `RENEW`, `UNLOCK`, `FENCEDSET`: as a lock server answers (``LockRequest``).
 enum RaftLockCommand: Hashable, Sendable {
     /// Opens a session that expires after a period of inactivity.
     case open(timeoutMilliseconds: UInt32)

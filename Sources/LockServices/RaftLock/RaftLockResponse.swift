@@ -53,7 +53,7 @@ extension RaftLockResponse: ClientResponse {
         case .queued: writer.writeSimple("QUEUED")
         case .withdrawn: writer.writeNull()
         case .number(let number): writer.writeInteger(number)
-        case .refused: preconditionFailure("a refusal is coded by the client port")
+        case .refused: preconditionFailure("a refusal is encoded by the client port")
         }
     }
 }

@@ -11,7 +11,7 @@ struct RaftLockOptions: SystemOptions {
     let sessionMilliseconds: UInt32
 
     init(_ options: inout OptionReader) {
-        let queue = options.integer("queue", 1...100_000, default: 10_000, "most requests that wait for one lock")
+        let queue = options.integer("queue", 1...100_000, default: 10_000, "maximum number of waiters per lock")
         sessionMilliseconds = UInt32(
             options.integer(
                 "session-ms", 100...3_600_000, default: 5_000,

@@ -19,7 +19,7 @@ public struct RecipeOptions: SystemOptions {
     public init(_ options: inout OptionReader) {
         replica = ReplicaOptions(&options)
         electionTimeout = options.milliseconds(
-            "election-ms", 10...60_000, default: 300, "how long nodes wait for word from each other, in milliseconds")
+            "election-ms", 10...60_000, default: 300, "election timeout in milliseconds")
         fault = options.plantedFault()
     }
 }

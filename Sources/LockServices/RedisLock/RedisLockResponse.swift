@@ -43,7 +43,7 @@ extension RedisLockResponse: ClientResponse {
         case .value(let bytes): writer.writeBulk(bytes)
         case .number(let number): writer.writeInteger(number)
         case .failure(let line): writer.writeError(line)
-        case .refused: preconditionFailure("a refusal is coded by the client port")
+        case .refused: preconditionFailure("a refusal is encoded by the client port")
         }
     }
 }

@@ -13,7 +13,7 @@ struct RedlockRules: Sendable {
     init(_ options: inout OptionReader, isAlone: Bool) {
         pause = RandomPause(&options)
         extensions = options.integer(
-            "extensions", 0...1_000, default: 0, "how often a lock is extended at most while it is held")
+            "extensions", 0...1_000, default: 0, "maximum number of times that a held lock is extended")
         guard !isAlone else {
             serverTimeout = .max
             fault = options.plantedFault(among: [.deleteUnchecked, .fullValidity])

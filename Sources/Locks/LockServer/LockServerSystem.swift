@@ -10,7 +10,7 @@ struct LockServerOptions: SystemOptions {
     let fault: LockServerFault?
 
     init(_ options: inout OptionReader) {
-        queueLimit = options.integer("queue", 1...1_000_000, default: 10_000, "most requests that wait for one lock")
+        queueLimit = options.integer("queue", 1...1_000_000, default: 10_000, "maximum number of waiters per lock")
         let disconnect = options.choice(
             "disconnect", default: Disconnect.lease,
             "when a lost connection's locks are freed: on lease expiry, or at once although they may be in use")
@@ -21,7 +21,7 @@ struct LockServerOptions: SystemOptions {
 
 /// Planted faults of the lock server, for tests of the checkers.
 enum LockServerFault: String, PlantedFault {
-    case grantTwice = "grant-twice: after one expired lease, a lock is granted even while it is heldhout asking who holds it"
+    case grantTwice = "grant-twice: after one expired lease, a lock is granted even while it is held"
     case tokensInMemory = "tokens-in-memory: fencing tokens start again at 1 after a crash"
     case ignoreOwner = "ignore-owner: anyone may release a lock, with any token"
     case lifo = "lifo: the newest request is served first"

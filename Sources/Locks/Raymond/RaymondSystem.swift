@@ -7,7 +7,7 @@ struct RaymondOptions: SystemOptions {
     init(_ options: inout OptionReader) {
         tree = RaymondTree(
             children: options.integer(
-                "children", 1...63, default: 2, "most children of a node in the tree: 1 makes a line, 63 a star"))
+                "children", 1...63, default: 2, "maximum children per node of the tree: 1 makes a line, 63 a star"))
         fault = options.plantedFault()
     }
 }

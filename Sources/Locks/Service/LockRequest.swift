@@ -4,13 +4,14 @@ import RESP
 
 /// A client's request to a node of a lock service.
 ///
-/// | command | answer | |---|---| | `LOCK name owner lease-ms` | an array of token, arrival and microseconds waited,
-/// once granted; null when cancelled | | `RLOCK name owner lease-ms` | the same; others that ask with `RLOCK` may hold
-/// the lock at the same time | | `TRYLOCK name owner lease-ms` | the same array at once, or null where another holds
-/// the lock or waits for it | | `RENEW name owner token lease-ms` | 1 when the lock is the owner's under this token:
-/// its lease begins anew; else 0 | | `UNLOCK name owner token` | 1 when the lock was the owner's under this token, else
-/// 0 | | `CANCEL name owner` | 1 when a wait or grant of this owner and connection was given up, else 0 | | `FENCEDSET
-/// name token` | the number of the guarded resource's decision; negative when it refused a stale token |
+/// Commands and their answers:
+/// - `LOCK name owner lease-ms`: an array of token, arrival and microseconds waited, once granted; null when cancelled.
+/// - `RLOCK name owner lease-ms`: the same; others that ask with `RLOCK` may hold the lock at the same time.
+/// - `TRYLOCK name owner lease-ms`: the same array at once, or null if another holds the lock or waits for it.
+/// - `RENEW name owner token lease-ms`: 1 when the lock is the owner's under this token: its lease restarts; else 0.
+/// - `UNLOCK name owner token`: 1 when the lock was the owner's under this token, else 0.
+/// - `CANCEL name owner`: 1 when a wait or grant of this owner and connection was cancelled, else 0.
+/// - `FENCEDSET name token`: the number of the guarded resource's decision; negative when it refused a stale token.
 ///
 /// Names and owners have 1 to 23 bytes. A lock isn't reentrant: an owner that asks again waits behind itself.
 public enum LockRequest: Hashable, Sendable {

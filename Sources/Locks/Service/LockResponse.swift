@@ -45,7 +45,7 @@ extension LockResponse: ClientResponse {
             writer.writeInteger(Int64(clamping: grant.waitedMicroseconds))
         case .withdrawn: writer.writeNull()
         case .number(let number): writer.writeInteger(number)
-        case .refused: preconditionFailure("a refusal is coded by the client port")
+        case .refused: preconditionFailure("a refusal is encoded by the client port")
         }
     }
 }

@@ -10,7 +10,7 @@ import ProtocolKit
 public struct AnchorBuckets: BucketFunction {
     /// Any node can be removed, and the capacity is fixed.
     public static let facts = PlacementFacts(
-        name: "anchor", summary: "any node may go; even shares, few steps, a fixed capacity",
+        name: "anchor", summary: "any node can leave; even shares, few steps, a fixed capacity",
         source: "Mendelson et al. 2021", hasFixedCapacity: true, afterReturn: .inReverseOrder)
 
     /// The part of a bucket that lookups read.

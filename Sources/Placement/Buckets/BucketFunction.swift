@@ -66,7 +66,7 @@ public struct FixedRoom: SystemOptions, Equatable {
     /// Declares the options.
     public init(_ options: inout OptionReader) {
         room = options.integer(
-            "room", 1...1_000, default: 2, "the most nodes that there may ever be, for each node at the start")
+            "room", 1...1_000, default: 2, "capacity, as a multiple of the initial number of nodes")
     }
 
     /// The capacity for a number of buckets at the start.

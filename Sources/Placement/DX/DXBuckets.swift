@@ -6,7 +6,7 @@ import ProtocolKit
 public struct DXBuckets: BucketFunction {
     /// Any node can be removed, and the capacity is fixed.
     public static let facts = PlacementFacts(
-        name: "dx", summary: "any node may go; a key draws buckets until one is in use; a bit for each",
+        name: "dx", summary: "any node can leave; a key draws buckets until one is in use; one bit per bucket",
         source: "Dong & Wang 2021", hasFixedCapacity: true, afterReturn: .inReverseOrder)
 
     /// A bit for each bucket: whether it is in use.

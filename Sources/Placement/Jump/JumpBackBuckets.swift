@@ -8,7 +8,7 @@ import ProtocolKit
 public struct JumpBackBuckets: CountedBuckets {
     /// Like jump consistent hash, it can remove only the last node.
     public static let facts = PlacementFacts(
-        name: "jumpback", summary: "jump consistent hash in constant time: no memory, even shares, the last goes first",
+        name: "jumpback", summary: "jump consistent hash in constant time: no memory, even shares, last in, first out",
         source: "Ertl 2024", removal: .lastNode, afterReturn: .inReverseOrder, takesIntegers: true)
 
     /// The number of buckets.

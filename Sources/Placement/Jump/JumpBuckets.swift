@@ -6,7 +6,7 @@ import ProtocolKit
 public struct JumpBuckets: CountedBuckets {
     /// Removing a bucket other than the last would move the keys of all that follow.
     public static let facts = PlacementFacts(
-        name: "jump", summary: "jump consistent hash: no memory, even shares, the last node goes first",
+        name: "jump", summary: "jump consistent hash: no memory, even shares, only the last node can leave",
         source: "Lamping & Veach 2014", removal: .lastNode, afterReturn: .inReverseOrder, lookup: .logarithmic,
         takesIntegers: true)
 

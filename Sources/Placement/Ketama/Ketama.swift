@@ -27,13 +27,13 @@ public struct Ketama: PlacementFunction {
         /// Declares the options.
         public init(_ options: inout OptionReader) {
             naming = options.choice(
-                "naming", default: Naming.libmemcached, "the client whose names of servers are hashed")
+                "naming", default: Naming.libmemcached, "the client library whose format for server names is used")
         }
     }
 
     /// Weights are supported, but one server's weight affects the points of all others.
     public static let facts = PlacementFacts(
-        name: "ketama", summary: "memcached's ring, bit for bit as its clients have it",
+        name: "ketama", summary: "memcached's ring, bit-compatible with its clients",
         source: "Jones 2007; libmemcached 1.1, spymemcached 2.12", takesWeights: true, movement: .nearlyMinimal,
         keyHash: .md5)
 

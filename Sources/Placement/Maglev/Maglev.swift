@@ -24,7 +24,7 @@ public struct Maglev: PlacementFunction {
 
     /// A change moves a few keys more than it must.
     public static let facts = PlacementFacts(
-        name: "maglev", summary: "a lookup table that nodes fill in turn: even shares, one read a lookup",
+        name: "maglev", summary: "a lookup table that nodes fill in turn: even shares, one read per lookup",
         source: "Eisenbud et al. 2016, section 3.4", takesWeights: true, hasFixedCapacity: true,
         movement: .nearlyMinimal)
 

@@ -9,7 +9,7 @@ import ProtocolKit
 public struct MementoBuckets: BucketFunction {
     /// Any node can be removed, and the capacity is unlimited.
     public static let facts = PlacementFacts(
-        name: "memento", summary: "jump consistent hash that remembers removed nodes, so any may go",
+        name: "memento", summary: "jump consistent hash that remembers removed nodes, so any node can leave",
         source: "Coluzzi et al. 2023", afterReturn: .inReverseOrder, lookup: .logarithmic)
 
     /// Buckets that are in use or remembered; the paper's n.

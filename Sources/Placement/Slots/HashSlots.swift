@@ -16,7 +16,7 @@ public struct HashSlots: PlacementFunction {
 
         /// Declares the options.
         public init(_ options: inout OptionReader) {
-            slots = options.integer("slots", 2...(1 << 24), default: 16_384, "slots that nodes share out")
+            slots = options.integer("slots", 2...(1 << 24), default: 16_384, "number of hash slots")
         }
     }
 

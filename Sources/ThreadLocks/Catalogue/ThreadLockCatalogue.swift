@@ -21,7 +21,7 @@ public enum ThreadLockCatalogue {
 
     private static let queueing = [
         ThreadLockEntry(
-            name: "array", summary: "array-based queue lock, each thread waiting at its own place of a ring",
+            name: "array", summary: "array-based queue lock, each thread waiting at its own slot of a ring",
             source: "Anderson 1990", makeForThreads: { AndersonLock($0, threads: $1) }),
         ThreadLockEntry(
             name: "mcs", summary: "list-based queue lock, each thread waiting at its own node",

@@ -147,7 +147,9 @@ struct RevisionTests {
         #expect(try store.ask("PUT a two") == .number(2))
         #expect(try store.ask("GET a") == .value("two", version: 2))
         #expect(try store.ask("PLACE a") == .place(created: 1, behind: nil))
-        #expect(try store.ask("CREATE a x") == .refused(.rejected("the key ends with a session: name it")))
+        #expect(
+            try store.ask("CREATE a x")
+                == .refused(.rejected("the key needs a session: use SESSION id connection CREATE")))
     }
 }
 

@@ -67,7 +67,7 @@ extension StoreAnswer: ClientResponse {
             writer.writeBulk(value)
             writer.writeInteger(version)
         case .absent: writer.writeNull()
-        case .refused: preconditionFailure("a refusal is coded by the client port")
+        case .refused: preconditionFailure("a refusal is encoded by the client port")
         }
     }
 }
