@@ -13,8 +13,8 @@ struct SagaOptions: SystemOptions {
             &options, faults: [.forgetBegin, .forgetStep, .skipCompensation, .repeatCompensation, .compensateAtOnce])
         let first = options.choice(
             "first", default: Side.payer,
-            "whose step comes first: the payer's, which may be refused, or the payees', who may spend money that must be "
-                + "taken back")
+            "whose step comes first: the payer's, which may be refused, or the payees', who may spend the money "
+                + "before a compensation")
         beginsWithPayer = first == .payer
         retries = options.integer(
             "retries", 0...1_000, default: 10,

@@ -3,10 +3,10 @@ import ProtocolKit
 /// A participant of three-phase commit, with the termination protocol.
 ///
 /// A participant that has voted yes and hears nothing presumes the coordinator dead. It ends the transaction together
-/// with the other participants that are up (Bernstein, Hadzilacos & Goodman 1987, section 7.5): 1. It asks all for
-/// their state. A participant that knows the outcome sends it. One that hasn't voted aborts. 2. If one of them is
-/// committable, all have voted yes. Then it sends PRE-COMMIT, waits for the answers, and commits. If all
-///    are uncertain, none can have committed, and it aborts.
+/// with the other participants that are up (Bernstein, Hadzilacos & Goodman 1987, section 7.5):
+/// 1. It asks all for their state. A participant that knows the outcome sends it. One that hasn't voted aborts.
+/// 2. If one of them is committable, all have voted yes. Then it sends PRE-COMMIT, waits for the answers, and commits.
+///    If all are uncertain, none can have committed, and it aborts.
 ///
 /// The participant with the lowest number begins. Each subsequent one waits longer, in case those before it have
 /// crashed.

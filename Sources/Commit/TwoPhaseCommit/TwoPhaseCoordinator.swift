@@ -30,7 +30,7 @@ struct TwoPhaseCoordinator: CoordinatorRole {
         effects.reach("prepare-sent")
     }
 
-    /// The last participant other than the payer's, which may have to vote no.
+    /// The last participant other than the payer's, since that is the one that may have to vote no.
     private func lastAgent(_ place: Int) -> Int? {
         var candidates = table.transactions[place].participants
         if case .transfer(_, let from, _, _, _) = table.transactions[place].operation {
