@@ -28,11 +28,6 @@ public struct TransactionPromise: ServicePromise {
     public var atomicity: Atomicity
     public var isolation: Isolation
 
-    public init(atomicity: Atomicity, isolation: Isolation) {
-        self.atomicity = atomicity
-        self.isolation = isolation
-    }
-
     /// `atomic, serializable`.
     public var name: String { "\(atomicity.rawValue), \(isolation.rawValue)" }
 }

@@ -100,15 +100,8 @@ struct TransferMemory: Sendable {
     // MARK: Checkpoints
 
     func write(into writer: inout ByteWriter) {
-        writer.write(hasForgotten)
-        writer.write(UInt32(next))
-        writer.write(UInt32(users.count))
-        for user in users {
-            writer.write(user.number)
-            writer.write(user.newest)
-            writer.write(user.committed)
-            writer.write(user.givenUp)
-        }
+        writer.write(hasForgotten, UInt32(next), UInt32(users.count))
+        for user in users { writer.write(user.number, user.newest, user.committed, user.givenUp) }
     }
 
     mutating func restore(from reader: inout ByteReader) throws(WireError) {

@@ -12,14 +12,6 @@ public enum LockOperation: Hashable, Sendable {
     case acquireShared(lock: UInt32, owner: UInt32, leaseMilliseconds: UInt32)
     /// Renews the lease of a held lock.
     case renew(lock: UInt32, owner: UInt32, token: UInt64, leaseMilliseconds: UInt32)
-
-    public var lock: UInt32 {
-        switch self {
-        case .acquire(let lock, _, _), .release(let lock, _, _), .fencedWrite(let lock, _, _),
-            .tryAcquire(let lock, _, _), .acquireShared(let lock, _, _), .renew(let lock, _, _, _):
-            lock
-        }
-    }
 }
 
 /// The result of a lock service's operation.

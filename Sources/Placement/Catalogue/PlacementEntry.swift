@@ -15,13 +15,15 @@ public struct PlacementEntry: Sendable {
     public let make: Maker
     // Runs a trial. The closure is created where the function's type is known, so that lookups are specialised.
     let trial: Trial
+}
 
+extension PlacementEntry {
     /// A placement function whose configuration declares its own options.
     public init<Function: PlacementFunction>(
         _: Function.Type
     ) where Function.Configuration: SystemOptions {
         let descriptor = Self.descriptor(of: Function.facts, EntryOptions<Function>.self)
-        self.init(facts: Function.facts, descriptor: descriptor) { (nodes, options) throws(PlacementError) in
+        self.init(descriptor: descriptor, facts: Function.facts) { (nodes, options) throws(PlacementError) in
             FunctionPlacer(
                 try Function(nodes: nodes, configuration: try EntryOptions<Function>(options, for: descriptor).function)
             )
@@ -43,7 +45,7 @@ public struct PlacementEntry: Sendable {
             movement: .nearlyMinimal, afterReturn: .never, lookup: inner.lookup, keyHash: inner.keyHash,
             takesIntegers: inner.takesIntegers)
         let descriptor = Self.descriptor(of: facts, BoundedOptions<Function>.self)
-        self.init(facts: facts, descriptor: descriptor) { (nodes, options) throws(PlacementError) in
+        self.init(descriptor: descriptor, facts: facts) { (nodes, options) throws(PlacementError) in
             let chosen = try BoundedOptions<Function>(options, for: descriptor)
             return BoundedPlacer(
                 over: try Function(nodes: nodes, configuration: chosen.entry.function), allowance: chosen.allowance)
@@ -52,15 +54,6 @@ public struct PlacementEntry: Sendable {
             return try BoundedTrial.execute(
                 Function.self, chosen.entry.function, allowance: chosen.allowance, order.on(chosen.entry.nodes))
         }
-    }
-
-    private init(
-        facts: PlacementFacts, descriptor: SystemDescriptor, make: @escaping Maker, trial: @escaping Trial
-    ) {
-        self.facts = facts
-        self.descriptor = descriptor
-        self.make = make
-        self.trial = trial
     }
 
     private static func descriptor(
