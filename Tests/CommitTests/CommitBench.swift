@@ -82,6 +82,17 @@ final class CommitBench {
         step(.request(request, RequestToken(connection: ConnectionID(1), sequence: sequence)))
     }
 
+    /// Prepares and commits a transaction at a participant.
+    func commit(_ id: UInt64, _ work: Work) {
+        receive(Self.begin(id, work))
+        receive(.commit(id: id))
+    }
+
+    /// Delivers the yes votes of nodes 1 and 2 to the coordinator.
+    func voteYes(_ id: UInt64) {
+        for node in UInt32(1)...2 { receive(Self.yes(id), from: node) }
+    }
+
     static func begin(
         _ number: UInt64, age: UInt64? = nil, _ work: Work, oldest: UInt64 = 1,
         participants: NodeSet = [.init(0), .init(1)],
@@ -126,4 +137,12 @@ extension [Effect<TwoPhaseCommit>] {
     var kinds: [RecordKind] {
         compactMap { if case .append(let record) = $0 { RecordKind(rawValue: record.kind) } else { nil } }
     }
+}
+
+extension BankResponse {
+    /// The reason, if the request was rejected.
+    var rejection: String? { if case .refused(.rejected(let reason)) = self { reason } else { nil } }
+
+    /// The values, if the request returned any.
+    var values: [Int64]? { if case .result(.values(let values)) = self { values } else { nil } }
 }

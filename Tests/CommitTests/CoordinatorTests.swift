@@ -5,12 +5,15 @@ import Testing
 
 @Suite("Coordinator, step by step")
 struct CoordinatorTests {
+    private let bench: CommitBench
+
+    init() throws { bench = try CommitBench(0) }
+
     static let first = UInt64(1) << 40 | 1
     static let transfer = BankOperation.transfer(id: 7, from: 0, to: 1, amount: 10)
 
     @Test("if all vote yes, the commit record is forced before the client and the participants are notified")
     func commits() throws {
-        let bench = try CommitBench(0)
         let begun = bench.ask(Self.transfer)
         #expect(begun.sends.map(\.to) == [1, 2])
         #expect(begun.kinds.isEmpty)
@@ -25,7 +28,6 @@ struct CoordinatorTests {
 
     @Test("a duplicate vote counts once")
     func oneVoteEach() throws {
-        let bench = try CommitBench(0)
         bench.ask(Self.transfer)
         bench.receive(CommitBench.yes(Self.first), from: 1)
         #expect(bench.receive(CommitBench.yes(Self.first), from: 1).kinds.isEmpty)
@@ -34,7 +36,6 @@ struct CoordinatorTests {
 
     @Test("a no vote aborts without a log record, and only the other participants are notified")
     func aborts() throws {
-        let bench = try CommitBench(0)
         bench.ask(Self.transfer)
         bench.receive(CommitBench.yes(Self.first), from: 2)
         let effects = bench.receive(CommitBench.no(Self.first, .insufficientFunds), from: 1)
@@ -48,7 +49,6 @@ struct CoordinatorTests {
 
     @Test("a missing vote aborts the transaction after the timeout")
     func timesOut() throws {
-        let bench = try CommitBench(0)
         bench.ask(Self.transfer)
         bench.receive(CommitBench.yes(Self.first), from: 1)
         bench.now += .milliseconds(999)
@@ -61,7 +61,6 @@ struct CoordinatorTests {
 
     @Test("when many transactions time out at once, the later ones are still resent")
     func manyTimeouts() throws {
-        let bench = try CommitBench(0)
         for number in UInt64(0)..<1_100 { bench.ask(Self.transfer, number) }
         bench.now += .milliseconds(700)
         for number in UInt64(1_100)..<1_110 { bench.ask(Self.transfer, number) }
@@ -75,12 +74,10 @@ struct CoordinatorTests {
 
     @Test("an unknown transaction counts as aborted, and a question about an undecided one gets no answer")
     func presumedAbort() throws {
-        let bench = try CommitBench(0)
         #expect(bench.receive(.inquire(id: 5), from: 1).messages == [.abort(id: 5)])
         bench.ask(Self.transfer)
         #expect(bench.receive(.inquire(id: Self.first), from: 1).isEmpty)
-        bench.receive(CommitBench.yes(Self.first), from: 1)
-        bench.receive(CommitBench.yes(Self.first), from: 2)
+        bench.voteYes(Self.first)
         let answer = bench.receive(.inquire(id: Self.first), from: 1)
         #expect(answer.messages == [.commit(id: Self.first)])
         #expect(answer.sends[0].after == bench.effects.lastTicket, "not before the record is durable")
@@ -88,10 +85,8 @@ struct CoordinatorTests {
 
     @Test("a fully acknowledged transaction is forgotten, and its end is logged with the next commit")
     func ends() throws {
-        let bench = try CommitBench(0)
         bench.ask(Self.transfer)
-        bench.receive(CommitBench.yes(Self.first), from: 1)
-        bench.receive(CommitBench.yes(Self.first), from: 2)
+        bench.voteYes(Self.first)
         #expect(bench.receive(.acknowledge([Self.first]), from: 1).kinds.isEmpty)
         #expect(bench.receive(.acknowledge([Self.first]), from: 2).kinds.isEmpty, "not forced")
         #expect(bench.table.count == 0)
@@ -104,10 +99,8 @@ struct CoordinatorTests {
 
     @Test("an unacknowledged commit is resent, even after a restart")
     func sendsAgain() throws {
-        let bench = try CommitBench(0)
         bench.ask(Self.transfer)
-        bench.receive(CommitBench.yes(Self.first), from: 1)
-        bench.receive(CommitBench.yes(Self.first), from: 2)
+        bench.voteYes(Self.first)
         bench.receive(.acknowledge([Self.first]), from: 1)
         bench.now += .milliseconds(250)
         let again = bench.step(.timer(.tick))
@@ -135,7 +128,6 @@ struct CoordinatorTests {
 
     @Test("an audit answers after every participant's read-only vote")
     func audits() throws {
-        let bench = try CommitBench(0)
         #expect(bench.ask(.audit).sends.map(\.to) == [1, 2, 3])
         for node in UInt32(1)...3 {
             bench.receive(
@@ -153,7 +145,6 @@ struct CoordinatorTests {
 
     @Test("a range of balances is put together in account order")
     func ranges() throws {
-        let bench = try CommitBench(0)
         bench.ask(.balances(first: 2, count: 4))
         for (node, values) in [(UInt32(1), [Int64(103)]), (2, [104]), (3, [102, 105])] {
             bench.receive(.read(.values(id: Self.first, stamp: 1, values: values)), from: node)
@@ -164,7 +155,6 @@ struct CoordinatorTests {
 
     @Test("a transfer to the same account is rejected, and a participant redirects clients to the coordinator")
     func refuses() throws {
-        let bench = try CommitBench(0)
         let same = bench.ask(.transfer(id: 1, from: 3, to: 3, amount: 1))
         #expect(same.replies.map(\.response) == [.refused(.rejected("the accounts are the same"))])
         let participant = try CommitBench(2)
@@ -177,8 +167,7 @@ struct CoordinatorTests {
         for number in UInt64(0)..<20 {
             bench.ask(Self.transfer, number)
             let id = Self.first + number
-            bench.receive(CommitBench.yes(id), from: 1)
-            bench.receive(CommitBench.yes(id), from: 2)
+            bench.voteYes(id)
             if number > 0 {
                 bench.receive(.acknowledge([id]), from: 1)
                 bench.receive(.acknowledge([id]), from: 2)
@@ -230,7 +219,6 @@ struct CoordinatorTests {
 
     @Test("a connected but silent participant is probed by an occasional transaction")
     func silence() throws {
-        let bench = try CommitBench(0)
         bench.ask(Self.transfer)
         bench.now += .milliseconds(10)
         bench.receive(CommitBench.yes(Self.first), from: 1)
@@ -265,7 +253,6 @@ struct CoordinatorTests {
 
     @Test("a PREPARE without an answer is sent again, at once when the link comes back")
     func preparesAgain() throws {
-        let bench = try CommitBench(0)
         bench.ask(Self.transfer)
         bench.receive(CommitBench.yes(Self.first), from: 1)
         #expect(bench.step(.linkUp(NodeID(1))).isEmpty)

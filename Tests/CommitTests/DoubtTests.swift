@@ -6,6 +6,10 @@ import Testing
 
 @Suite("Lost answers and transactions in doubt")
 struct DoubtTests {
+    private let bench: CommitBench
+
+    init() throws { bench = try ParticipantTests.open() }
+
     /// A transfer of account 0 at participant 0.
     private static func pay(_ id: UInt64, from: UInt32 = 0) -> Work {
         .pay(Payment(from: from, to: 1, amount: 10, id: id))
@@ -30,17 +34,13 @@ struct DoubtTests {
         bench.receive(.commit(id: 20))
         #expect(standing(7, bench, question: 22) == .committed)
         #expect(standing(7, try bench.restarted(), question: 23) == .committed)
-        for id in UInt64(30)..<50 {
-            bench.receive(CommitBench.begin(id, Self.pay(0, from: 3)))
-            bench.receive(.commit(id: id))
-        }
+        for id in UInt64(30)..<50 { bench.commit(id, Self.pay(0, from: 3)) }
         #expect(bench.snapshot != nil)
         #expect(standing(7, try bench.restarted(), question: 60) == .committed, "from a checkpoint")
     }
 
     @Test("a queried transfer that hasn't arrived yet is cancelled, and refused when it arrives")
     func givenUp() throws {
-        let bench = try ParticipantTests.open()
         #expect(standing(7, bench, question: 20) == .givenUp)
         let again = try bench.restarted()
         for bench in [bench, again] {
@@ -51,7 +51,6 @@ struct DoubtTests {
 
     @Test("a queried transfer that is waiting for locks is cancelled")
     func givenUpWhileWaiting() throws {
-        let bench = try ParticipantTests.open()
         bench.receive(CommitBench.begin(30, Self.pay(6)))
         #expect(bench.receive(CommitBench.begin(20, Self.pay(7))).votes.isEmpty, "it waits")
         #expect(standing(7, bench, question: 31) == .givenUp)
@@ -60,9 +59,7 @@ struct DoubtTests {
 
     @Test("a second transfer with the same id is refused")
     func duplicate() throws {
-        let bench = try ParticipantTests.open()
-        bench.receive(CommitBench.begin(20, Self.pay(7)))
-        bench.receive(.commit(id: 20))
+        bench.commit(20, Self.pay(7))
         #expect(bench.receive(CommitBench.begin(21, Self.pay(7))).votes == [.no(.duplicate)])
         #expect(bench.balance(0) == 990)
     }
@@ -87,10 +84,7 @@ struct DoubtTests {
         #expect(answer(.committed) == .result(.committed))
         #expect(answer(.givenUp) == .result(.aborted(.notDone)))
         #expect(answer(.pending) == .pending)
-        guard case .refused(.rejected(let reason))? = answer(.forgotten) else {
-            Issue.record("a forgotten transfer has no outcome")
-            return
-        }
+        let reason = answer(.forgotten)?.rejection ?? ""
         #expect(reason.contains("newest 64"))
         bench.now += .seconds(1)
         #expect(bench.step(.timer(.tick)).replies.map(\.response) == [.pending], "it didn't answer in time")
@@ -119,7 +113,6 @@ struct DoubtTests {
 
     @Test("a transaction in doubt is listed with its locked accounts")
     func listed() throws {
-        let bench = try ParticipantTests.open()
         #expect(Self.list(bench).isEmpty)
         bench.receive(CommitBench.begin(20, Self.pay(7, from: 3)))
         bench.now += .milliseconds(1_500)
@@ -174,10 +167,7 @@ struct DoubtTests {
         for id in UInt64(20)...21 { bench.receive(CommitBench.begin(id, Self.pay(id, from: id == 20 ? 0 : 6))) }
         for id in UInt64(20)...21 { bench.ask(.resolve(transaction: id, commits: true)) }
         bench.receive(.abort(id: 21))
-        for id in UInt64(30)..<50 {
-            bench.receive(CommitBench.begin(id, Self.pay(id, from: 3)))
-            bench.receive(.commit(id: id))
-        }
+        for id in UInt64(30)..<50 { bench.commit(id, Self.pay(id, from: 3)) }
         bench.step(.timer(.acknowledgement))
         #expect(bench.snapshot != nil)
         let again = try bench.restarted()
@@ -188,12 +178,8 @@ struct DoubtTests {
 
     @Test("a decision by hand about an unknown transaction is refused with a hint")
     func refused() throws {
-        let bench = try ParticipantTests.open()
         for request in [CommitRequest.resolve(transaction: 99, commits: true), .forget(transaction: 99)] {
-            guard case .refused(.rejected(let reason))? = bench.ask(request).replies.first?.response else {
-                Issue.record("\(request) was taken")
-                return
-            }
+            let reason = bench.ask(request).replies.first?.response.rejection ?? ""
             #expect(reason.contains("99") && reason.contains("INDOUBT"))
         }
         let coordinator = try CommitBench(0).ask(.inDoubt).replies.first?.response
@@ -204,7 +190,6 @@ struct DoubtTests {
 
     @Test("a transaction that names a nonexistent participant is refused")
     func stranger() throws {
-        let bench = try ParticipantTests.open()
         for participants in [NodeSet(0).union(NodeSet(7)), NodeSet(1)] {
             let effects = bench.receive(CommitBench.begin(20, Self.pay(7), participants: participants))
             #expect(effects.votes == [.no(.noSuchAccount)])

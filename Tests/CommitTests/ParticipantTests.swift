@@ -6,11 +6,14 @@ import Testing
 
 @Suite("Participant, step by step")
 struct ParticipantTests {
+    private let bench: CommitBench
+
+    init() throws { bench = try Self.open() }
+
     /// Participant 0 (node 1 of 4) with accounts 0, 3, 6 ... 27 of 1,000 each. Transactions 1 to 9 are used up.
     static func open(options: VariantOptions = VariantOptions(), mutation: String? = nil) throws -> CommitBench {
         let bench = try CommitBench(1, options: options, mutation: mutation)
-        bench.receive(CommitBench.begin(1, .open(first: 0, count: 30, balance: 1_000)))
-        bench.receive(.commit(id: 1))
+        bench.commit(1, .open(first: 0, count: 30, balance: 1_000))
         bench.step(.timer(.acknowledgement))
         return bench
     }
@@ -24,7 +27,6 @@ struct ParticipantTests {
 
     @Test("a yes vote is sent only when the prepare record is durable")
     func forcesPrepare() throws {
-        let bench = try Self.open()
         let effects = bench.receive(CommitBench.begin(10, Self.post(0, -10)))
         #expect(effects.kinds == [.prepare])
         #expect(effects.votes == [.yes])
@@ -34,7 +36,6 @@ struct ParticipantTests {
 
     @Test("a commit is applied, recorded, and acknowledged after its record is durable")
     func commits() throws {
-        let bench = try Self.open()
         bench.receive(CommitBench.begin(10, Self.post(0, -10)))
         #expect(bench.receive(.commit(id: 10)).kinds.isEmpty, "the record waits for the next one")
         #expect(bench.balance(0) == 990)
@@ -46,9 +47,7 @@ struct ParticipantTests {
 
     @Test("an acknowledgement is piggybacked on the next yes vote")
     func carries() throws {
-        let bench = try Self.open()
-        bench.receive(CommitBench.begin(10, Self.post(0, -10)))
-        bench.receive(.commit(id: 10))
+        bench.commit(10, Self.post(0, -10))
         let effects = bench.receive(CommitBench.begin(11, Self.post(3, 10)))
         guard case .vote(let ballot)? = effects.messages.first else { throw Failure() }
         #expect(ballot.acknowledged == [10])
@@ -59,7 +58,6 @@ struct ParticipantTests {
         "an overdraft or an unknown account causes a no vote, which isn't logged",
         arguments: [(UInt32(0), Int64(-1_001), AbortReason.insufficientFunds), (30, 1, .noSuchAccount)])
     func votesNo(account: UInt32, delta: Int64, reason: AbortReason) throws {
-        let bench = try Self.open()
         let effects = bench.receive(CommitBench.begin(10, Self.post(account, delta)))
         #expect(effects.votes == [.no(reason)])
         #expect(effects.kinds.isEmpty)
@@ -68,7 +66,6 @@ struct ParticipantTests {
 
     @Test("an abort keeps the balance and releases the lock without forcing its record")
     func aborts() throws {
-        let bench = try Self.open()
         bench.receive(CommitBench.begin(10, Self.post(0, -10)))
         let effects = bench.receive(.abort(id: 10))
         #expect(effects.isEmpty, "an abort is neither forced nor acknowledged")
@@ -80,7 +77,6 @@ struct ParticipantTests {
 
     @Test("under wait-die an older transaction waits for the holder, and a younger one dies")
     func waitDie() throws {
-        let bench = try Self.open()
         bench.receive(CommitBench.begin(20, Self.post(0, -10)))
         #expect(bench.receive(CommitBench.begin(21, Self.post(0, -1))).votes == [.no(.lockConflict)])
         #expect(bench.receive(CommitBench.begin(15, Self.post(0, -1))).votes.isEmpty, "it waits")
@@ -92,7 +88,6 @@ struct ParticipantTests {
 
     @Test("a waiting transaction dies if the new holder is older")
     func waitDieHandover() throws {
-        let bench = try Self.open()
         bench.receive(CommitBench.begin(20, Self.post(0, -10)))
         bench.receive(CommitBench.begin(12, Self.post(0, -1)))
         bench.receive(CommitBench.begin(15, Self.post(0, -1)))
@@ -109,7 +104,6 @@ struct ParticipantTests {
 
     @Test("a reader keeps its locks until its vote, and votes no when they were lost")
     func reads() throws {
-        let bench = try Self.open()
         let effects = bench.receive(CommitBench.begin(20, .read(first: 0, count: 0)))
         guard case .values(20, let stamp, let values)? = effects.readings.first else { throw Failure() }
         #expect(values == [10_000])
@@ -122,7 +116,6 @@ struct ParticipantTests {
 
     @Test("a waiting reader isn't starved by later transfers on free accounts")
     func noStarvation() throws {
-        let bench = try Self.open()
         bench.receive(CommitBench.begin(30, Self.post(0, -10)))
         #expect(bench.receive(CommitBench.begin(20, .read(first: 0, count: 0))).messages.isEmpty, "it waits")
         #expect(bench.receive(CommitBench.begin(31, Self.post(3, -1))).votes == [.no(.lockConflict)])
@@ -133,7 +126,6 @@ struct ParticipantTests {
 
     @Test("a duplicate PREPARE gets the same vote, and is ignored once the transaction is decided")
     func repeated() throws {
-        let bench = try Self.open()
         let message = CommitBench.begin(10, Self.post(0, -10))
         bench.receive(message)
         let again = bench.receive(message)
@@ -150,8 +142,7 @@ struct ParticipantTests {
     @Test("a late ABORT doesn't reverse a commit that the participant has forgotten, not even after a restart")
     func lateAbort() throws {
         let bench = try Self.open(options: VariantOptions([("presumed", "nothing")]))
-        bench.receive(CommitBench.begin(10, Self.post(0, -10)))
-        bench.receive(.commit(id: 10))
+        bench.commit(10, Self.post(0, -10))
         bench.receive(CommitBench.begin(11, Self.post(3, 1), oldest: 11))
         bench.receive(.abort(id: 10))
         #expect(bench.shard.decidedNow.isEmpty)
@@ -162,9 +153,7 @@ struct ParticipantTests {
 
     @Test("a duplicate COMMIT is acknowledged once its record is durable")
     func repeatedCommit() throws {
-        let bench = try Self.open()
-        bench.receive(CommitBench.begin(10, Self.post(0, -10)))
-        bench.receive(.commit(id: 10))
+        bench.commit(10, Self.post(0, -10))
         bench.receive(.commit(id: 10))
         let effects = bench.step(.timer(.acknowledgement))
         #expect(effects.messages == [.acknowledge([10, 10])])
@@ -173,7 +162,6 @@ struct ParticipantTests {
 
     @Test("after a restart an undecided branch is in doubt: it holds its locks and asks")
     func inDoubt() throws {
-        let bench = try Self.open()
         bench.receive(CommitBench.begin(10, Self.post(0, -10)))
         let again = try bench.restarted()
         #expect(again.balance(0) == 1_000)
@@ -190,10 +178,7 @@ struct ParticipantTests {
     func checkpoint() throws {
         let bench = try Self.open(options: VariantOptions([("checkpoint", "10")]))
         bench.receive(CommitBench.begin(10, Self.post(27, -7)))
-        for id in UInt64(11)...40 {
-            bench.receive(CommitBench.begin(id, Self.post(0, -1)))
-            bench.receive(.commit(id: id))
-        }
+        for id in UInt64(11)...40 { bench.commit(id, Self.post(0, -1)) }
         bench.step(.timer(.acknowledgement))
         #expect(bench.snapshot != nil)
         #expect(bench.log.count < 10)
@@ -208,10 +193,7 @@ struct ParticipantTests {
     func undiscarded() throws {
         let bench = try Self.open(options: VariantOptions([("checkpoint", "10")]))
         bench.receive(CommitBench.begin(10, Self.post(27, -7)))
-        for id in UInt64(11)...14 {
-            bench.receive(CommitBench.begin(id, Self.post(0, -1)))
-            bench.receive(.commit(id: id))
-        }
+        for id in UInt64(11)...14 { bench.commit(id, Self.post(0, -1)) }
         bench.step(.timer(.acknowledgement))
         let mark = try #require(bench.snapshot?.mark)
         #expect(bench.undiscarded.contains { $0.index <= mark.index })
@@ -225,7 +207,6 @@ struct ParticipantTests {
 
     @Test("readers and waiters of a silent coordinator are removed, but prepared branches stay")
     func lettingGo() throws {
-        let bench = try Self.open()
         bench.receive(CommitBench.begin(10, Self.post(0, -10)))
         bench.receive(CommitBench.begin(9, Self.post(0, -1)))
         bench.now += .seconds(60)

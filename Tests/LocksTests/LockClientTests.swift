@@ -5,6 +5,8 @@ import Testing
 
 @Suite("Lock client")
 struct LockClientTests {
+    private let bench = Bench()
+
     final class Bench {
         typealias Client = LockClient<LockServer>
         var client = Client(
@@ -46,21 +48,18 @@ struct LockClientTests {
 
     @Test("an acquisition that times out is cancelled, and its late grant is ignored")
     func cancels() {
-        let bench = Bench()
         _ = bench.step(.invoke(OperationID(1), Bench.acquire(1)))
         bench.now = .milliseconds(100)
         let effects = bench.step(.timer(TimerID(1)))
         #expect(Bench.requests(effects) == [.cancel(name: ShortName("lock:", 1), owner: ShortName("user:", 1))])
-        guard case .indeterminate(.timedOut)? = Bench.completions(effects).first else {
-            Issue.record("an acquisition that timed out is of unknown effect")
-            return
-        }
+        #expect(
+            Bench.completions(effects).first?.indefiniteError == .timedOut,
+            "an acquisition that timed out is of unknown effect")
         #expect(bench.step(.response(Bench.grant(1), to: bench.lastRequest, from: NodeID(0))).isEmpty)
     }
 
     @Test("only one acquisition is outstanding at a time, and releases bypass queued acquisitions")
     func oneWait() {
-        let bench = Bench()
         #expect(Bench.requests(bench.step(.invoke(OperationID(1), Bench.acquire(1)))).count == 1)
         #expect(Bench.requests(bench.step(.invoke(OperationID(2), Bench.acquire(2)))).isEmpty)
         let acquisition = bench.lastRequest
@@ -74,21 +73,16 @@ struct LockClientTests {
 
     @Test("an acquisition that was never sent is a definite failure")
     func unsent() {
-        let bench = Bench()
         _ = bench.step(.invoke(OperationID(1), Bench.acquire(1)))
         _ = bench.step(.invoke(OperationID(2), Bench.acquire(2)))
         bench.now = .milliseconds(100)
         let completions = Bench.completions(bench.step(.timer(TimerID(1))))
         #expect(completions.count == 2)
-        guard case .failed(.timedOut)? = completions.last else {
-            Issue.record("the second was never sent")
-            return
-        }
+        #expect(completions.last?.definiteError == .timedOut, "the second was never sent")
     }
 
     @Test("the next acquisition is sent after one has timed out")
     func goesOn() {
-        let bench = Bench()
         _ = bench.step(.invoke(OperationID(1), Bench.acquire(1)))
         bench.now = .milliseconds(50)
         for owner: UInt32 in 2...3 { _ = bench.step(.invoke(OperationID(UInt64(owner)), Bench.acquire(owner))) }
@@ -101,15 +95,19 @@ struct LockClientTests {
 
     @Test("grants of a lost connection can't be used any more")
     func lostConnection() {
-        let bench = Bench()
         _ = bench.step(.invoke(OperationID(1), Bench.acquire(1)))
         _ = bench.step(.response(Bench.grant(7), to: bench.lastRequest, from: NodeID(0)))
         _ = bench.step(.disconnected(NodeID(0)))
         let effects = bench.step(.invoke(OperationID(2), .release(lock: 1, owner: 1, token: 7)))
-        guard case .failed(.disconnected)? = Bench.completions(effects).first else {
-            Issue.record("the token is lost")
-            return
-        }
+        #expect(Bench.completions(effects).first?.definiteError == .disconnected, "the token is lost")
         #expect(Bench.requests(bench.step(.invoke(OperationID(3), Bench.acquire(1)))).count == 1)
     }
+}
+
+extension Completion {
+    /// The error, if the operation definitely had no effect.
+    var definiteError: OperationError? { if case .failed(let error) = self { error } else { nil } }
+
+    /// The error, if the operation may have taken effect.
+    var indefiniteError: OperationError? { if case .indeterminate(let error) = self { error } else { nil } }
 }

@@ -7,9 +7,12 @@ import Workload
 
 @Suite("Lock server, step by step")
 struct LockServerTests {
+    private let bench: LockServerBench
+
+    init() throws { bench = try LockServerBench() }
+
     @Test("a free lock is granted at once, a held one in the order of arrival")
     func order() throws {
-        let bench = try LockServerBench()
         let first = try #require(bench.acquire("a", by: 1))
         #expect(bench.acquire("a", by: 2) == nil)
         #expect(bench.acquire("a", by: 3) == nil)
@@ -21,7 +24,6 @@ struct LockServerTests {
 
     @Test("only the owner releases, and only under its grant's token")
     func ownerOnly() throws {
-        let bench = try LockServerBench()
         let grant = try #require(bench.acquire("a", by: 1))
         #expect(bench.release("a", by: 2, token: grant.token).map(\.1) == [.number(0)])
         #expect(bench.release("a", by: 1, token: grant.token + 1).map(\.1) == [.number(0)])
@@ -32,7 +34,6 @@ struct LockServerTests {
 
     @Test("an expired lease passes the lock to the next waiter, and a late release returns 0")
     func expiry() throws {
-        let bench = try LockServerBench()
         let grant = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 100))
         #expect(bench.acquire("a", by: 2) == nil)
         #expect(bench.advance(milliseconds: 99).isEmpty)
@@ -54,7 +55,6 @@ struct LockServerTests {
 
     @Test("a lost connection's lock stays held until its lease ends, and its waits are cancelled")
     func disconnectKeepsLease() throws {
-        let bench = try LockServerBench()
         _ = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 100))
         #expect(bench.acquire("a", by: 2) == nil)
         #expect(bench.acquire("a", by: 3) == nil)
@@ -64,19 +64,15 @@ struct LockServerTests {
     }
 
     /// Sends a shared or non-blocking request, and returns the grant if it is immediate.
-    private func ask(
-        _ bench: LockServerBench, _ connection: UInt64,
-        _ request: (ShortName, ShortName, UInt32) -> LockRequest
-    ) -> LockGrant? {
+    private func ask(_ connection: UInt64, _ request: (ShortName, ShortName, UInt32) -> LockRequest) -> LockGrant? {
         let answers = bench.send(request(bench.name("a"), bench.owner(connection), 100), from: connection)
         return LockServerBench.grants(answers)[connection]
     }
 
     @Test("a try gets a free lock at once, and null if it is held or awaited")
     func tries() throws {
-        let bench = try LockServerBench()
         func attempt(_ connection: UInt64) -> LockGrant? {
-            ask(bench, connection) { .tryAcquire(name: $0, owner: $1, leaseMilliseconds: $2) }
+            ask(connection) { .tryAcquire(name: $0, owner: $1, leaseMilliseconds: $2) }
         }
         let grant = try #require(attempt(1))
         #expect(attempt(2) == nil)
@@ -86,9 +82,8 @@ struct LockServerTests {
 
     @Test("shared holders coexist, and an exclusive request waits for them all without being overtaken")
     func shares() throws {
-        let bench = try LockServerBench()
         func share(_ connection: UInt64) -> LockGrant? {
-            ask(bench, connection) { .acquireShared(name: $0, owner: $1, leaseMilliseconds: $2) }
+            ask(connection) { .acquireShared(name: $0, owner: $1, leaseMilliseconds: $2) }
         }
         let (first, second) = (try #require(share(1)), try #require(share(2)))
         #expect(bench.acquire("a", by: 3) == nil)
@@ -101,7 +96,6 @@ struct LockServerTests {
 
     @Test("a renewal restarts the lease, for the holder only")
     func renews() throws {
-        let bench = try LockServerBench()
         let grant = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 100))
         #expect(bench.acquire("a", by: 2) == nil)
         func renew(_ connection: UInt64) -> [LockResponse] {
@@ -118,7 +112,6 @@ struct LockServerTests {
 
     @Test("a cancelled wait is answered and leaves the queue; a cancelled grant frees the lock")
     func cancel() throws {
-        let bench = try LockServerBench()
         _ = try #require(bench.acquire("a", by: 1))
         #expect(bench.acquire("a", by: 2) == nil)
         #expect(bench.acquire("a", by: 3) == nil)
@@ -142,7 +135,6 @@ struct LockServerTests {
 
     @Test("the resource refuses a token below the largest accepted, and numbers its decisions")
     func fence() throws {
-        let bench = try LockServerBench()
         let old = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 10))
         #expect(bench.acquire("a", by: 2) == nil)
         let new = try #require(LockServerBench.grants(bench.advance(milliseconds: 10))[2])
@@ -154,7 +146,6 @@ struct LockServerTests {
 
     @Test("after a restart nothing is granted until earlier leases have expired, and tokens keep increasing")
     func restart() throws {
-        let bench = try LockServerBench()
         let before = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 300))
         bench.persist()
         let again = try LockServerBench(incarnation: 2, hardState: bench.hardState)
@@ -167,7 +158,6 @@ struct LockServerTests {
 
     @Test("a restart needs no grace period if nothing was ever granted")
     func restartUnused() throws {
-        let bench = try LockServerBench()
         let again = try LockServerBench(incarnation: 2, hardState: bench.hardState)
         #expect(again.acquire("a", by: 1) != nil)
     }
@@ -196,18 +186,13 @@ struct LockServerTests {
 
     @Test("an unreadable hard state halts the node")
     func unreadable() throws {
-        var server = try LockServerSystem(options: VariantOptions(), mutation: nil)
-            .makeNode(NodeID(0), members: [NodeID(0)])
-        var effects = Effects<LockServer>()
-        let recovery = Recovery(incarnation: 2, seed: 1, hardState: Bytes([1, 2, 3]))
-        server.step(.start(recovery), at: Now(monotonic: 1, wall: 1), effects: &effects)
-        let halts = effects.list.contains { if case .halt = $0 { true } else { false } }
+        let bench = try LockServerBench(incarnation: 2, hardState: Bytes([1, 2, 3]), persists: false)
+        let halts = bench.effects.list.contains { if case .halt = $0 { true } else { false } }
         #expect(halts)
     }
 
     @Test("no stale token passes the fence of a lock that was forgotten, and no holder is refused")
     func commonFence() throws {
-        let bench = try LockServerBench()
         func isAccepted(_ lock: String, _ token: UInt64) -> Bool { bench.write(lock, token: token) ?? 0 > 0 }
         let long = try #require(bench.acquire("b", by: 1))
         let stale = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 10))
@@ -224,7 +209,6 @@ struct LockServerTests {
 
     @Test("idle locks are forgotten, even after fenced writes")
     func forgets() throws {
-        let bench = try LockServerBench()
         for number in 0..<1_000 {
             let grant = try #require(bench.acquire("lock:\(number)", by: 1))
             _ = bench.write("lock:\(number)", token: grant.token)

@@ -27,9 +27,7 @@ struct MovementTests {
     private let hashes = someHashes(4_000)
 
     /// Removes every node in turn, and adds one, from a cluster that has already seen changes.
-    private func expectMinimal<Function: PlacementFunction>(
-        _ function: Function, nodes: Int = 12
-    ) throws {
+    private func expectMinimal<Function: PlacementFunction>(_ function: Function) throws {
         var function = function
         // Some history first, which must not matter.
         for id in [3, 7, 0] as [PlacementNodeID] { try function.remove(id) }

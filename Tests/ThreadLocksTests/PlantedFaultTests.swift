@@ -147,14 +147,10 @@ final class BrokenReaderLock: ThreadLock {
 
 /// A lock that provides mutual exclusion and claims to be FIFO, but serves the quickest thread.
 final class QueueJumpingLock: ThreadLock {
-    final class Context {
+    struct Context {
         var inner: TestAndTestAndSetLock.Context
         var acquisitions = 0
         let isPolite: Bool
-        init(_ inner: TestAndTestAndSetLock.Context, isPolite: Bool) {
-            self.inner = inner
-            self.isPolite = isPolite
-        }
     }
     static var isFirstComeFirstServed: Bool { true }
     private let inner = TestAndTestAndSetLock()
@@ -163,7 +159,7 @@ final class QueueJumpingLock: ThreadLock {
 
     func makeContext(seed: UInt64, patience: Patience) -> Context {
         let index = contexts.atomic.pointee.wrappingAdd(1, ordering: .relaxed).oldValue
-        return Context(inner.makeContext(seed: seed, patience: patience), isPolite: index == 0)
+        return Context(inner: inner.makeContext(seed: seed, patience: patience), isPolite: index == 0)
     }
     func awaitTurn(_ context: inout Context) -> Acquisition {
         context.acquisitions += 1

@@ -122,9 +122,7 @@ final class HandCluster<System: ClusterSystem> where System.Node: LongLivedNode 
     func answer(to operation: BankOperation) -> BankResponse? { answer(to: .bank(BankRequest(operation))) }
 
     /// The balances of all twelve accounts at rest.
-    var balances: [Int64]? {
-        if case .result(.values(let values))? = answer(to: .balances(first: 0, count: 12)) { values } else { nil }
-    }
+    var balances: [Int64]? { answer(to: .balances(first: 0, count: 12))?.values }
 
     // MARK: - Messages and time
 

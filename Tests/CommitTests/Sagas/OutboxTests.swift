@@ -55,10 +55,8 @@ struct OutboxTests {
         let cluster = try Cluster()
         #expect(cluster.answer(to: .transfer(id: 1, from: 0, to: 13, amount: 10)) == .result(.committed))
         #expect(cluster.balances == nil)
-        guard case .result(.values(let parked))? = cluster.answer(to: .parked, at: 1), parked.count == 1 else {
-            Issue.record("nothing is listed")
-            return
-        }
+        let parked = cluster.answer(to: .parked, at: 1)?.values ?? []
+        try #require(parked.count == 1)
         #expect(cluster.answer(to: .open(first: 13, count: 1, balance: 0)) == .result(.committed))
         #expect(cluster.answer(to: .retry(number: UInt64(bitPattern: parked[0])), at: 1) == .result(.committed))
         #expect(cluster.answer(to: .balances(first: 13, count: 1)) == .result(.values([10])))

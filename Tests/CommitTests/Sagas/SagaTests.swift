@@ -65,10 +65,7 @@ struct SagaTests {
         #expect(cluster.answer(to: .balances(first: 3, count: 2)) == .result(.values([1_000, 1_000])))
 
         cluster.restart(0)
-        guard case .result(.values(let parked))? = cluster.answer(to: .parked) else {
-            Issue.record("nothing is listed")
-            return
-        }
+        let parked = cluster.answer(to: .parked)?.values ?? []
         #expect(parked.count == 1)
         let retry = LongLivedRequest.retry(number: UInt64(bitPattern: try #require(parked.first)))
         #expect(cluster.answer(to: retry) == .result(.aborted(.parked)), "the payee still lacks the money")
@@ -76,10 +73,7 @@ struct SagaTests {
         #expect(cluster.answer(to: retry) == .result(.committed))
         #expect(cluster.answer(to: .parked) == .result(.values([])))
         #expect(cluster.balances == Array(repeating: 1_000, count: 12))
-        guard case .refused(.rejected(let reason))? = cluster.answer(to: retry) else {
-            Issue.record("it was tried again though it had ended")
-            return
-        }
+        let reason = cluster.answer(to: retry)?.rejection ?? ""
         #expect(reason.contains("PARKED"))
     }
 

@@ -8,9 +8,10 @@ import Workload
 
 @Suite("Replicated locks, command by command")
 struct LockMachineTests {
+    private let bench = LockMachineBench()
+
     @Test("a lock is granted in log order, and its tokens are log positions")
     func order() throws {
-        let bench = LockMachineBench()
         let sessions = (0..<3).map { _ in bench.open() }
         let first = try #require(bench.lock("a", sessions[0]).token)
         #expect(first == bench.index)
@@ -30,7 +31,6 @@ struct LockMachineTests {
 
     @Test("a lease lasts its full time from the grant, and the next in line is told when it ends")
     func leases() throws {
-        let bench = LockMachineBench()
         let (one, other) = (bench.open(), bench.open())
         let token = try #require(bench.lock("a", one, lease: 100).token)
         bench.wait(60)
@@ -54,7 +54,6 @@ struct LockMachineTests {
 
     @Test("a new leader restarts leases and session timeouts")
     func newLeader() {
-        let bench = LockMachineBench()
         let session = bench.open(timeoutMilliseconds: 200)
         bench.lock("a", session, lease: 100)
         bench.wait(90)
@@ -72,7 +71,6 @@ struct LockMachineTests {
 
     @Test("an expired session leaves all queues, but keeps its locks until their leases expire")
     func sessions() throws {
-        let bench = LockMachineBench()
         let (silent, alive) = (bench.open(timeoutMilliseconds: 100), bench.open(timeoutMilliseconds: 100))
         let held = try #require(bench.lock("held", silent, lease: 1_000).token)
         let other = try #require(bench.lock("awaited", alive, lease: 1_000).token)
@@ -91,7 +89,6 @@ struct LockMachineTests {
 
     @Test("a request that is sent again makes no second claim, and one that is cancelled leaves none")
     func again() throws {
-        let bench = LockMachineBench()
         let (one, other) = (bench.open(), bench.open())
         let token = try #require(bench.lock("a", one).token)
         #expect(bench.lock("a", one).token == token)
@@ -107,7 +104,6 @@ struct LockMachineTests {
 
     @Test("shared holders coexist, and no shared request overtakes an exclusive one")
     func shared() throws {
-        let bench = LockMachineBench()
         let sessions = (0..<5).map { _ in bench.open() }
         let first = try #require(bench.lock("a", sessions[0], isShared: true).token)
         let second = try #require(bench.lock("a", sessions[1], isShared: true).token)
@@ -125,7 +121,6 @@ struct LockMachineTests {
 
     @Test("a request without a session gets a lock at once or not at all")
     func plain() throws {
-        let bench = LockMachineBench()
         let token = try #require(bench.lock("a", .none, number: 0).token)
         #expect(bench.lock("a", .none, number: 0) == .withdrawn)
         bench.unlock("a", token: token)
@@ -144,7 +139,6 @@ struct LockMachineTests {
 
     @Test("no stale write passes the fence, even though idle locks are forgotten")
     func fence() throws {
-        let bench = LockMachineBench()
         let session = bench.open()
         let former = try #require(bench.lock("a", session, lease: 10).token)
         bench.wait(11)
@@ -165,7 +159,6 @@ struct LockMachineTests {
     @Test("a replica restored from a snapshot behaves like the original", arguments: 0..<8)
     func snapshots(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
-        let bench = LockMachineBench()
         let sessions = (0..<4).map { _ in bench.open(timeoutMilliseconds: 100) }
         let copy = bench.copy()
         for step in 0..<400 {

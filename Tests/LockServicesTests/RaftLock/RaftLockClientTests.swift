@@ -109,10 +109,7 @@ struct RaftLockClientTests {
         bench.step(.timer(TimerID(1)))
         let withdrawal = RaftLockCommand.withdraw(session: SessionID(17), number: 1)
         #expect(bench.sent.map(\.command) == [withdrawal])
-        guard case .indeterminate(.timedOut)? = bench.ended.first else {
-            Issue.record("it may still be granted")
-            return
-        }
+        #expect(bench.ended.first?.indefiniteError == .timedOut, "it may still be granted")
         bench.step(.notice(Self.grant, from: NodeID(0)))
         #expect(bench.sent.map(\.command) == [withdrawal])
     }
@@ -140,9 +137,6 @@ struct RaftLockClientTests {
         bench.step(.disconnected(NodeID(0)))
         bench.retry()
         bench.answer(.number(0))
-        guard case .indeterminate? = bench.ended.first else {
-            Issue.record("the first may have released it")
-            return
-        }
+        #expect(bench.ended.first?.indefiniteError != nil, "the first may have released it")
     }
 }

@@ -72,10 +72,7 @@ struct RecipeClientTests {
             bench.pass(milliseconds: 100)
             let next = bench.acquire(2)
             bench.pass(milliseconds: 150)
-            guard case .failed(.timedOut)? = bench.completions[given] else {
-                Issue.record("\(String(describing: bench.completions[given]))")
-                return
-            }
+            #expect(bench.completions[given]?.definiteError == .timedOut)
             #expect(bench.keys.count == 2)
             // The one behind it was woken, and has seen that the lock is still held.
             #expect(bench.token(next) == nil)
@@ -179,10 +176,7 @@ struct RecipeClientTests {
     func impossibleLease(lease: UInt32) throws {
         var bench = try RecipeBench<EtcdRecipeSystem>(clients: 1)
         let refused = bench.acquire(0, lease: lease)
-        guard case .failed(.rejected)? = bench.completions[refused] else {
-            Issue.record("\(String(describing: bench.completions[refused]))")
-            return
-        }
+        #expect(bench.completions[refused]?.definiteError == .rejected)
         #expect(bench.keys.isEmpty)
     }
 

@@ -229,10 +229,7 @@ struct SessionStoreTests {
     @Test("invalid paths are refused", arguments: ["a", "/", "/a/", "//a", "/a//b"])
     func paths(path: String) throws {
         var tree = SpokenStore<TreeOperation>()
-        guard case .refused(.rejected) = try tree.ask("CREATE \(path) x 0") else {
-            Issue.record("\(path) was taken")
-            return
-        }
+        #expect(try tree.ask("CREATE \(path) x 0").isRejection, "\(path) was taken")
         #expect(tree.store.keys.count == 0)
     }
 
@@ -257,15 +254,13 @@ struct SessionStoreTests {
     func malformed() {
         var store = SessionStore<RevisionOperation>()
         for payload: Bytes in ["", "x", Bytes([UInt8](repeating: 0xFF, count: 40))] {
-            guard case .refused(.rejected) = store.apply(payload, at: LogIndex(1)) else {
-                Issue.record("\(payload.array) was applied")
-                continue
-            }
-            guard case .refused(.rejected) = store.query(payload) else {
-                Issue.record("\(payload.array) was read")
-                continue
-            }
+            #expect(store.apply(payload, at: LogIndex(1)).isRejection, "\(payload.array) was applied")
+            #expect(store.query(payload).isRejection, "\(payload.array) was read")
         }
         #expect(StoreRequest<RevisionOperation>(payload: "x").session == .none)
     }
+}
+
+extension StoreAnswer {
+    fileprivate var isRejection: Bool { if case .refused(.rejected) = self { true } else { false } }
 }

@@ -67,6 +67,10 @@ final class RedisLockServerBench {
 
 @Suite("A server for Redis's locks")
 struct RedisLockServerTests {
+    private let bench: RedisLockServerBench
+
+    init() throws { bench = try RedisLockServerBench() }
+
     /// As the specification prints it.
     static let release = """
         if redis.call("get",KEYS[1]) == ARGV[1] then
@@ -83,7 +87,6 @@ struct RedisLockServerTests {
 
     @Test("a key is written once until it expires or is deleted")
     func keys() throws {
-        let bench = try RedisLockServerBench()
         #expect(try bench.ask("SET a mine NX PX 100") == .done)
         #expect(try bench.ask("SET a yours PX 100 NX") == .absent)
         #expect(try bench.ask("GET a") == .value("mine"))
@@ -101,7 +104,6 @@ struct RedisLockServerTests {
 
     @Test("the published scripts let only the owner delete and extend, in any formatting")
     func scripts() throws {
-        let bench = try RedisLockServerBench()
         try bench.ask("SET a mine NX PX 100")
         #expect(try bench.ask("EVAL script 1 a yours", script: Self.release) == .number(0))
         #expect(try bench.ask("EVAL script 1 a yours 500", script: Self.extend) == .number(0))
@@ -115,7 +117,6 @@ struct RedisLockServerTests {
 
     @Test("PEXPIRE sets the expiry, and deletes the key if the expiry is not in the future")
     func expire() throws {
-        let bench = try RedisLockServerBench()
         #expect(try bench.ask("PEXPIRE a 10") == .number(0))
         try bench.ask("SET a mine NX PX 100")
         #expect(try bench.ask("PEXPIRE a 10") == .number(1))
@@ -126,7 +127,6 @@ struct RedisLockServerTests {
 
     @Test("a wall clock that jumps forward ends a key early")
     func clockJump() throws {
-        let bench = try RedisLockServerBench()
         try bench.ask("SET a mine NX PX 10000")
         bench.wallError = 10_000_000_000
         #expect(try bench.ask("SET a yours NX PX 10000") == .done)
@@ -148,10 +148,7 @@ struct RedisLockServerTests {
             #expect(answer == .absent)
             #expect(try bench.ask("SET b yours NX PX 1000") == .done)
         default:
-            guard case .failure(let line)? = answer else {
-                Issue.record("it waits for former leases, and answered \(String(describing: answer))")
-                return
-            }
+            let line = answer?.errorLine ?? ""
             #expect(line.hasPrefix("LOADING "))
         }
         bench.advance(milliseconds: 1_010)
@@ -176,7 +173,6 @@ struct RedisLockServerTests {
 
     @Test("expired keys don't stay in memory")
     func sweeps() throws {
-        let bench = try RedisLockServerBench()
         for number in 0..<10_000 {
             try bench.ask("SET key:\(number) mine NX PX 100")
             bench.advance(milliseconds: 1)
@@ -189,10 +185,7 @@ struct RedisLockServerTests {
     func longestLease() throws {
         let bench = try RedisLockServerBench([("longest-lease", "1000")])
         for line in ["SET a mine NX PX 1001", "PEXPIRE a 9223372036854775807"] {
-            guard case .failure(let reason)? = try bench.ask(line) else {
-                Issue.record("\(line) was accepted")
-                continue
-            }
+            let reason = try bench.ask(line)?.errorLine ?? ""
             #expect(reason.contains("1000 ms") && reason.contains("longest-lease"))
         }
     }
@@ -217,10 +210,7 @@ struct RedisLockServerTests {
 
     @Test("EVALSHA returns NOSCRIPT, so that clients fall back to EVAL")
     func loadedScript() throws {
-        guard case .failure(let line)? = try RedisLockServerBench().ask("EVALSHA 0123 1 a b") else {
-            Issue.record("it can't have run a script")
-            return
-        }
+        let line = try bench.ask("EVALSHA 0123 1 a b")?.errorLine ?? ""
         #expect(line.hasPrefix("NOSCRIPT "))
     }
 
@@ -260,4 +250,8 @@ struct RedisLockCodecTests {
         "a response is read back as it was written",
         arguments: [RedisLockResponse.done, .absent, .value("v"), .value(""), .number(-2)])
     func responses(response: RedisLockResponse) throws { #expect(try readBack(response) == response) }
+}
+
+extension RedisLockResponse {
+    fileprivate var errorLine: String? { if case .failure(let line) = self { line } else { nil } }
 }

@@ -7,9 +7,12 @@ import Testing
 
 @Suite("Redlock's client")
 struct RedlockClientTests {
+    private let bench: RedlockBench
+
+    init() throws { bench = try RedlockBench() }
+
     @Test("one client holds the lock at a time, and the next gets it after the release")
     func exclusive() throws {
-        let bench = try RedlockBench()
         let first = bench.acquire(0, leaseMilliseconds: 10_000)
         let second = bench.acquire(1, leaseMilliseconds: 10_000)
         #expect(bench.grant(first) == LockGrant(token: 0, arrival: 0, waitedMicroseconds: 0))
@@ -31,16 +34,12 @@ struct RedlockClientTests {
         bench.advance(milliseconds: 400)
         #expect((bench.grant(operation) != nil) == (silent == 2))
         guard silent == 3 else { return }
-        guard case .failed(.timedOut)? = bench.completions[operation] else {
-            Issue.record("it ended as \(String(describing: bench.completions[operation]))")
-            return
-        }
+        #expect(bench.completions[operation]?.definiteError == .timedOut)
         #expect(bench.keyCount == 0)
     }
 
     @Test("after a failed attempt the key is deleted on all servers, and the next attempt has another value")
     func retreats() throws {
-        let bench = try RedlockBench()
         _ = bench.acquire(0, leaseMilliseconds: 10_000)
         _ = bench.acquire(1, leaseMilliseconds: 10_000)
         bench.advance(milliseconds: 100)
@@ -66,7 +65,6 @@ struct RedlockClientTests {
 
     @Test("a lease counts from before the first server was asked, and never past the end of the keys")
     func leaseStart() throws {
-        let bench = try RedlockBench()
         let blocked = bench.acquire(0, leaseMilliseconds: 200)
         #expect(bench.grant(blocked) != nil)
         bench.latency = .milliseconds(5)
@@ -105,24 +103,17 @@ struct RedlockClientTests {
             bench.invoke(0, .fencedWrite(lock: 1, owner: 0, token: 0)),
         ]
         for operation in operations {
-            guard case .failed(.rejected)? = bench.completions[operation] else {
-                Issue.record("\(operation) ended as \(String(describing: bench.completions[operation]))")
-                continue
-            }
+            #expect(bench.completions[operation]?.definiteError == .rejected)
         }
         #expect(bench.wasHeld(bench.release(0)) == false)
     }
 
     @Test("a release that no majority answers is indeterminate")
     func unknownRelease() throws {
-        let bench = try RedlockBench()
         _ = bench.acquire(0, leaseMilliseconds: 10_000)
         bench.silent = [0, 1, 2]
         let operation = bench.release(0)
         bench.advance(milliseconds: 50)
-        guard case .indeterminate(.timedOut)? = bench.completions[operation] else {
-            Issue.record("it ended as \(String(describing: bench.completions[operation]))")
-            return
-        }
+        #expect(bench.completions[operation]?.indefiniteError == .timedOut)
     }
 }

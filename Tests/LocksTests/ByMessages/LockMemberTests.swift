@@ -6,6 +6,8 @@ import Testing
 /// One node by itself, with its clients.
 @Suite("A node of a message-passing lock")
 struct LockMemberTests {
+    private let bench = Bench()
+
     private final class Bench {
         typealias Node = LockMember<RicartAgrawala>
         var node = Node(NodeID(0), nodes: 1, unused: RicartAgrawala(fault: nil))
@@ -48,7 +50,6 @@ struct LockMemberTests {
 
     @Test("a node serves its clients in request order, with increasing tokens")
     func order() throws {
-        let bench = Bench()
         let first = try #require(token(bench.lock(1)))
         #expect(bench.lock(2) == [] && bench.lock(3) == [])
         #expect(bench.unlock(2, first) == [.number(0)], "only the owner may release")
@@ -61,7 +62,6 @@ struct LockMemberTests {
 
     @Test("a node revokes a lock when its lease expires or its connection closes")
     func ends() throws {
-        let bench = Bench()
         let first = try #require(token(bench.lock(1, leaseMilliseconds: 10)))
         #expect(bench.lock(2) == [] && bench.lock(3) == [])
         bench.now = .milliseconds(10)
@@ -72,7 +72,6 @@ struct LockMemberTests {
 
     @Test("a cancelled request leaves the queue")
     func cancels() throws {
-        let bench = Bench()
         let first = try #require(token(bench.lock(1)))
         #expect(bench.lock(2) == [] && bench.lock(3) == [])
         let cancel = LockRequest.cancel(name: Bench.name, owner: ShortName("user:", 2))

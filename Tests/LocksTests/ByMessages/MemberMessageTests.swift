@@ -35,20 +35,13 @@ struct MemberMessageTests {
 
     @Test("invalid messages are rejected")
     func malformed() {
-        func bytes(_ body: (inout ByteWriter) -> Void) -> Bytes {
-            var writer = ByteWriter()
-            body(&writer)
-            return writer.bytes()
-        }
         let token = SuzukiKasami.Message.token(SuzukiKasami.Token(served: [1], waiting: [1]))
         #expect(throws: WireError.self) { try SuzukiKasami.Message(decoding: token.encoded()) }
         #expect(throws: WireError.self) { try TokenRing.Message(decoding: TokenRing.Message.request(64).encoded()) }
         let late = MemberMessage.about(ShortName("a", 1), time: 1 << 57, Raymond.Message.request)
         #expect(throws: WireError.self) { try MemberMessage<Raymond.Message>(decoding: late.encoded()) }
-        #expect(throws: WireError.self) { try ShortName(decoding: bytes { $0.write(UInt8(0)) }) }
-        #expect(throws: WireError.self) {
-            try ShortName(decoding: bytes { for _ in 0..<25 { $0.write(UInt8(24)) } })
-        }
+        #expect(throws: WireError.self) { try ShortName(decoding: Bytes([UInt8(0)])) }
+        #expect(throws: WireError.self) { try ShortName(decoding: Bytes([UInt8](repeating: 24, count: 25))) }
     }
 
     @Test("decoding random bytes never traps", arguments: 0..<20 as Range<UInt64>)
