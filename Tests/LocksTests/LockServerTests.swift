@@ -7,9 +7,12 @@ import Workload
 
 @Suite("Lock server, step by step")
 struct LockServerTests {
+    private let bench: LockServerBench
+
+    init() throws { bench = try LockServerBench() }
+
     @Test("a free lock is granted at once, a held one in the order of arrival")
     func order() throws {
-        let bench = try LockServerBench()
         let first = try #require(bench.acquire("a", by: 1))
         #expect(bench.acquire("a", by: 2) == nil)
         #expect(bench.acquire("a", by: 3) == nil)
@@ -21,7 +24,6 @@ struct LockServerTests {
 
     @Test("only the owner releases, and only under its grant's token")
     func ownerOnly() throws {
-        let bench = try LockServerBench()
         let grant = try #require(bench.acquire("a", by: 1))
         #expect(bench.release("a", by: 2, token: grant.token).map(\.1) == [.number(0)])
         #expect(bench.release("a", by: 1, token: grant.token + 1).map(\.1) == [.number(0)])
@@ -30,9 +32,8 @@ struct LockServerTests {
         #expect(isReleased)
     }
 
-    @Test("a lease that ends gives the lock to the next, and a release after that is answered 0")
+    @Test("an expired lease passes the lock to the next waiter, and a late release returns 0")
     func expiry() throws {
-        let bench = try LockServerBench()
         let grant = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 100))
         #expect(bench.acquire("a", by: 2) == nil)
         #expect(bench.advance(milliseconds: 99).isEmpty)
@@ -41,7 +42,7 @@ struct LockServerTests {
         #expect(bench.release("a", by: 1, token: grant.token).map(\.1) == [.number(0)])
     }
 
-    @Test("with disconnect=release a lost connection's locks are free and its waits are over")
+    @Test("with disconnect=release a lost connection's locks are free and its waits are cancelled")
     func disconnect() throws {
         let bench = try LockServerBench(options: VariantOptions([("disconnect", "release")]))
         _ = try #require(bench.acquire("a", by: 1))
@@ -52,9 +53,8 @@ struct LockServerTests {
         #expect(LockServerBench.grants(answers).keys.sorted() == [3])
     }
 
-    @Test("a lost connection's lock stays held until its lease ends, and its waits are over")
+    @Test("a lost connection's lock stays held until its lease ends, and its waits are cancelled")
     func disconnectKeepsLease() throws {
-        let bench = try LockServerBench()
         _ = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 100))
         #expect(bench.acquire("a", by: 2) == nil)
         #expect(bench.acquire("a", by: 3) == nil)
@@ -63,20 +63,16 @@ struct LockServerTests {
         #expect(LockServerBench.grants(bench.advance(milliseconds: 100)).keys.sorted() == [3])
     }
 
-    /// Asks for a lock in another way than by waiting for it alone; the grant if it came at once.
-    private func ask(
-        _ bench: LockServerBench, _ connection: UInt64,
-        _ request: (ShortName, ShortName, UInt32) -> LockRequest
-    ) -> LockGrant? {
+    /// Sends a shared or non-blocking request, and returns the grant if it is immediate.
+    private func ask(_ connection: UInt64, _ request: (ShortName, ShortName, UInt32) -> LockRequest) -> LockGrant? {
         let answers = bench.send(request(bench.name("a"), bench.owner(connection), 100), from: connection)
         return LockServerBench.grants(answers)[connection]
     }
 
-    @Test("a try gets a free lock at once, and null where it is held or awaited")
+    @Test("a try gets a free lock at once, and null if it is held or awaited")
     func tries() throws {
-        let bench = try LockServerBench()
         func attempt(_ connection: UInt64) -> LockGrant? {
-            ask(bench, connection) { .tryAcquire(name: $0, owner: $1, leaseMilliseconds: $2) }
+            ask(connection) { .tryAcquire(name: $0, owner: $1, leaseMilliseconds: $2) }
         }
         let grant = try #require(attempt(1))
         #expect(attempt(2) == nil)
@@ -84,11 +80,10 @@ struct LockServerTests {
         #expect(attempt(2) != nil)
     }
 
-    @Test("those that share a lock hold it together; one that needs it alone waits for all, and is overtaken by none")
+    @Test("shared holders coexist, and an exclusive request waits for them all without being overtaken")
     func shares() throws {
-        let bench = try LockServerBench()
         func share(_ connection: UInt64) -> LockGrant? {
-            ask(bench, connection) { .acquireShared(name: $0, owner: $1, leaseMilliseconds: $2) }
+            ask(connection) { .acquireShared(name: $0, owner: $1, leaseMilliseconds: $2) }
         }
         let (first, second) = (try #require(share(1)), try #require(share(2)))
         #expect(bench.acquire("a", by: 3) == nil)
@@ -99,9 +94,8 @@ struct LockServerTests {
         #expect(rest.keys.sorted() == [4, 5])
     }
 
-    @Test("a renewal begins the lease anew, for the holder only")
+    @Test("a renewal restarts the lease, for the holder only")
     func renews() throws {
-        let bench = try LockServerBench()
         let grant = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 100))
         #expect(bench.acquire("a", by: 2) == nil)
         func renew(_ connection: UInt64) -> [LockResponse] {
@@ -118,7 +112,6 @@ struct LockServerTests {
 
     @Test("a cancelled wait is answered and leaves the queue; a cancelled grant frees the lock")
     func cancel() throws {
-        let bench = try LockServerBench()
         _ = try #require(bench.acquire("a", by: 1))
         #expect(bench.acquire("a", by: 2) == nil)
         #expect(bench.acquire("a", by: 3) == nil)
@@ -130,7 +123,7 @@ struct LockServerTests {
         #expect(nothing.map(\.1) == [.number(0)])
     }
 
-    @Test("a full queue refuses")
+    @Test("a full queue refuses requests")
     func bounded() throws {
         let bench = try LockServerBench(options: VariantOptions([("queue", "1")]))
         _ = try #require(bench.acquire("a", by: 1))
@@ -142,7 +135,6 @@ struct LockServerTests {
 
     @Test("the resource refuses a token below the largest accepted, and numbers its decisions")
     func fence() throws {
-        let bench = try LockServerBench()
         let old = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 10))
         #expect(bench.acquire("a", by: 2) == nil)
         let new = try #require(LockServerBench.grants(bench.advance(milliseconds: 10))[2])
@@ -152,9 +144,8 @@ struct LockServerTests {
         #expect(try #require(bench.write("a", token: new.token + 1)) < 0, "a token that was never granted")
     }
 
-    @Test("after a restart nothing is granted until the longest former lease has passed, and tokens go on")
+    @Test("after a restart nothing is granted until earlier leases have expired, and tokens keep increasing")
     func restart() throws {
-        let bench = try LockServerBench()
         let before = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 300))
         bench.persist()
         let again = try LockServerBench(incarnation: 2, hardState: bench.hardState)
@@ -165,14 +156,13 @@ struct LockServerTests {
         #expect(try #require(again.write("a", token: before.token)) < 0)
     }
 
-    @Test("a restart without a single grant before it waits for nothing")
+    @Test("a restart needs no grace period if nothing was ever granted")
     func restartUnused() throws {
-        let bench = try LockServerBench()
         let again = try LockServerBench(incarnation: 2, hardState: bench.hardState)
         #expect(again.acquire("a", by: 1) != nil)
     }
 
-    @Test("a grant never leaves before its token and lease are covered on disk")
+    @Test("a grant is never sent before its token and lease are covered on disk")
     func reserve() throws {
         let bench = try LockServerBench(persists: false)
         var covered = UInt64(0)
@@ -196,18 +186,13 @@ struct LockServerTests {
 
     @Test("an unreadable hard state halts the node")
     func unreadable() throws {
-        var server = try LockServerSystem(options: VariantOptions(), mutation: nil)
-            .makeNode(NodeID(0), members: [NodeID(0)])
-        var effects = Effects<LockServer>()
-        let recovery = Recovery(incarnation: 2, seed: 1, hardState: Bytes([1, 2, 3]))
-        server.step(.start(recovery), at: Now(monotonic: 1, wall: 1), effects: &effects)
-        let halts = effects.list.contains { if case .halt = $0 { true } else { false } }
+        let bench = try LockServerBench(incarnation: 2, hardState: Bytes([1, 2, 3]), persists: false)
+        let halts = bench.effects.list.contains { if case .halt = $0 { true } else { false } }
         #expect(halts)
     }
 
     @Test("no stale token passes the fence of a lock that was forgotten, and no holder is refused")
     func commonFence() throws {
-        let bench = try LockServerBench()
         func isAccepted(_ lock: String, _ token: UInt64) -> Bool { bench.write(lock, token: token) ?? 0 > 0 }
         let long = try #require(bench.acquire("b", by: 1))
         let stale = try #require(bench.acquire("a", by: 1, leaseMilliseconds: 10))
@@ -222,9 +207,8 @@ struct LockServerTests {
         #expect(!isAccepted("a", stale.token) && isAccepted("a", last.token))
     }
 
-    @Test("idle locks are forgotten, written behind or not")
+    @Test("idle locks are forgotten, even after fenced writes")
     func forgets() throws {
-        let bench = try LockServerBench()
         for number in 0..<1_000 {
             let grant = try #require(bench.acquire("lock:\(number)", by: 1))
             _ = bench.write("lock:\(number)", token: grant.token)
@@ -238,7 +222,7 @@ struct LockServerTests {
 
 @Suite("Lease heap")
 struct LeaseHeapTests {
-    @Test("gives leases in the order of their ends, after any additions and removals", arguments: 0..<20)
+    @Test("the heap yields the earliest expiry after any insertions and removals", arguments: 0..<20)
     func order(seed: UInt64) {
         var heap = LeaseHeap()
         var model: [Int32: UInt64] = [:]

@@ -19,10 +19,8 @@ public enum RedisLockResponse: Hashable, Sendable {
 }
 
 extension RedisLockResponse: ClientResponse {
-    /// The answer that isn't one.
     public static func refusal(_ refusal: Refusal) -> Self { .refused(refusal) }
 
-    /// The refusal, if it is one.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }
@@ -38,7 +36,6 @@ extension RedisLockResponse: ClientResponse {
         }
     }
 
-    /// Appends the value.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .done: writer.writeSimple("OK")
@@ -46,7 +43,7 @@ extension RedisLockResponse: ClientResponse {
         case .value(let bytes): writer.writeBulk(bytes)
         case .number(let number): writer.writeInteger(number)
         case .failure(let line): writer.writeError(line)
-        case .refused: preconditionFailure("a refusal is coded by the client port")
+        case .refused: preconditionFailure("a refusal is encoded by the client port")
         }
     }
 }

@@ -4,19 +4,20 @@ import RESP
 
 /// A client's request to a node of a lock service.
 ///
-/// | command | answer | |---|---| | `LOCK name owner lease-ms` | an array of token, arrival and microseconds waited,
-/// once granted; null when cancelled | | `RLOCK name owner lease-ms` | the same; others that ask with `RLOCK` may hold
-/// the lock at the same time | | `TRYLOCK name owner lease-ms` | the same array at once, or null where another holds
-/// the lock or waits for it | | `RENEW name owner token lease-ms` | 1 when the lock is the owner's under this token:
-/// its lease begins anew; else 0 | | `UNLOCK name owner token` | 1 when the lock was the owner's under this token, else
-/// 0 | | `CANCEL name owner` | 1 when a wait or grant of this owner and connection was given up, else 0 | | `FENCEDSET
-/// name token` | the number of the guarded resource's decision; negative when it refused a stale token |
+/// Commands and their answers:
+/// - `LOCK name owner lease-ms`: an array of token, arrival and microseconds waited, once granted; null when cancelled.
+/// - `RLOCK name owner lease-ms`: the same; others that ask with `RLOCK` may hold the lock at the same time.
+/// - `TRYLOCK name owner lease-ms`: the same array at once, or null if another holds the lock or waits for it.
+/// - `RENEW name owner token lease-ms`: 1 when the lock is the owner's under this token: its lease restarts; else 0.
+/// - `UNLOCK name owner token`: 1 when the lock was the owner's under this token, else 0.
+/// - `CANCEL name owner`: 1 when a wait or grant of this owner and connection was cancelled, else 0.
+/// - `FENCEDSET name token`: the number of the guarded resource's decision; negative when it refused a stale token.
 ///
 /// Names and owners have 1 to 23 bytes. A lock isn't reentrant: an owner that asks again waits behind itself.
 public enum LockRequest: Hashable, Sendable {
     /// Waits for a lock and takes it.
     case acquire(name: ShortName, owner: ShortName, leaseMilliseconds: UInt32)
-    /// Waits for a lock and takes it together with others that share it.
+    /// Waits for a lock and acquires it in shared mode.
     case acquireShared(name: ShortName, owner: ShortName, leaseMilliseconds: UInt32)
     /// Takes a lock if it is free.
     case tryAcquire(name: ShortName, owner: ShortName, leaseMilliseconds: UInt32)
@@ -37,10 +38,9 @@ extension LockRequest {
 }
 
 extension LockRequest: ClientRequest {
-    /// Reads one of the commands.
     public init(_ command: RESPCommand) throws(CommandError) { try self.init(command, from: 0) }
 
-    /// Reads the command that begins with an argument of a longer one.
+    /// Parses a command that is embedded in a longer one, starting at argument `base`.
     package init(_ command: RESPCommand, from base: Int) throws(CommandError) {
         guard command.count > base else { throw .wrongArguments(usage: "a command is missing") }
         let arguments = Arguments(command: command, base: base)
@@ -108,7 +108,6 @@ extension LockRequest: ClientRequest {
         }
     }
 
-    /// Appends the command.
     public func encode(into writer: inout ByteWriter) {
         writer.writeArrayHeader(wordCount)
         encodeWords(into: &writer)
@@ -123,7 +122,7 @@ extension LockRequest: ClientRequest {
         }
     }
 
-    /// Appends the words without their number.
+    /// Appends the words without the array header.
     package func encodeWords(into writer: inout ByteWriter) {
         switch self {
         case .acquire(let name, let owner, let lease): writer.write("LOCK", name, owner, UInt64(lease))

@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// The locks among threads that can be asked for by name.
+/// The in-process locks that can be selected by name.
 public enum ThreadLockCatalogue {
     /// All of them, in the order in which they are listed.
     public static let entries: [ThreadLockEntry] = spinning + queueing + parking + platform + reading
@@ -21,7 +21,7 @@ public enum ThreadLockCatalogue {
 
     private static let queueing = [
         ThreadLockEntry(
-            name: "array", summary: "array-based queue lock, each thread waiting at its own place of a ring",
+            name: "array", summary: "array-based queue lock, each thread waiting at its own slot of a ring",
             source: "Anderson 1990", makeForThreads: { AndersonLock($0, threads: $1) }),
         ThreadLockEntry(
             name: "mcs", summary: "list-based queue lock, each thread waiting at its own node",
@@ -83,7 +83,7 @@ public enum ThreadLockCatalogue {
 
     /// The entry called `name`.
     ///
-    /// - Throws: ``ThreadLockError/unknownLock(name:known:)``, naming those there are.
+    /// - Throws: ``ThreadLockError/unknownLock(name:known:)``, which lists the valid names.
     public static func entry(named name: String) throws(ThreadLockError) -> ThreadLockEntry {
         guard let entry = entries.first(where: { $0.descriptor.name == name }) else {
             throw .unknownLock(name: name, known: entries.map(\.descriptor.name))

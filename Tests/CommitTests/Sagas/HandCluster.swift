@@ -3,8 +3,8 @@ import ProtocolKit
 
 @testable import Commit
 
-/// A few nodes of a protocol of long-lived transactions, whose messages arrive when the test says so. Everything that
-/// they write is durable at once.
+/// A small cluster for long-lived transactions in which the test controls message delivery. Writes are durable
+/// immediately.
 final class HandCluster<System: ClusterSystem> where System.Node: LongLivedNode {
     typealias Node = System.Node
 
@@ -122,13 +122,11 @@ final class HandCluster<System: ClusterSystem> where System.Node: LongLivedNode 
     func answer(to operation: BankOperation) -> BankResponse? { answer(to: .bank(BankRequest(operation))) }
 
     /// The balances of all twelve accounts at rest.
-    var balances: [Int64]? {
-        if case .result(.values(let values))? = answer(to: .balances(first: 0, count: 12)) { values } else { nil }
-    }
+    var balances: [Int64]? { answer(to: .balances(first: 0, count: 12))?.values }
 
     // MARK: - Messages and time
 
-    /// Delivers the oldest message; false without any.
+    /// Delivers the oldest message; returns false if there is none.
     func deliver() -> Bool {
         guard !messages.isEmpty else { return false }
         let message = messages.removeFirst()

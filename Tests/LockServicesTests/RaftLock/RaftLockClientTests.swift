@@ -34,7 +34,7 @@ struct RaftLockClientTests {
             step(.response(response, to: sent[0].id, from: sent[0].server))
         }
 
-        /// Opens a session and asks for a lock, which has to be waited for.
+        /// Opens a session and requests a lock. The request is queued.
         mutating func wait() {
             step(.invoke(OperationID(1), .acquire(lock: 1, owner: 2, leaseMilliseconds: 50)))
             answer(.number(17))
@@ -72,7 +72,7 @@ struct RaftLockClientTests {
         #expect(bench.sent.isEmpty && bench.ended.isEmpty, "a repeated notice is one grant")
     }
 
-    @Test("after a lost connection it asks another server under the same number")
+    @Test("after a lost connection the client asks another server under the same request number")
     func lostConnection() {
         var bench = Bench()
         bench.wait()
@@ -83,7 +83,7 @@ struct RaftLockClientTests {
         #expect(bench.ended.count == 1)
     }
 
-    @Test("a change of the leader shows while it waits: by a redirect, or by silence", arguments: [true, false])
+    @Test("a waiting client detects a leader change by a redirect or by silence", arguments: [true, false])
     func newLeader(isRedirected: Bool) {
         var bench = Bench()
         bench.wait()
@@ -101,7 +101,7 @@ struct RaftLockClientTests {
         #expect(bench.sent.map(\.server) == [NodeID(isRedirected ? 2 : 1)])
     }
 
-    @Test("a wait that timed out is cancelled, and so is a grant that comes all the same")
+    @Test("a wait that timed out is cancelled, and so is a late grant")
     func cancels() {
         var bench = Bench()
         bench.wait()
@@ -109,10 +109,7 @@ struct RaftLockClientTests {
         bench.step(.timer(TimerID(1)))
         let withdrawal = RaftLockCommand.withdraw(session: SessionID(17), number: 1)
         #expect(bench.sent.map(\.command) == [withdrawal])
-        guard case .indeterminate(.timedOut)? = bench.ended.first else {
-            Issue.record("it may still be granted")
-            return
-        }
+        #expect(bench.ended.first?.indefiniteError == .timedOut, "it may still be granted")
         bench.step(.notice(Self.grant, from: NodeID(0)))
         #expect(bench.sent.map(\.command) == [withdrawal])
     }
@@ -133,16 +130,13 @@ struct RaftLockClientTests {
         }
     }
 
-    @Test("a release is of unknown effect if a repeated one finds the lock gone")
+    @Test("a release is indeterminate if its retry finds the lock gone")
     func repeatedRelease() {
         var bench = Bench()
         bench.step(.invoke(OperationID(1), .release(lock: 1, owner: 2, token: 30)))
         bench.step(.disconnected(NodeID(0)))
         bench.retry()
         bench.answer(.number(0))
-        guard case .indeterminate? = bench.ended.first else {
-            Issue.record("the first may have released it")
-            return
-        }
+        #expect(bench.ended.first?.indefiniteError != nil, "the first may have released it")
     }
 }

@@ -4,8 +4,10 @@ import Testing
 @testable import Locks
 
 /// One node by itself, with its clients.
-@Suite("A node of a lock by messages")
+@Suite("A node of a message-passing lock")
 struct LockMemberTests {
+    private let bench = Bench()
+
     private final class Bench {
         typealias Node = LockMember<RicartAgrawala>
         var node = Node(NodeID(0), nodes: 1, unused: RicartAgrawala(fault: nil))
@@ -46,9 +48,8 @@ struct LockMemberTests {
         return nil
     }
 
-    @Test("serves its clients in the order of their requests, with growing tokens")
+    @Test("a node serves its clients in request order, with increasing tokens")
     func order() throws {
-        let bench = Bench()
         let first = try #require(token(bench.lock(1)))
         #expect(bench.lock(2) == [] && bench.lock(3) == [])
         #expect(bench.unlock(2, first) == [.number(0)], "only the owner may release")
@@ -59,9 +60,8 @@ struct LockMemberTests {
         #expect(bench.unlock(3, third) == [.number(1)])
     }
 
-    @Test("takes a lock back when its lease or its connection ends")
+    @Test("a node revokes a lock when its lease expires or its connection closes")
     func ends() throws {
-        let bench = Bench()
         let first = try #require(token(bench.lock(1, leaseMilliseconds: 10)))
         #expect(bench.lock(2) == [] && bench.lock(3) == [])
         bench.now = .milliseconds(10)
@@ -70,9 +70,8 @@ struct LockMemberTests {
         #expect(token(bench.step(.clientGone(ConnectionID(2)))) != nil)
     }
 
-    @Test("forgets a client that doesn't wait any longer")
+    @Test("a cancelled request leaves the queue")
     func cancels() throws {
-        let bench = Bench()
         let first = try #require(token(bench.lock(1)))
         #expect(bench.lock(2) == [] && bench.lock(3) == [])
         let cancel = LockRequest.cancel(name: Bench.name, owner: ShortName("user:", 2))
@@ -81,7 +80,7 @@ struct LockMemberTests {
         #expect(token(bench.unlock(1, first)) != nil, "the third is next")
     }
 
-    @Test("gives larger tokens after a restart of all nodes, and refuses what it doesn't have")
+    @Test("tokens increase across a cluster restart, and unsupported commands are refused")
     func restarts() throws {
         let before = try #require(token(Bench(start: 1).lock(1)))
         let bench = Bench(start: 2)
@@ -93,7 +92,7 @@ struct LockMemberTests {
         }
     }
 
-    @Test("takes the numbers of nodes that its quorums are made for")
+    @Test("maekawa accepts only square cluster sizes, and its quorums intersect")
     func nodes() throws {
         let system = try MaekawaSystem(options: VariantOptions(), mutation: nil)
         for nodes in MaekawaSystem.descriptor.nodeRange {

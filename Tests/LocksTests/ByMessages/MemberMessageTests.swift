@@ -21,7 +21,7 @@ struct MemberMessageTests {
         }
     }
 
-    @Test("are read back as they were written, and never when they are cut short")
+    @Test("messages round-trip, and truncated ones are rejected")
     func roundTrip() throws {
         try check([Lamport.Message.request, .acknowledgement, .release])
         try check([RicartAgrawala.Message.request, .reply])
@@ -33,25 +33,18 @@ struct MemberMessageTests {
         ])
     }
 
-    @Test("that make no sense are refused")
+    @Test("invalid messages are rejected")
     func malformed() {
-        func bytes(_ body: (inout ByteWriter) -> Void) -> Bytes {
-            var writer = ByteWriter()
-            body(&writer)
-            return writer.bytes()
-        }
         let token = SuzukiKasami.Message.token(SuzukiKasami.Token(served: [1], waiting: [1]))
         #expect(throws: WireError.self) { try SuzukiKasami.Message(decoding: token.encoded()) }
         #expect(throws: WireError.self) { try TokenRing.Message(decoding: TokenRing.Message.request(64).encoded()) }
         let late = MemberMessage.about(ShortName("a", 1), time: 1 << 57, Raymond.Message.request)
         #expect(throws: WireError.self) { try MemberMessage<Raymond.Message>(decoding: late.encoded()) }
-        #expect(throws: WireError.self) { try ShortName(decoding: bytes { $0.write(UInt8(0)) }) }
-        #expect(throws: WireError.self) {
-            try ShortName(decoding: bytes { for _ in 0..<25 { $0.write(UInt8(24)) } })
-        }
+        #expect(throws: WireError.self) { try ShortName(decoding: Bytes([UInt8(0)])) }
+        #expect(throws: WireError.self) { try ShortName(decoding: Bytes([UInt8](repeating: 24, count: 25))) }
     }
 
-    @Test("random bytes are refused or read, never trapped on", arguments: 0..<20 as Range<UInt64>)
+    @Test("decoding random bytes never traps", arguments: 0..<20 as Range<UInt64>)
     func random(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         for _ in 0..<500 {
