@@ -8,10 +8,10 @@ import Reporting
 struct BaselineCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "baseline",
-        abstract: "Keeps the figures that later ones are held against.",
+        abstract: "Manages the baseline that later results are compared with.",
         discussion: """
-            A baseline is one small text file, a line each figure, that is committed and read in a diff: medians of a \
-            run with their spread and the machine they come from, and exact figures of the simulator.
+            A baseline is a small text file with one figure per line, meant to be committed and reviewed as a diff. It \
+            holds the medians of a run, with their spread and host, and exact figures from the simulator.
 
               coordbench baseline update results/latest
               coordbench baseline update --gate Benchmarks/Gates/protocols.yaml
@@ -23,26 +23,26 @@ struct BaselineCommand: ParsableCommand {
     struct Update: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "update",
-            abstract: "Takes a run's figures, or the exact figures of a gate, into the baseline.",
+            abstract: "Stores a run's figures, or a gate's exact figures, in the baseline.",
             discussion: """
-                Cells and systems that are measured or simulated again replace themselves, all others stay; the figures \
-                of another machine go. What changed is printed. Trials that are not correct or not valid are left out, \
-                and then the exit code is 5.
+                New figures replace those of the same cell or system. Other figures are kept, unless they were \
+                measured on a different machine. The changes are printed. Incorrect or invalid trials are skipped, and \
+                the exit code is then 5.
 
                   coordbench baseline update results/latest
                   coordbench baseline update results/latest --metric latency_p999
                   coordbench baseline update --gate Benchmarks/Gates/protocols.yaml
                 """)
 
-        @Argument(help: "A folder that a run wrote.", completion: .directory)
+        @Argument(help: "The results folder of a run.", completion: .directory)
         var folder: String?
 
         @Option(
-            help: "A gate file, whose exact figures compared with a baseline are simulated.",
+            help: "A gate file. The exact figures that it compares with the baseline are simulated and stored.",
             completion: .file(extensions: ["yaml"]))
         var gate: [String] = []
 
-        @Option(help: "A further metric to keep of every cell.")
+        @Option(help: "An additional metric to store for every cell.")
         var metric: [String] = []
 
         @Option(help: "The baseline's folder.", completion: .directory)
@@ -72,7 +72,7 @@ struct BaselineCommand: ParsableCommand {
             let exact = try gate.map { file in try GateFile.read(file, catalogue: .offered) }.flatMap(\.checks)
             if folder == nil, !exact.contains(where: { Self.keepsFigures($0) }) {
                 throw ScenarioError(
-                    "no exact check in \(gate.joined(separator: ", ")) compares with 'baseline': there is nothing to keep",
+                    "no exact check in \(gate.joined(separator: ", ")) compares with 'baseline': nothing to store",
                     at: .commandLine("--gate"))
             }
             let old = try before()
@@ -92,7 +92,9 @@ struct BaselineCommand: ParsableCommand {
             try Terminal.write(BaselineText.text(of: changes))
             if let processor = old.host?.processorModel, old.host != new.host {
                 let gone = changes.count { $0.now == nil && !$0.key.isExact }
-                if gone > 0 { Terminal.note("\(gone) figures are gone: they were of another machine (\(processor))") }
+                if gone > 0 {
+                    Terminal.note("\(gone) figures were removed: they came from another machine (\(processor))")
+                }
             }
             for line in leftOut { Terminal.note(line) }
             if !dryRun, new != old {
@@ -102,13 +104,13 @@ struct BaselineCommand: ParsableCommand {
             if !leftOut.isEmpty { throw EndedWith(status: .inconclusive) }
         }
 
-        /// Whether a check has figures that a baseline keeps.
+        /// Whether the check compares exact figures with the baseline.
         private static func keepsFigures(_ check: GateCheck) -> Bool {
             guard case .exact(let exact) = check.subject else { return false }
             return !exact.baselineMetrics.isEmpty
         }
 
-        /// What is there already; a file of another form gives way to the new one.
+        /// Loads the existing baseline, or returns an empty one if it is missing or has another schema.
         private func before() throws -> Baseline {
             do {
                 return try Baseline.load(folder: baseline)

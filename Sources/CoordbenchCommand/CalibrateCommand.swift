@@ -10,25 +10,26 @@ struct CalibrateCommand: ParsableCommand {
         commandName: "calibrate",
         abstract: "Measures how often a paired gate is wrong on this machine.",
         discussion: """
-            Records short trials of one system, as it is and slowed down by known amounts, in blocks spread over the time \
-            given; draws thousands of gate runs from them; and runs real gates beside. The folder grows: call it again to \
-            add to it, with Ctrl-C whenever you like. README.md in it says what gates see here.
+            Records a pool of short trials of one system, both unchanged and slowed down by known amounts, in blocks \
+            spread over the given time. Thousands of gate runs are resampled from the pool, and real gates can be run \
+            as a cross-check. Stop with Ctrl-C at any time; running the command again adds to the folder. Its \
+            README.md reports which slowdowns a gate can detect on this machine.
 
               coordbench calibrate raft --durability memory --clients 16 --in-flight 4 --record 2h
               coordbench calibrate raft --durability memory --clients 16 --in-flight 4 --gates 20 --gate-time 5m
               coordbench calibrate --report results/gate-error-rates
             """)
 
-    @Argument(help: "The system, a replicated one.")
+    @Argument(help: "The system to measure. It must run as a cluster.")
     var systems: [String] = []
 
-    @Option(help: "Add to the pool for this time, 2h.")
+    @Option(help: "How long to record trials for the pool, such as 2h.")
     var record: String?
 
-    @Option(help: "Run real gates until there are so many of each kind.")
+    @Option(help: "Run real gates until there are this many of each kind.")
     var gates: Int?
 
-    @Option(help: "How long a gate takes, builds not counted.")
+    @Option(help: "The duration of one gate, excluding builds.")
     var gateTime = "5m"
 
     @Option(help: "How many gate runs on identical code are drawn from the pool.")
@@ -44,13 +45,13 @@ struct CalibrateCommand: ParsableCommand {
     var load: LoadFlags
 
     @Option(
-        help: ArgumentHelp("Only write the report of this folder again.", valueName: "folder"), completion: .directory)
+        help: ArgumentHelp("Only regenerate this folder's report.", valueName: "folder"), completion: .directory)
     var report: String?
 
     @Option(name: [.short, .long], help: "The folder for pool, gates and report.", completion: .directory)
     var output = "results/gate-error-rates"
 
-    @Flag(help: "Measure although this is a debug build, which says nothing of an optimised one.")
+    @Flag(help: "Allow a debug build. Its results don't apply to a release build.")
     var allowDebug = false
 
     func validate() throws {
@@ -59,7 +60,9 @@ struct CalibrateCommand: ParsableCommand {
         }
         if report == nil, systems.count != 1 || record == nil && gates == nil {
             throw ValidationError(
-                "Name one system, and say --record 1h, --gates 20 or both; or --report FOLDER for what is there.")
+                "Name one system, and pass --record 1h, --gates 20 or both; or pass --report FOLDER to report on "
+                    + "existing data."
+            )
         }
     }
 
@@ -72,7 +75,7 @@ struct CalibrateCommand: ParsableCommand {
         let trial = try trial()
         try DebugBuild.refuse(unless: allowDebug)
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping; what was measured is saved (again to end at once)")
+        let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
         var run = ErrorRateRun(
             plan: trial, options: options, catalogue: .offered, folder: output, executable: Terminal.executable,
             allocations: JemallocCounter.allocationCounter)
@@ -85,7 +88,7 @@ struct CalibrateCommand: ParsableCommand {
         }
         progress.ended()
         withExtendedLifetime(watch) {}
-        // Stopped before anything was recorded, there is nothing to report on.
+        // There is nothing to report if the run was interrupted before it recorded anything.
         if interruption.isRequested, try ErrorRateFiles.subject(in: output) == nil {
             throw EndedWith(status: .interrupted)
         }
@@ -96,7 +99,7 @@ struct CalibrateCommand: ParsableCommand {
     private func trial() throws -> PlannedTrial {
         guard load.values(of: .connect).isEmpty else {
             throw ScenarioError(
-                "error rates are measured with clusters that are started anew; leave it out",
+                "error rates are measured on freshly started clusters; leave it out",
                 at: .commandLine("--connect"))
         }
         let request = PairedRequest(
@@ -104,7 +107,8 @@ struct CalibrateCommand: ParsableCommand {
             isQuick: Terminal.wantsQuickLook)
         let cells = try request.design().cells
         guard let trial = cells.first?.a, cells.count == 1 else {
-            throw ScenarioError("the lists come to \(cells.count) trials; name one", at: .commandLine("load"))
+            throw ScenarioError(
+                "the options expand to \(cells.count) trials; give each a single value", at: .commandLine("load"))
         }
         guard TurnTaking.canTake(trial), trial.isolation == .processes else {
             throw ErrorRateError.notACluster(trial.variant)
@@ -132,7 +136,7 @@ struct CalibrateCommand: ParsableCommand {
     }
 }
 
-/// Shows on a terminal's standard error how far a measurement of error rates is.
+/// Shows the progress of a calibration on standard error, if that is a terminal.
 private final class CalibrateProgress: ErrorRateProgress {
     private let isShown: Bool
     private var stage = ""

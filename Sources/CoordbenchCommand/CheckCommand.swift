@@ -8,10 +8,10 @@ import Verification
 struct CheckCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",
-        abstract: "Judges a recorded history: is it what such a store may do?",
+        abstract: "Checks a recorded history against a consistency model.",
         discussion: """
-            Reads histories in Jepsen's formats (EDN maps or log lines) and in JSON, and recognises the format by itself. \
-            The same checkers judge every measurement of coordbench.
+            Reads histories in Jepsen's formats (EDN maps or log lines) and in JSON, and detects the format \
+            automatically. The same checkers judge every measurement of coordbench.
 
               coordbench check history.edn --model cas-register
               coordbench check etcd.log --model cas-register --failed-cas mismatch
@@ -21,9 +21,9 @@ struct CheckCommand: ParsableCommand {
             Models: \(HistoryModel.listing)
 
             An event is {:process 0, :type :invoke, :f :read, :value nil}, in EDN or JSON; types are invoke, ok, fail \
-            (it certainly had no effect) and info (nobody knows). With several keys, the value is [key value], and \
-            [key nil] when a read is sent; or the event has a :key. In a log, a line with a process, a type, a function \
-            and a value is an event. JSON may instead have one operation on a line:
+            (it certainly had no effect) and info (the outcome is unknown). With several keys, the value is [key \
+            value], and [key nil] when a read is sent; or the event has a :key. In a log, a line with a process, a \
+            type, a function and a value is an event. JSON may instead have one operation on a line:
 
               {"client":3,"op":"put","key":"k7","value":12,"outcome":"ok","invoked":1000,"returned":2400}
 
@@ -33,28 +33,28 @@ struct CheckCommand: ParsableCommand {
     @Argument(help: "The file; '-' is standard input.", completion: .file())
     var file: String
 
-    @Option(help: "What the operations are done to: \(HistoryModel.allCases.map(\.rawValue).joined(separator: ", ")).")
+    @Option(help: "The data model: \(HistoryModel.allCases.map(\.rawValue).joined(separator: ", ")).")
     var model: HistoryModel
 
-    @Option(help: "What was promised: \(ConsistencyModel.allCases.map(\.rawValue).joined(separator: ", ")).")
+    @Option(help: "The consistency model: \(ConsistencyModel.allCases.map(\.rawValue).joined(separator: ", ")).")
     var consistency = ConsistencyModel.linearizable
 
-    @Option(help: "How to print it: text or json.")
+    @Option(help: "The output format: text or json.")
     var format = ListFormat.text
 
     @Option(help: "A file for a drawing of the violation, if there is one.", completion: .file(extensions: ["svg"]))
     var svg: String?
 
-    @Option(help: "How long judging may take; past it the verdict is unknown.")
+    @Option(help: "The time limit for checking. If it is exceeded, the verdict is unknown.")
     var budget = "60s"
 
-    @Option(help: "What :fail of a cas means: nothing (it had no effect) or mismatch (the value was another one).")
+    @Option(help: "The meaning of a failed cas: nothing (it had no effect) or mismatch (the value differed).")
     var failedCas = HistoryReader.FailedCompareAndSet.nothing
 
-    @Flag(help: "Take events in the order of the file, whatever times and indices they name.")
+    @Flag(help: "Order events as in the file, ignoring their times and indices.")
     var ignoreTimes = false
 
-    @Option(help: "Most operations to read; a longer history is unknown.")
+    @Option(help: "The maximum number of operations to read. A longer history gets the verdict unknown.")
     var mostOperations = 10_000_000
 
     func run() throws {
@@ -131,7 +131,7 @@ struct HistoryCheck {
     }
 }
 
-/// A file that is read in pieces.
+/// A file that is read in chunks.
 private final class HistoryFile {
     private let descriptor: Int32
     private static let pieceBytes = 1 << 20
@@ -145,7 +145,7 @@ private final class HistoryFile {
 
     deinit { close(descriptor) }
 
-    /// The next piece, empty at the end.
+    /// Returns the next chunk, or an empty array at the end of the file.
     func next() throws(HistoryError) -> [UInt8] {
         while true {
             var count = 0
@@ -155,12 +155,12 @@ private final class HistoryFile {
             }
             if count >= 0 { return piece }
             if errno == EINTR { continue }
-            throw HistoryError(line: 0, String(cString: strerror(errno)), remedy: "can it be read?")
+            throw HistoryError(line: 0, String(cString: strerror(errno)), remedy: "check that the file is readable")
         }
     }
 }
 
-/// The file is no history, or not a whole one.
+/// The file is not a history, or is truncated.
 struct UnreadableHistory: Error, CustomStringConvertible {
     let file: String
     let error: HistoryError
@@ -172,7 +172,7 @@ struct UnreadableHistory: Error, CustomStringConvertible {
     }
 }
 
-/// What a check came to, for people and programs.
+/// The result of a check, printable as text or JSON.
 struct CheckFinding: Codable {
     let file: String
     let form: String

@@ -1,30 +1,31 @@
 import Records
 import Harness
 
-/// What `coordbench compare` was asked to measure.
+/// The comparison requested on the command line.
 struct PairedRequest {
     let subjects: [String]
-    /// A's and B's build; nil where both are this program.
+    /// The builds of A and B, or nil if both are this program.
     let builds: (a: BuildSource, b: BuildSource)?
     let fields: [(field: TrialSetting, values: [String])]
     var passwords = ServerPasswords()
     let blocks: Int?
     let time: String?
     let isQuick: Bool
-    /// Whether nothing will be run, so that no server is asked.
+    /// Whether this is a dry run, which contacts no server.
     var isDryRun = false
 
-    /// How long a comparison takes where nothing is said, as long as that is enough for evidence.
+    /// The default duration of a comparison, unless a verdict needs more blocks.
     static let usualNanoseconds: UInt64 = 60_000_000_000
-    /// How many a quick look has: too few for any evidence.
+    /// The number of blocks in quick mode, which is too few for a verdict.
     static let quickBlocks = 2
-    /// What holds where nothing is said: many short trials see more than few long ones, as long as what starting their
-    /// clusters takes doesn't weigh much.
+    /// The default settings of a comparison.
+    ///
+    /// Many short trials detect more than a few long ones, as long as cluster start-up is cheap.
     static let usual: [(setting: TrialSetting, value: String)] = [(.duration, "1s"), (.warmUp, "300ms")]
 
-    /// The design that it comes to, before builds are made.
+    /// Returns the design for this request, without building anything.
     ///
-    /// - Throws: `ScenarioError` and `PairedDesignError`, and what asking a server may throw.
+    /// - Throws: `ScenarioError`, `PairedDesignError`, or an error from querying a server.
     func design() throws -> PairedDesign {
         let (first, second) = (subjects.first ?? "", subjects.last ?? "")
         if let builds {
@@ -36,8 +37,8 @@ struct PairedRequest {
         if fields.contains(where: { $0.field == .connect && !$0.values.isEmpty }) { return try besideServer() }
         guard subjects.count == 2 else {
             throw ScenarioError(
-                "'\(first)' is compared with what? Name a second system, a server with --connect, or two builds with --a and "
-                    + "--b", at: .commandLine("systems"))
+                "nothing to compare '\(first)' with. Name a second system, a server with --connect, or two builds "
+                    + "with --a and --b", at: .commandLine("systems"))
         }
         let trials = try plan(of: [first])
         return try PairedDesign(
@@ -47,8 +48,9 @@ struct PairedRequest {
 
     private func side(_ label: String) -> PairedDesign.Side { .init(label: label, executable: Terminal.executable) }
 
-    /// A system of coordbench beside a server that already runs, under the same load. Unless the user wants otherwise, the
-    /// system's logs are as durable as the server's.
+    /// Designs a comparison of a coordbench system with a running server under the same load.
+    ///
+    /// By default, the system uses the server's durability.
     private func besideServer() throws -> PairedDesign {
         if let first = subjects.first, (try? SystemCatalogue.offered.entry(named: first))?.subject == .external {
             throw PairedDesignError.elsewhere
@@ -72,7 +74,7 @@ struct PairedRequest {
             length: try length(), seed: trials.first?.seed ?? 1)
     }
 
-    /// Makes the builds that a design needs and puts their programs into it.
+    /// Builds both sides and stores their executables in the design.
     ///
     /// - Throws: `BuildError`.
     func build(_ design: inout PairedDesign, in workshop: BuildWorkshop) throws(BuildError) {
@@ -87,7 +89,7 @@ struct PairedRequest {
         var program: BuiltProgram?
         for trial in design.cells.map(\.a) {
             if let program {
-                // Built already; that it knows this system as well is left to ask.
+                // Already built: only check that it supports this system too.
                 try NodeInterface.check(
                     program.executable, title: program.title, system: trial.variant, nodes: trial.nodes)
             } else {
@@ -111,11 +113,11 @@ struct PairedRequest {
     ) throws(ScenarioError) -> [PlannedTrial] {
         if fields.contains(where: { $0.field == .repetitions && !$0.values.isEmpty }) {
             throw ScenarioError(
-                "a comparison repeats its trials in blocks: say --blocks", at: .commandLine("--repetitions"))
+                "a comparison repeats its trials in blocks: use --blocks", at: .commandLine("--repetitions"))
         }
         for index in request.scenarios.indices { try request.scenarios[index].setUnlessGiven(usual) }
         let plan = try request.plan(catalogue: .offered, quick: isQuick ? QuickLimits() : nil, servers: servers)
-        // A scenario file's repetitions are the design's blocks.
+        // Blocks take the place of a scenario file's repetitions.
         return plan.trials.filter { $0.repetition == 1 }
     }
 
@@ -144,7 +146,7 @@ enum DesignText {
             ]
         }
         return TextTable(header: ["arm", "is", "trial of the first block", "warm-up", "window"], rows: rows).text
-            + "\n\(design.estimatedBlocks) blocks\(design.hasWarmUpBlock ? " and one that warms up" : ""), "
+            + "\n\(design.estimatedBlocks) blocks\(design.hasWarmUpBlock ? " and a warm-up block" : ""), "
             + "\(design.estimatedTrials) trials, about \(Quantity.describe(nanoseconds: design.estimatedNanoseconds))"
     }
 }

@@ -4,7 +4,7 @@ import Foundation
 import Harness
 import Reporting
 
-/// `coordbench compare` of what was measured before.
+/// Runs `coordbench compare` on existing results folders.
 struct CompareFolders {
     let folders: [String]
     let output: String?
@@ -16,7 +16,7 @@ struct CompareFolders {
             guard results.records.contains(where: { $0.plan.pairing != nil }) else {
                 throw ComparisonError.notPaired(first)
             }
-            // What ended before an interruption is analysed as far as it goes; damage is not.
+            // An interrupted comparison is analysed up to the interruption. Damaged data is an error.
             var options = options
             if options.metrics.isEmpty { options.metrics = try Self.metrics(of: results.run.commandLine) }
             for problem in results.problems {
@@ -40,7 +40,7 @@ struct CompareFolders {
 }
 
 extension CompareFolders {
-    /// The metrics that were asked for when a folder's comparison was measured; empty where none were.
+    /// Returns the metrics named on a recorded command line, if any.
     static func metrics(of commandLine: [String]) throws -> [ComparedMetric] {
         var names: [String] = []
         for (place, word) in commandLine.enumerated() {
@@ -52,9 +52,9 @@ extension CompareFolders {
     }
 }
 
-/// The end of every comparison: files, standard output, exit code.
+/// Finishes a comparison: writes its files, prints the result and sets the exit code.
 enum ComparisonPrinting {
-    /// - Parameter folder: nil where nothing was measured: then nothing is written.
+    /// - Parameter folder: nil if nothing was measured, in which case no files are written.
     static func finish(
         _ result: ComparisonOutcome, to folder: String?, format: ComparisonFormat?, isInterrupted: Bool = false,
         failure: (any Error)? = nil

@@ -2,8 +2,9 @@ import Harness
 import Measurement
 import Records
 
-/// Tells on standard error which block a comparison is in and how much time is left: on a terminal in one line that is
-/// renewed, elsewhere in a line for every tenth of the blocks.
+/// Reports a comparison's current block and remaining time on standard error.
+///
+/// A terminal gets one line that is updated in place. Other output gets a line for every tenth of the blocks.
 final class CompareProgress: PairedProgress {
     private let isTerminal: Bool
     private var start: UInt64 = 0

@@ -8,53 +8,56 @@ import Reporting
 struct CompareCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "compare",
-        abstract: "Compares two systems, two builds or two runs, and says how sure it is.",
+        abstract: "Compares two systems, two builds or two runs, with confidence intervals.",
         discussion: """
-            Two systems or variants are up at the same time and take turns of 50 ms under one load, and so does A once more \
-            as its own control; the differences are taken within blocks of a few seconds, each with new clusters. What \
-            disturbs the machine falls on all alike.
+            Two systems or variants run at the same time and receive the same load in alternating turns of 50 ms. A \
+            second instance of A serves as a control. Differences are computed within blocks of a few seconds, each \
+            with fresh clusters, so noise on the machine affects all sides equally.
 
               coordbench compare 'raft[batch=1]' 'raft[batch=64]' --clients 16 --in-flight 16 --blocks 30
               coordbench compare raft unreplicated --rate 5000 --time 5m --metric p99
 
-            A system and a server that already runs, under the same load. The system's logs are as durable as the server's.
+            Compare a system with a running server under the same load. The system uses the server's durability.
 
               coordbench compare raft --connect redis://127.0.0.1:6379
 
-            One system, or a scenario file, with two programs: this one makes the load for the nodes of both.
+            Compare two builds on one system or scenario file. This program generates the load for both.
 
               coordbench compare raft --a git:HEAD~1 --b current
               coordbench compare raft --a ./coordbench-old --b ../work-tree
 
-            Two folders of runs: weaker, since nothing is paired; run with --repetitions 10 at least. One folder of an \
-            earlier comparison is analysed again.
+            Compare the results folders of two runs. This is less sensitive, because trials are not paired; run with \
+            at least --repetitions 10. Given the folder of an earlier comparison, the command analyses it again.
 
               coordbench compare results/monday results/friday
 
             Exit codes: 0 no change shown, improved or changed; 3 regressed; 4 a checker found a violation; 5 \
-            inconclusive, which is not a pass; 69 a build can't be run; 130 interrupted, with what was measured saved.
+            inconclusive, which is not a pass; 69 a build can't be run; 130 interrupted, with partial results saved.
             """)
 
-    @Argument(help: "Two systems, one with --a and --b, or folders that runs wrote.", completion: .directory)
+    @Argument(help: "Two systems, one with --a and --b, or results folders.", completion: .directory)
     var subjects: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "The build before: current, git:REV, a folder with sources or a program.", valueName: "build"))
+            "The base build: current, git:REV, a folder with sources or a program.", valueName: "build"))
     var a: String?
 
-    @Option(help: ArgumentHelp("The build that is new, likewise; this program without it.", valueName: "build"))
+    @Option(help: ArgumentHelp("The new build, in the same form. Defaults to this program.", valueName: "build"))
     var b: String?
 
     @OptionGroup(title: "Judgement")
     var judgement: ComparisonFlags
 
     @Option(
-        help: "How many blocks: in each, every side runs once. (default: what a minute has room for, or evidence takes)"
+        help: """
+            The number of blocks. Each side runs once per block. (default: as many as fit in a minute, or more if a \
+            verdict needs them)
+            """
     )
     var blocks: Int?
 
-    @Option(help: "As many blocks as end in this time, 5m.")
+    @Option(help: "Run as many blocks as fit in this time, such as 5m.")
     var time: String?
 
     @OptionGroup(title: "Turns")
@@ -63,32 +66,33 @@ struct CompareCommand: ParsableCommand {
     @OptionGroup(title: "Load")
     var load: LoadFlags
 
-    @Option(help: "Print the result to standard output: markdown or json. Without it, sentences and a table.")
+    @Option(help: "Print the result to standard output: markdown or json. The default is a text summary.")
     var format: ComparisonFormat?
 
     @Option(
         name: [.short, .long],
         help: ArgumentHelp(
-            "The folder for records and reports. Without it, each comparison gets a folder of its own in results/runs, and "
-                + "results/compare is a link to the last one. When a folder is analysed again, the report goes there.",
+            "The folder for records and reports. By default, each comparison gets a folder of its own in "
+                + "results/runs, and results/compare is a link to the last one. When a folder is analysed again, the "
+                + "report goes there.",
             valueName: "folder"),
         completion: .directory)
     var output: String?
 
-    @Flag(help: "Print what would be run with its duration and run nothing.")
+    @Flag(help: "Print the plan and its estimated duration without running it.")
     var dryRun = false
 
-    @Flag(help: "Compare although this is a debug build, which says nothing of an optimised one.")
+    @Flag(help: "Allow a debug build. Its results don't apply to a release build.")
     var allowDebug = false
 
     func validate() throws {
-        if a == nil, b != nil { throw ValidationError("Give --a too: the build before.") }
+        if a == nil, b != nil { throw ValidationError("Give --a too: it names the base build.") }
         if blocks != nil, time != nil { throw ValidationError("Give --blocks or --time, not both.") }
         let isOfBuilds = a != nil
         if subjects.isEmpty || subjects.count > 2 && !isOfBuilds {
             throw ValidationError(
-                "Name two systems, as in coordbench compare 'raft[batch=1]' 'raft[batch=64]', one and a server that runs "
-                    + "(--connect), or two folders of runs.")
+                "Name two systems, as in coordbench compare 'raft[batch=1]' 'raft[batch=64]', a system and a running "
+                    + "server (--connect), or two folders of runs.")
         }
     }
 
@@ -118,7 +122,7 @@ struct CompareCommand: ParsableCommand {
         if dryRun { return try Terminal.write(format == .json ? JSONText.of(design) : DesignText.of(design)) }
         try DebugBuild.refuse(unless: allowDebug)
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping; what was measured is saved (again to end at once)")
+        let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
         let workshop = BuildWorkshop(
             repository: ".", executable: Terminal.executable, interruption: interruption, note: { Terminal.note($0) })
         try request.build(&design, in: workshop)
@@ -126,19 +130,19 @@ struct CompareCommand: ParsableCommand {
         withExtendedLifetime(watch) {}
     }
 
-    /// What to do about a comparison that can't answer: a person is asked, a script is told what would do.
+    /// Handles a comparison that is too short for a verdict: prompts the user, or fails with advice in a script.
     ///
-    /// - Returns: the length that was agreed upon; nil where nothing is run anyway.
+    /// - Returns: the length that the user accepted, or nil in a dry run.
     private func length(instead shortage: PairedDesign.Shortage) throws -> PairedDesign.Length? {
         let flag = "--blocks \(shortage.blocks)"
         if dryRun {
-            Terminal.note("note: \(shortage); say \(flag)")
+            Terminal.note("note: \(shortage); use \(flag)")
             return nil
         }
         guard Terminal.canAsk else {
-            throw ScenarioError("\(shortage); say \(flag)", at: .commandLine(blocks == nil ? "--time" : "--blocks"))
+            throw ScenarioError("\(shortage); use \(flag)", at: .commandLine(blocks == nil ? "--time" : "--blocks"))
         }
-        guard Terminal.agrees("\(shortage). Take them?") else { throw EndedWith(status: .usage) }
+        guard Terminal.agrees("\(shortage). Run that many?") else { throw EndedWith(status: .usage) }
         return .blocks(shortage.blocks)
     }
 
@@ -161,9 +165,9 @@ struct CompareCommand: ParsableCommand {
             isInterrupted: outcome.isInterrupted,
             failure: outcome.failure.map { failed in
                 Terminal.note(
-                    "trial \(failed.trial.number), \(failed.trial.line), could not be run; the rest was left out")
+                    "trial \(failed.trial.number), \(failed.trial.line), could not be run; the rest was skipped")
                 guard design.comparesBuilds, let arm = failed.trial.pairing?.arm else { return failed.error }
-                // An error of an unknown sort would pass for a bug of this program.
+                // An error of an unknown type would be reported as a bug in this program.
                 return BuildError.incompatible(title: design.side(of: arm).label, reason: "\(failed.error)")
             })
     }
@@ -176,7 +180,7 @@ struct CompareCommand: ParsableCommand {
         guard a == nil, folders.count == subjects.count else {
             let other = subjects.first { !folders.contains($0) }
             throw ValidationError(
-                "Folders are compared with folders: \(folders[0]) is one, or is meant for one"
+                "Folders are compared with folders: \(folders[0]) looks like a folder"
                     + (other.map { ", and '\($0)' holds no run.json." } ?? "; leave --a and --b out."))
         }
     }
@@ -188,22 +192,21 @@ enum ComparisonFormat: String, ExpressibleByArgument, CaseIterable {
     case json
 }
 
-/// What a comparison looks at and how sure it must be, as flags; a gate takes them too.
+/// Flags for the metrics, margin and significance level of a comparison.
 struct ComparisonFlags: ParsableArguments {
     @Option(
-        help: "A metric to compare, throughput, p99, put.p99; give it again for more. Without it, the load's usual.")
+        help: "A metric to compare: throughput, p99, put.p99. Repeatable. The default depends on the load.")
     var metric: [String] = []
 
-    @Option(help: "Relative differences up to this are of no interest.")
+    @Option(help: "Ignore relative differences up to this size.")
     var margin = "2%"
 
     @Option(help: "The chance of any false 'regressed' in the whole comparison.")
     var level = "1%"
 
-    @Flag(help: "Set runs of hosts that differ side by side: ratios, and no verdict.")
+    @Flag(help: "Allow runs from different hosts. Prints ratios but no verdict.")
     var acrossHosts = false
 
-    /// The options that the flags come to.
     var options: ComparisonOptions {
         get throws {
             var metrics: [ComparedMetric] = []
@@ -222,7 +225,7 @@ struct ComparisonFlags: ParsableArguments {
         let isPercent = text.hasSuffix("%")
         let digits = isPercent ? text.dropLast() : text[...]
         guard let value = Double(digits.filter { $0 != " " }), value.isFinite else {
-            throw ScenarioError("'\(text)' is not a share; for example 2% or 0.02", at: .commandLine(flag))
+            throw ScenarioError("'\(text)' is not a fraction; for example 2% or 0.02", at: .commandLine(flag))
         }
         return isPercent ? value / 100 : value
     }

@@ -8,26 +8,26 @@ import Synchronization
 struct Coordbench: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "coordbench",
-        abstract: "Measures coordination algorithms, and proves from the same run that what it measured was correct.",
+        abstract: "Measures coordination algorithms, and checks their correctness in the same run.",
         discussion: """
             Consensus, locks, placement on hash rings and atomic commit, over real sockets and real logs on this \
             machine. Start with:
 
-              coordbench list                            what can be measured
-              coordbench run raft --duration 2s          a cluster, a load, a report
+              coordbench list                            list the systems
+              coordbench run raft --duration 2s          measure one system
               coordbench run raft unreplicated --durability memory,synced
-              coordbench serve raft --client-port 7000   to play with by redis-cli
-              coordbench check history.edn --model kv    judges a history of any store
-              coordbench compare 'raft[batch=1]' raft    which is better, and how surely
-              coordbench doctor                          what spoils measurements here
-              coordbench gate gate.yaml                  may this change be merged?
+              coordbench serve raft --client-port 7000   run a cluster for redis-cli
+              coordbench check history.edn --model kv    check a history of any store
+              coordbench compare 'raft[batch=1]' raft    compare two variants
+              coordbench doctor                          check this machine for noise
+              coordbench gate gate.yaml                  check a change for regressions
 
             Results go to standard output, everything else to standard error.
 
-            Exit codes: 0 done and correct; 3 a --fail-if condition holds, a comparison regressed or a gate failed; 4 a \
-            checker found a violation; 5 unknown or not valid; 64 usage, scenario or gate file; 65 damaged data; 69 \
-            something needed is missing; 70 a bug of coordbench; 73 can't create; 74 can't write; 130 interrupted, with \
-            what was measured saved.
+            Exit codes: 0 done and correct; 3 a --fail-if condition holds, a comparison regressed or a gate failed; 4 \
+            a checker found a violation; 5 unknown or not valid; 64 invalid usage, scenario or gate file; 65 damaged \
+            data; 69 a required resource is unavailable; 70 a bug in coordbench; 73 can't create a file; 74 can't \
+            write; 130 interrupted, with partial results saved.
             """,
         version: ProgramVersion.current,
         subcommands: [
@@ -46,8 +46,8 @@ extension SystemCatalogue {
     static var offered: SystemCatalogue { CoordbenchCommand.offered.withLock { $0 } }
 }
 
-/// Runs the command line with these systems on the main thread, and ends the process with the documented code. A program
-/// that calls nothing else has all of coordbench's commands for its own systems.
+/// Runs the command line with these systems on the main thread, and ends the process with the documented code. A
+/// program that calls nothing else has all of coordbench's commands for its own systems.
 ///
 /// The main thread belongs to no pool, so that a command may block on it. Top-level code is bound to the main actor;
 /// everything else happens here, which is not.
@@ -57,16 +57,16 @@ public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
         exit(ExitStatus.software.rawValue)
     }
     offered.withLock { $0 = systems }
-    // Where one is closed, the next file or socket would take its place and be read or written as if it were that.
+    // If a standard descriptor were closed, the next file or socket would get its number and be used in its place.
     for descriptor in STDIN_FILENO...STDERR_FILENO where fcntl(descriptor, F_GETFD) < 0 {
         _ = open("/dev/null", O_RDWR)
     }
-    // A reader that goes away is an error of writing, not a silent death.
+    // Report a closed pipe as a write error instead of dying silently.
     signal(SIGPIPE, SIG_IGN)
-    // So is a file that would grow past the limit of its size.
+    // Do the same for a file that exceeds the size limit.
     signal(SIGXFSZ, SIG_IGN)
-    // For the nodes it starts, each a few threads: two arenas, and freed pages go back soon. A quarter less memory at the
-    // same throughput. Whoever sets the variable keeps their own choice.
+    // Child nodes have few threads, so use two arenas and return freed pages early. This saves a quarter of the memory
+    // at the same throughput. A value set by the user takes precedence.
     setenv("MALLOC_CONF", "narenas:2,dirty_decay_ms:500", 0)
     do {
         if CommandLine.arguments.dropFirst() == [ManualPage.flag] {
@@ -86,8 +86,9 @@ public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
     }
 }
 
-/// Writes `--rate -5` as `--rate=-5`. The argument parser takes the number for a flag and says that the value is missing;
-/// now the field says what its values are.
+/// Rewrites `--rate -5` as `--rate=-5`.
+///
+/// Otherwise the argument parser mistakes the number for a flag and reports a missing value instead of the valid range.
 nonisolated func joiningNegativeNumbers(in arguments: [String]) -> [String] {
     var joined: [String] = []
     for (place, argument) in arguments.enumerated() {
@@ -103,7 +104,7 @@ nonisolated func joiningNegativeNumbers(in arguments: [String]) -> [String] {
     return joined
 }
 
-/// The argument parser suggests options and not commands.
+/// Rejects an unknown command with a suggestion, which the argument parser only makes for options.
 private nonisolated func refuseUnknownCommand(_ word: String?) throws(CommandNameError) {
     let names = Coordbench.configuration.subcommands.map { $0.configuration.commandName ?? "" } + ["help"]
     guard let word, !word.hasPrefix("-"), !names.contains(word) else { return }
@@ -120,15 +121,15 @@ struct CommandNameError: Error, CustomStringConvertible {
     }
 }
 
-/// Lets the argument parser print help, version or what is wrong with the usage; an error of no known type is our bug.
+/// Lets the argument parser print help, the version or a usage error, and reports any other error as a bug.
 private nonisolated func exitAsParser(_ error: any Error) -> Never {
     let code = Coordbench.exitCode(for: error).rawValue
     if code == ExitStatus.done.rawValue || code == ExitStatus.usage.rawValue { Coordbench.exit(withError: error) }
-    Terminal.note("Error: \(error)\nThis is a bug of coordbench; please report it with the command.")
+    Terminal.note("Error: \(error)\nThis is a bug in coordbench; please report it with the command.")
     exit(ExitStatus.software.rawValue)
 }
 
-/// Ends a command that has said all there is to say, with a code other than 0.
+/// Exits with a non-zero status after the command has printed its own messages.
 struct EndedWith: Error {
     let status: ExitStatus
 }

@@ -7,21 +7,21 @@ import Records
 struct DoctorCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor",
-        abstract: "Looks at this machine for what would spoil a measurement.",
+        abstract: "Checks this machine for conditions that distort measurements.",
         discussion: """
-            Other programs at work, the processors' frequency, the clock, limits, room on the disk. Takes a second. What it \
-            can't see, 'coordbench floor' measures.
+            Checks background load, CPU frequency, the clock, resource limits and free disk space, in about a second. \
+            'coordbench floor' measures the machine's own latencies.
 
               coordbench doctor
               coordbench doctor --folder /mnt/disk --format json
 
-            Exit codes: 0 figures can be relied upon; 5 something is bad.
+            Exit codes: 0 measurements are reliable; 5 a serious problem was found.
             """)
 
     @Option(help: "The folder that results and logs will go to.", completion: .directory)
     var folder = "."
 
-    @Option(help: "How to print it: text or json.")
+    @Option(help: "The output format: text or json.")
     var format = ListFormat.text
 
     func run() throws {
@@ -51,8 +51,8 @@ struct DoctorCommand: ParsableCommand {
         let doubts = findings.count { $0.level != .fine }
         let ending =
             findings.contains { $0.level == .bad }
-            ? "Figures of this machine can't be relied upon now."
-            : doubts == 0 ? "Nothing here would spoil a measurement." : "Some measurements suffer from this."
+            ? "Measurements on this machine are currently unreliable."
+            : doubts == 0 ? "Nothing here would spoil a measurement." : "Some measurements may be affected."
         return (lines + ["", ending]).joined(separator: "\n")
     }
 

@@ -8,7 +8,7 @@ import ProtocolKit
 import ThreadLocks
 import Workload
 
-/// The one table of exit codes. Never 1: that is what everything else exits with.
+/// The program's exit codes, which avoid the generic failure code 1.
 enum ExitStatus: Int32, CaseIterable {
     /// Done, pass, correct.
     case done = 0
@@ -22,7 +22,7 @@ enum ExitStatus: Int32, CaseIterable {
     case usage = 64
     /// Data is unreadable or corrupt.
     case unreadable = 65
-    /// Something needed is missing or doesn't answer.
+    /// A required resource is missing or doesn't respond.
     case unavailable = 69
     /// Our own bug.
     case software = 70
@@ -30,10 +30,10 @@ enum ExitStatus: Int32, CaseIterable {
     case cannotCreate = 73
     /// Writing failed.
     case cannotWrite = 74
-    /// Interrupted; what was measured is saved.
+    /// Interrupted; partial results are saved.
     case interrupted = 130
 
-    /// The status that an error stands for; nil where it is not one of ours.
+    /// Maps an error to its status, or returns nil for an unknown error type.
     init?(for error: any Error) {
         switch error {
         case is ScenarioError, is OptionError, is FaultTextError, is WorkloadError, is ThresholdError,

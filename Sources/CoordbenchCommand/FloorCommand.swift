@@ -9,9 +9,9 @@ struct FloorCommand: ParsableCommand {
         commandName: "floor",
         abstract: "Measures this machine's lower bounds: loopback round trip, disk sync, timer, thread switch.",
         discussion: """
-            A message to a neighbour and back, a sync of the disk alone and among three, a look at the clock, a timer, \
-            a hand-over between threads. An algorithm's own floor is its message delays times half a round trip plus \
-            its sync delays times a sync; reports give latencies as multiples of it.
+            Times a loopback round trip, a disk sync (alone and with three writers), a clock read, a timer and a \
+            hand-over between threads. An algorithm's own floor is its message delays times half a round trip plus its \
+            sync delays times a sync; reports give latencies as multiples of it.
 
               coordbench floor
               coordbench floor --folder /mnt/disk --format json
@@ -20,7 +20,7 @@ struct FloorCommand: ParsableCommand {
     @Option(help: "A folder on the disk to measure.", completion: .directory)
     var folder = "."
 
-    @Option(help: "How to print it: text or json.")
+    @Option(help: "The output format: text or json.")
     var format = ListFormat.text
 
     func run() throws {
@@ -33,7 +33,7 @@ struct FloorCommand: ParsableCommand {
     }
 }
 
-/// The machine and its floor, for people and programs.
+/// The host and its lower bounds, printable as text or JSON.
 struct FloorListing: Codable {
     let host: HostFacts
     let floor: MachineFloor

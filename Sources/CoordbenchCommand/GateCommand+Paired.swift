@@ -12,8 +12,7 @@ struct GateComparison {
     let allowsDebugBuild: Bool
     let interruption: Interruption
 
-    /// Measures both builds in pairs and says how they differ; the records and the comparison's own report stay in a
-    /// folder of the check's name.
+    /// Runs a paired comparison of the two builds, and saves its records and report in a folder named after the check.
     func outcome(_ name: String, _ check: PairedCheck) throws -> ComparisonOutcome {
         let trials = try trials(of: check)
         let sources = (
@@ -23,7 +22,7 @@ struct GateComparison {
         func side(_ source: BuildSource) -> PairedDesign.Side {
             PairedDesign.Side(label: "\(source)", executable: Terminal.executable)
         }
-        // What can't be compared is refused before anything is built.
+        // Validate the design before building anything.
         var design = try PairedDesign(
             a: side(sources.base), trials, b: side(sources.new), trials,
             length: quick == nil ? check.length : .blocks(PairedRequest.quickBlocks),

@@ -8,11 +8,11 @@ import Reporting
 struct GateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "gate",
-        abstract: "Judges whether a change may be let in, by a gate file.",
+        abstract: "Runs the checks in a gate file to decide whether a change may be merged.",
         discussion: """
-            A gate file lists checks of three kinds, from the hardest to the softest: exact (figures of the simulator, \
-            equal on every machine and in every run), paired (two builds on one machine, interleaved) and stored (a run \
-            now beside a stored baseline, or plain bounds). Documentation/gating.md has the form.
+            A gate file lists checks of three kinds, from most to least reliable: exact (simulator figures, identical \
+            on every machine and in every run), paired (two builds interleaved on one machine) and stored (a new run \
+            compared with a stored baseline or fixed bounds). Documentation/gating.md describes the format.
 
               coordbench gate Benchmarks/Gates/protocols.yaml
               coordbench gate gate.yaml --base git:origin/main
@@ -21,8 +21,8 @@ struct GateCommand: ParsableCommand {
             gate.md, gate.json and junit.xml are written into the output folder. Data that is missing, not valid or \
             from too different a machine is inconclusive, which is never a pass.
 
-            Exit codes: 0 all hold; 3 a check failed; 4 a promise is broken; 5 inconclusive or missing data; 64 gate \
-            file; 65 damaged baseline or results; 69 something needed is missing.
+            Exit codes: 0 all checks passed; 3 a check failed; 4 a checker found a violation; 5 inconclusive or \
+            missing data; 64 invalid gate file; 65 damaged baseline or results; 69 a required resource is unavailable.
             """)
 
     @Argument(help: "The gate file.", completion: .file(extensions: ["yaml", "yml"]))
@@ -32,10 +32,10 @@ struct GateCommand: ParsableCommand {
         help: "The build to compare with, for paired checks: git:REVISION, a folder with the sources, or path:FILE.")
     var base: String?
 
-    @Option(help: "The build that is judged, for paired checks. Without it, this program.")
+    @Option(help: "The build under test, for paired checks. Defaults to this program.")
     var candidate: String?
 
-    @Option(help: "Judge these results in stored checks, and measure nothing for them.", completion: .directory)
+    @Option(help: "Use these results for stored checks instead of measuring.", completion: .directory)
     var results: String?
 
     @Option(help: "The stored baseline's folder.", completion: .directory)
@@ -44,15 +44,15 @@ struct GateCommand: ParsableCommand {
     @Option(
         name: [.short, .long],
         help: ArgumentHelp(
-            "The folder for the report and for what is measured. Without it, each gate gets a folder of its own in "
+            "The folder for the report and the measurements. By default, each gate gets a folder of its own in "
                 + "results/runs, and results/gate is a link to the last one.", valueName: "folder"),
         completion: .directory)
     var output: String?
 
-    @Option(help: "What to print: human, json, markdown or junit.")
+    @Option(help: "The output format: human, json, markdown or junit.")
     var format = GateFormat.human
 
-    @Flag(help: "Measure although this is a debug build; what is measured is not valid, and so inconclusive.")
+    @Flag(help: "Allow a debug build. Its measurements are not valid, so their checks are inconclusive.")
     var allowDebug = false
 
     func run() throws {
@@ -62,7 +62,7 @@ struct GateCommand: ParsableCommand {
         let place = try RunPlace.make(.gate, title: "gate \(name)", output: output)
         defer { Terminal.leave(place) }
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping; what was measured is saved (again to end at once)")
+        let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
         let quick = Terminal.wantsQuickLook ? QuickLimits() : nil
         let measurement = GateMeasurement(
             folder: place.path, results: results, quick: quick, interruption: interruption)
@@ -85,7 +85,7 @@ struct GateCommand: ParsableCommand {
         if report.outcome != .passed { throw EndedWith(status: ExitStatus(report.outcome)) }
     }
 
-    /// Says what is missing before anything is measured.
+    /// Rejects missing or superfluous options before anything is measured.
     private func refuse(_ gate: Gate) throws {
         let hasPaired = gate.checks.contains { if case .paired = $0.subject { true } else { false } }
         if !hasPaired, let flag = base != nil ? "--base" : candidate != nil ? "--candidate" : nil {
@@ -114,15 +114,15 @@ struct GateCommand: ParsableCommand {
             #if DEBUG
                 guard allowDebug || Terminal.wantsQuickLook else {
                     throw ValidationError(
-                        "'\(check.name)' measures, and this is a debug build, whose figures mean nothing. Build with "
-                            + "'swift build -c release', or take --allow-debug to see it work.")
+                        "'\(check.name)' takes measurements, but this is a debug build, whose figures mean nothing. "
+                            + "Build with 'swift build -c release', or pass --allow-debug to run anyway.")
                 }
             #endif
         }
     }
 }
 
-/// Measures what stored checks ask for, or finds it in results that are there.
+/// Runs the trials of stored checks, or loads them from existing results.
 struct GateMeasurement {
     let folder: String
     let results: String?
@@ -147,7 +147,7 @@ struct GateMeasurement {
         return outcome.results
     }
 
-    /// A check's name as a folder's: letters, digits and dashes.
+    /// Converts a check's name to a folder name of letters, digits and dashes.
     static func folderName(_ check: String) -> String {
         let words = check.lowercased().split { !($0.isASCII && ($0.isLetter || $0.isNumber)) }
         return words.isEmpty ? "check" : words.joined(separator: "-")

@@ -11,27 +11,27 @@ struct HistoryCommand: ParsableCommand {
         commandName: "history",
         abstract: "Shows a metric over runs, and where it changed.",
         discussion: """
-            Takes the folders of runs in the order of time; of each cell's repetitions the median counts. A change is \
-            where a series splits into two that differ more than all but a share --alpha of random orders do \
-            (E-divisive). A damaged folder is named, the others are shown, and the exit code is 65.
+            Sorts the runs by time and uses the median of each cell's repetitions. Change points are found with \
+            E-divisive and a permutation test at significance level --alpha. A damaged folder is reported, the others \
+            are still shown, and the exit code is 65.
 
               coordbench history results/runs/*
               coordbench history results/runs/* --metric put.latency_p99 --svg history.svg
             """)
 
-    @Argument(help: "Folders that runs wrote.", completion: .directory)
+    @Argument(help: "The results folders of the runs.", completion: .directory)
     var folders: [String]
 
     @Option(help: "The metric, as in gate files: throughput, latency_p99, put.latency_p50.")
     var metric = "throughput"
 
-    @Option(help: "How rare a change must be by chance, for each cell.")
+    @Option(help: "The significance level for change points, per cell.")
     var alpha = 0.01
 
-    @Option(help: "How to print it: human, json, markdown, html or svg.")
+    @Option(help: "The output format: human, json, markdown, html or svg.")
     var format = HistoryFormat.human
 
-    @Option(help: "A file for the drawing, too.", completion: .file(extensions: ["svg"]))
+    @Option(help: "Also write the chart to this file.", completion: .file(extensions: ["svg"]))
     var svg: String?
 
     func run() throws {
@@ -44,7 +44,7 @@ struct HistoryCommand: ParsableCommand {
             let place = URL(fileURLWithPath: folder).resolvingSymlinksInPath().standardizedFileURL.path
             if let other = seen.updateValue(folder, forKey: place) {
                 throw ScenarioError(
-                    "\(folder) is \(other) again: one run would count as several; leave it out",
+                    "\(folder) is the same folder as \(other): one run would count as several; leave it out",
                     at: .commandLine("the folders"))
             }
         }
@@ -56,13 +56,13 @@ struct HistoryCommand: ParsableCommand {
             if !AtomicFile.exists("\(folder)/run.json"),
                 let other = others.first(where: { AtomicFile.exists("\(folder)/\($0.0)") })
             {
-                Terminal.note("\(folder) is left out: it has \(other.1)")
+                Terminal.note("\(folder) is left out: it contains \(other.1)")
                 continue
             }
             do throws(RecordError) {
                 let loaded = try ResultsFolder.load(from: folder)
                 if loaded.records.contains(where: { $0.plan.pairing != nil }) {
-                    Terminal.note("\(folder) is left out: it has a comparison")
+                    Terminal.note("\(folder) is left out: it contains a comparison")
                     continue
                 }
                 problems += loaded.damage
@@ -78,7 +78,7 @@ struct HistoryCommand: ParsableCommand {
         if history.series.isEmpty { throw EndedWith(status: .inconclusive) }
     }
 
-    /// The kind of operation and the metric that a text names.
+    /// Parses `--metric` into an operation kind and a metric.
     private func wanted() throws(ScenarioError) -> (String?, Metric) {
         let dot = metric.lastIndex(of: ".")
         let bare = dot.map { String(metric[metric.index(after: $0)...]) } ?? metric

@@ -1,20 +1,20 @@
 import Harness
 import Records
 
-/// A run that was broken off, and is to go on.
+/// An interrupted run that is to be resumed.
 struct InterruptedRun {
-    /// Its folder, also as a link to it.
+    /// The run's folder, or a link to it.
     let folder: String
 
-    /// Runs what is missing. `command` says how to tell of it; what is run, the folder says.
+    /// Runs the remaining trials of the recorded command line, with the output options of `command`.
     func resume(by command: RunCommand) throws {
         let results = try ResultsFolder.load(from: folder)
         let words = results.run.commandLine
         guard words.count > 2, words[1] == "run", !results.records.contains(where: { $0.plan.pairing != nil }) else {
-            throw ScenarioError("\(folder) has no run that could go on; 'compare' and 'gate' begin anew", at: place)
+            throw ScenarioError("\(folder) has no run to resume; 'compare' and 'gate' can't be resumed", at: place)
         }
         if results.run.isComplete {
-            throw ScenarioError("the run in \(folder) is complete; there is nothing to go on with", at: place)
+            throw ScenarioError("the run in \(folder) is complete; there is nothing to resume", at: place)
         }
         guard var former = try? RunCommand.parse(Array(words.dropFirst(2))) else {
             throw ScenarioError(
@@ -24,7 +24,7 @@ struct InterruptedRun {
         former.format = command.format ?? former.format
         former.dryRun = command.dryRun
         former.allowDebug = former.allowDebug || command.allowDebug
-        // The folder itself: through the link to the last run, a new one would be made.
+        // Resolve the link, because passing the link to the latest run would create a new folder.
         let parent = folder.split(separator: "/", omittingEmptySubsequences: false).dropLast().joined(separator: "/")
         let target = AtomicFile.linkTarget(folder).map { $0.hasPrefix("/") || parent.isEmpty ? $0 : "\(parent)/\($0)" }
         try former.run(in: target ?? folder, after: results)
@@ -32,12 +32,12 @@ struct InterruptedRun {
 
     private var place: ScenarioPlace { .commandLine("--resume") }
 
-    /// Checks that a plan is the one that was broken off.
+    /// Checks that the plan matches that of the interrupted run.
     static func check(_ earlier: LoadedResults, against plan: Plan) throws(ScenarioError) {
         let done = earlier.records.filter { !$0.isInterrupted && $0.plan.search == nil }
         guard let other = done.first(where: { record in !plan.trials.contains(record.plan) }) else { return }
         throw ScenarioError(
             "trial \(other.plan.number), \(other.plan.line), is not in the plan any more: the scenario, the server or "
-                + "COORDBENCH_QUICK has changed since; begin anew", at: .commandLine("--resume"))
+                + "COORDBENCH_QUICK has changed since; start a new run", at: .commandLine("--resume"))
     }
 }

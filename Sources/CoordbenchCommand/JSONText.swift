@@ -1,6 +1,6 @@
 import Foundation
 
-/// Values as JSON, indented, keys sorted: the same text for the same value.
+/// Encodes values as deterministic JSON: indented, with sorted keys.
 enum JSONText {
     static func of(_ value: some Encodable) throws -> String {
         let encoder = JSONEncoder()

@@ -1,20 +1,19 @@
 import CJemalloc
 import Measurement
 
-/// Counts what the process allocates, all threads together, from jemalloc's statistics.
+/// Counts the allocations of all threads of the process, using jemalloc's statistics.
 ///
-/// jemalloc counts requests per size class and thread, and adds a thread's counts to the arena's when that thread's cache
-/// is flushed or runs over. So the calling thread's cache is flushed before each reading, and every other thread may be
-/// behind by what its cache holds (some hundred requests a size class): nothing beside a window of a second, and too
-/// much for a handful of operations.
+/// jemalloc counts requests per size class and thread, and merges them into the arena's counts when the thread's cache
+/// is flushed or overflows. Each reading flushes the calling thread's cache. Other threads may lag by a few hundred
+/// requests per size class, which is negligible over a second but not over a handful of operations.
 enum JemallocCounter {
-    /// The counter to hand down.
+    /// The counter to pass to the harness.
     static let allocationCounter = AllocationCounter { read() }
 
-    /// Reads what the calling thread was given, exactly and at once; nil where the allocator keeps no statistics.
+    /// Reads the exact number of bytes allocated by the calling thread; nil if the allocator keeps no statistics.
     static let allocatedBytes: AllocatedBytes? = threadBytes().map { _ in { @Sendable in threadBytes() ?? 0 } }
 
-    /// A `String` would be copied to the heap on its way to C, and the copy be counted.
+    /// Uses a `StaticString`, because passing a `String` to C would allocate and distort the count.
     private static func threadBytes() -> UInt64? {
         let name: StaticString = "thread.allocated"
         var value: UInt64 = 0
@@ -24,7 +23,7 @@ enum JemallocCounter {
         } ? value : nil
     }
 
-    /// Requests and bytes since the process began; nil where the allocator keeps no statistics.
+    /// Requests and bytes since the process began; nil if the allocator keeps no statistics.
     static func read() -> AllocationCounts? {
         guard let classes = SizeClasses.shared else { return nil }
         mallctl("thread.tcache.flush", nil, nil, nil, 0)

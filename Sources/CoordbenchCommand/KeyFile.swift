@@ -5,14 +5,14 @@ import Records
 struct KeyFile {
     private let path: String
     private var name: String { path == "-" ? "standard input" : path }
-    /// The longest key.
+    /// The maximum length of a key.
     private static let mostBytes = 1 << 16
 
     init(_ path: String) { self.path = path }
 
-    /// Hands every line on, with its place in the file for messages.
+    /// Calls `body` with each line and its location, for use in error messages.
     ///
-    /// - Throws: `RecordError` if the file can't be read, ``UnreadableKeys`` where a line is no key.
+    /// - Throws: `RecordError` if the file can't be read, ``UnreadableKeys`` if a line is not a valid key.
     func forEachLine(_ body: (_ line: String, _ place: String) throws -> Void) throws {
         let descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw unreadable() }
@@ -48,7 +48,8 @@ struct KeyFile {
         guard !line.isEmpty else { throw refuse("the line is empty; each must have a key") }
         guard line.count <= Self.mostBytes else { throw tooLong(number) }
         if let control = line.first(where: { $0 < 0x20 || $0 == 0x7F }) {
-            throw refuse("the byte \(control) is no text; a key is a line of UTF-8 without control characters")
+            throw refuse(
+                "the byte \(control) is a control character; a key is a line of UTF-8 without control characters")
         }
         guard let key = String(validating: line, as: UTF8.self) else {
             throw refuse("the line isn't UTF-8; a key is a line of UTF-8 without control characters")
@@ -57,7 +58,7 @@ struct KeyFile {
     }
 
     private func tooLong(_ number: Int) -> UnreadableKeys {
-        UnreadableKeys(place: "\(name):\(number)", reason: "a key may have \(Self.mostBytes) bytes")
+        UnreadableKeys(place: "\(name):\(number)", reason: "a key may have at most \(Self.mostBytes) bytes")
     }
 
     private func unreadable() -> RecordError {
@@ -65,7 +66,7 @@ struct KeyFile {
     }
 }
 
-/// A line of a key file is no key.
+/// A line of a key file is not a valid key.
 struct UnreadableKeys: Error, CustomStringConvertible {
     let place: String
     let reason: String

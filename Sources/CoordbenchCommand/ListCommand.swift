@@ -8,9 +8,9 @@ struct ListCommand: ParsableCommand {
         commandName: "list",
         abstract: "Shows what can be measured.",
         discussion: """
-            Without a name, a table of all systems. With one, everything about it: its source, which failures it bears, \
-            its options with their values, what one operation must cost by the paper, the points at which a fault can \
-            stop a node, and the planted faults that show that its checkers work.
+            Without a name, prints a table of all systems. With a name, prints that system's details: its source, the \
+            failures it tolerates, its options, the cost of an operation according to the paper, its crash points, and \
+            the planted faults that test its checkers.
 
               coordbench list
               coordbench list raft
@@ -18,16 +18,16 @@ struct ListCommand: ParsableCommand {
               coordbench list --family locks --format json
             """)
 
-    /// What isn't a system's name and lists what can strike one.
+    /// The argument that lists the injectable faults instead of a system.
     private static let faults = "faults"
 
-    @Argument(help: "A system to tell everything about, or 'faults' for all that can strike one.")
+    @Argument(help: "A system to describe in detail, or 'faults' to list the faults that can be injected.")
     var system: String?
 
     @Option(help: "Only one family: consensus, locks, placement or commit.")
     var family: SystemDescriptor.Family?
 
-    @Option(help: "How to print it: text or json.")
+    @Option(help: "The output format: text or json.")
     var format = ListFormat.text
 
     func run() throws {

@@ -5,10 +5,10 @@ import Records
 
 /// The settings of a scenario as flags: the same names, units and bounds, since the same code reads both.
 ///
-/// The argument parser looks for flags among the properties that a mirror shows. This one shows the table of settings, so
-/// that each of them is a flag without being written down here.
+/// The argument parser discovers flags by reflection. The custom mirror exposes the table of settings, so every setting
+/// becomes a flag without being declared here.
 struct LoadFlags: ParsableArguments, CustomReflectable {
-    /// What was given, setting by setting. Passwords in addresses are taken out.
+    /// The values given for each setting, with passwords removed from addresses.
     private(set) var fields: [(field: TrialSetting, values: [String])] = []
     /// The passwords of the servers under `--connect`.
     private(set) var passwords = ServerPasswords()
@@ -20,7 +20,7 @@ struct LoadFlags: ParsableArguments, CustomReflectable {
         init?(intValue: Int) { nil }
     }
 
-    /// Systems are arguments, judging is switched off, and a heading is for files.
+    /// The settings that become options: `systems` is positional, `judge` is `--no-judge`, and `group` is file-only.
     private static let settings = TrialSetting.allCases.filter { ![.systems, .judge, .group].contains($0) }
 
     init() {}
@@ -43,7 +43,6 @@ struct LoadFlags: ParsableArguments, CustomReflectable {
     /// Whether nothing was given.
     var isEmpty: Bool { fields.allSatisfy(\.values.isEmpty) }
 
-    /// What was given for a setting.
     func values(of setting: TrialSetting) -> [String] { fields.first { $0.field == setting }?.values ?? [] }
 
     var customMirror: Mirror {
@@ -60,7 +59,7 @@ struct LoadFlags: ParsableArguments, CustomReflectable {
 }
 
 extension TrialSetting {
-    /// What stands for a value in help texts.
+    /// The placeholder for the value in help texts.
     fileprivate var valueName: String {
         switch self {
         case .connect: "address"

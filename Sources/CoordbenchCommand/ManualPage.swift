@@ -4,10 +4,10 @@ import Harness
 
 /// The manual page, made of the same texts as `--help`.
 enum ManualPage {
-    /// What asks for it, beside the argument parser's `--generate-completion-script`.
+    /// The flag that prints the page, named like the argument parser's `--generate-completion-script`.
     static let flag = "--generate-manual"
 
-    /// What the argument parser tells of a command; the rest of its description isn't needed.
+    /// The part of the argument parser's help dump that the page needs.
     private struct Tool: Decodable {
         var command: Command
     }
@@ -75,7 +75,7 @@ enum ManualPage {
         return lines
     }
 
-    /// Text as it is, and indented lines as examples that keep their form.
+    /// Converts text to roff paragraphs, with indented lines as preformatted examples.
     private static func paragraphs(_ text: String) -> [String] {
         var lines: [String] = []
         var isExample = false
@@ -86,12 +86,12 @@ enum ManualPage {
             lines.append(line.isEmpty ? (isExample ? "" : ".PP") : escaped(String(line)))
         }
         if isExample { lines.append(".fi") }
-        // An empty line at the end of an example would show as one too many.
+        // Drop an empty line at the end of an example, since the next paragraph adds its own.
         return lines.indices.filter { !(lines[$0].isEmpty && $0 + 1 < lines.count && lines[$0 + 1].hasPrefix(".fi")) }
             .map { lines[$0] }
     }
 
-    /// Text in which no character means anything to the formatter.
+    /// Escapes the characters that are special to roff.
     private static func escaped(_ text: String) -> String {
         let plain = text.replacing("\\", with: "\\e").replacing("-", with: "\\-").replacing("\n", with: " ")
         return plain.hasPrefix(".") || plain.hasPrefix("'") ? "\\&" + plain : plain

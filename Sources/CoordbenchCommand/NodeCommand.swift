@@ -9,9 +9,10 @@ struct NodeCommand: ParsableCommand {
         commandName: "node",
         abstract: "Runs one node of a cluster as a process of its own.",
         discussion: """
-            Started by 'run' and 'serve'. By hand, as for a cluster that spans machines: it prints \
-            'ready PEER-ADDRESS CLIENT-ADDRESS', reads a line 'members PEER,CLIENT PEER,CLIENT ...' with every node's \
-            addresses in order (again whenever one has moved), and stops when its standard input ends.
+            Normally started by 'run' and 'serve'. You can also start it by hand, for example for a cluster that spans \
+            machines. It prints 'ready PEER-ADDRESS CLIENT-ADDRESS', reads a line 'members PEER,CLIENT PEER,CLIENT \
+            ...' with every node's addresses in order (again whenever one has moved), and stops when its standard \
+            input ends.
 
               coordbench node --system raft --id 0 --nodes 3 --durability synced --data /var/tmp/node0
             """)
@@ -19,7 +20,7 @@ struct NodeCommand: ParsableCommand {
     @Option(help: "The system, with options in brackets.")
     var system: String
 
-    @Option(help: "Which of the nodes it is, from 0.")
+    @Option(help: "The node's ID, starting at 0.")
     var id: UInt32
 
     @Option(help: "How many nodes the cluster has.")
@@ -34,7 +35,7 @@ struct NodeCommand: ParsableCommand {
     @Option(help: "How durable its log is: memory, buffered or synced.")
     var durability = Durability.synced
 
-    @Option(help: "The folder of its log, its own alone; not needed in memory.", completion: .directory)
+    @Option(help: "The node's own log folder. Not needed with --durability memory.", completion: .directory)
     var data: String?
 
     @Option(help: "The cluster's number: nodes and logs of different clusters refuse each other.")
@@ -45,21 +46,21 @@ struct NodeCommand: ParsableCommand {
 
     @Flag(
         help: """
-            Start as a replacement, because this node's data is lost or damaged. Its old files are kept in a subfolder, and \
-            the other nodes bring it up to date.
+            Start as a replacement, because this node's data is lost or damaged. Its old files are kept in a \
+            subfolder, and the other nodes bring it up to date.
             """)
     var replacement = false
 
     @Flag(help: ArgumentHelp("A planted fault: say that writes are synced without syncing.", visibility: .private))
     var skipSync = false
 
-    @Option(help: ArgumentHelp("A planted fault: the disk is full after so many writes.", visibility: .private))
+    @Option(help: ArgumentHelp("A planted fault: the disk is full after this many writes.", visibility: .private))
     var diskFullAfter: UInt64?
 
-    @Option(help: ArgumentHelp("How often it was started, this time too; for nodes in memory.", visibility: .hidden))
+    @Option(help: ArgumentHelp("An in-memory node's number of starts, including this one.", visibility: .hidden))
     var memoryIncarnation: UInt64 = 1
 
-    @Option(help: ArgumentHelp("Bytes of a log segment, filled with zeros ahead.", visibility: .hidden))
+    @Option(help: ArgumentHelp("The size of a log segment, which is zero-filled in advance.", visibility: .hidden))
     var segmentBytes = WriteAheadLog.defaultSegmentBytes
 
     @Option(help: ArgumentHelp("A planted fault of the protocol.", visibility: .private))
@@ -68,11 +69,13 @@ struct NodeCommand: ParsableCommand {
     @Option(help: ArgumentHelp("A planted slowdown: 500ns a request, or 2ms/500.", visibility: .private))
     var plantedDelay: PlantedDelay?
 
-    @Flag(help: ArgumentHelp("Say which interface a parent needs to drive it, and end.", visibility: .private))
+    @Flag(help: ArgumentHelp("Print the version of the control interface and exit.", visibility: .private))
     var interface = false
 
     func validate() throws {
-        guard id < nodes else { throw ValidationError("--id \(id) is none of the \(nodes) nodes; they count from 0.") }
+        guard id < nodes else {
+            throw ValidationError("--id \(id) is out of range for \(nodes) nodes; IDs start at 0.")
+        }
         guard durability == .memory || data != nil else {
             throw ValidationError("--durability \(durability.rawValue) needs --data FOLDER for the log.")
         }

@@ -9,31 +9,31 @@ struct PlaceCommand: ParsableCommand {
         commandName: "place",
         abstract: "Shows which node has each key, by any placement algorithm.",
         discussion: """
-            Prints one line for each key, in order: the key and its node, so that you can compare a placement with that \
-            of your own client library. With more replicas the other nodes follow. For ketama a line is the key's hash, \
-            the point on the ring, and the server, as its own test program prints it.
+            Prints one line for each key, in order: the key and its node, so that you can compare a placement with \
+            that of your own client library. With more replicas the other nodes follow. For ketama a line is the key's \
+            hash, the point on the ring, and the server, as its own test program prints it.
 
               coordbench place --algorithm jump --nodes 100 --key-type integer --keys numbers.txt
               coordbench place --algorithm 'ring[vnodes=64]' --node a --node b=2 --node c --keys keys.txt
               coordbench place --algorithm ketama --node 10.0.1.1:11211=600 --node 10.0.1.2:11211=300 --keys -
               coordbench place --algorithm memento --nodes 10 --remove 3 --keys keys.txt
 
-            Algorithms: \(PlacementCatalogue.entries.map(\.facts.name).joined(separator: ", ")). 'coordbench list NAME' \
-            shows the options of each.
+            Algorithms: \(PlacementCatalogue.entries.map(\.facts.name).joined(separator: ", ")). 'coordbench list \
+            NAME' shows the options of each.
 
             A key is a line of UTF-8 without control characters. Text is hashed with xxhash64, for ketama with md5 and \
             for slots with crc16, unless --hash names another function. With --key-type integer each line is a number \
             below 2^64. jump, jumpback, modulo and slots take it as it is, and the others hash its eight little-endian \
             bytes.
 
-            Exit codes: 0 done, 64 wrong nodes or options, 65 a file that has no such keys.
+            Exit codes: 0 done, 64 wrong nodes or options, 65 invalid key file.
             """)
 
     @Option(help: "The algorithm and its options, such as jump or 'ring[vnodes=64]'.")
     var algorithm: String
 
     @Option(
-        name: .customLong("node"), help: "A node, with its weight where that isn't 1: ID or ID=WEIGHT. Repeat it.")
+        name: .customLong("node"), help: "A node, with an optional weight (default 1): ID or ID=WEIGHT. Repeat it.")
     var named: [String] = []
 
     @Option(help: "Instead of --node: how many nodes there are, called 0, 1, 2 ...")
@@ -50,7 +50,7 @@ struct PlaceCommand: ParsableCommand {
     @Option(help: "The file with the keys, one a line; '-' is standard input.", completion: .file())
     var keys: String
 
-    @Option(help: "What keys are: text or integer.")
+    @Option(help: "The type of the keys: text or integer.")
     var keyType = KeyType.text
 
     @Option(help: "How keys are hashed: \(KeyHash.allCases.map(\.rawValue).joined(separator: ", ")).")
@@ -93,7 +93,7 @@ struct PlaceCommand: ParsableCommand {
     }
 }
 
-/// What the lines of a key file are.
+/// The type of the keys in a key file.
 enum KeyType: String, ExpressibleByArgument, CaseIterable {
     case text, integer
 }
@@ -105,7 +105,7 @@ struct PlaceNodes {
     let all: [PlacementNode]
     private var ids: [String: PlacementNodeID] = [:]
 
-    /// The most nodes that `--nodes` makes.
+    /// The maximum value of `--nodes`.
     private static let most = 1_000_000
 
     init(named: [String], count: Int?, zones: [String]) throws {
@@ -139,7 +139,7 @@ struct PlaceNodes {
         }
     }
 
-    /// The texts before and after the last `=`; a node's name may have others.
+    /// Splits at the last `=`, since a node's name may contain others.
     private static func parts(of text: String) -> (name: String, value: String?) {
         guard let sign = text.lastIndex(of: "=") else { return (text, nil) }
         return (String(text[..<sign]), String(text[text.index(after: sign)...]))
@@ -160,10 +160,9 @@ struct PlaceNodes {
         return (name, number)
     }
 
-    /// The name of a node.
     func name(of id: PlacementNodeID) -> String { all[Int(id.rawValue)].name }
 
-    /// The node to remove.
+    /// Looks up a node named by `--remove`.
     func id(of name: String) throws -> PlacementNodeID {
         guard let id = ids[name] else {
             throw ScenarioError("there is no node '\(name)'", at: .commandLine("--remove"))
@@ -187,7 +186,7 @@ private struct KeyHashing {
     func hash(_ line: String, at place: String) throws -> UInt64 {
         if type == .text { return hash.hash(line) }
         guard let number = UInt64(line) else {
-            throw UnreadableKeys(place: place, reason: "'\(line)' is no whole number below 2^64")
+            throw UnreadableKeys(place: place, reason: "'\(line)' is not a whole number below 2^64")
         }
         return takesIntegers ? number : withUnsafeBytes(of: number.littleEndian) { hash.hash($0) }
     }

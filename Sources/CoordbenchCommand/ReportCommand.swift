@@ -7,23 +7,24 @@ import Reporting
 struct ReportCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "report",
-        abstract: "Renders the report of a results folder again, from its records alone.",
+        abstract: "Regenerates the report of a results folder from its records.",
         discussion: """
-            Prints to standard output; with --write it also renews report.html, report.md, results.csv, results.json \
-            and the histograms in the folder. What is missing of a run that was stopped early is named on standard error. A folder \
-            that is damaged, or whose run never ended, is shown as far as it can be read, and the exit code is 65.
+            Prints to standard output; with --write it also rewrites report.html, report.md, results.csv, results.json \
+            and the histograms in the folder. If the run was stopped early, the missing part is reported on standard \
+            error. A folder that is damaged, or whose run never ended, is shown as far as it can be read, and the exit \
+            code is 65.
 
               coordbench report results/latest
               coordbench report results/latest --format csv > rows.csv
             """)
 
-    @Argument(help: "A folder that a run wrote.", completion: .directory)
+    @Argument(help: "The results folder of a run.", completion: .directory)
     var folder: String
 
-    @Option(help: "How to print it: markdown, html, csv or json.")
+    @Option(help: "The output format: markdown, html, csv or json.")
     var format = ReportFormat.markdown
 
-    @Flag(help: "Write the folder's reports again, too.")
+    @Flag(help: "Also rewrite the reports in the folder.")
     var write = false
 
     func run() throws {

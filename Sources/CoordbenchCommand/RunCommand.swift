@@ -9,8 +9,8 @@ struct RunCommand: ParsableCommand {
         commandName: "run",
         abstract: "Runs trials, judges them and writes a report.",
         discussion: """
-            Name systems, with options in brackets, or scenario files (.yaml). A flag with several values, separated by \
-            commas or given again, makes a trial of each; flags beat what a file says.
+            Name systems, with options in brackets, or scenario files (.yaml). A flag with several values, separated \
+            by commas or repeated, runs one trial per value. Flags override scenario files.
 
               coordbench run raft --nodes 3 --durability synced --clients 16 --in-flight 16 --duration 10s
               coordbench run raft unreplicated --rate 5000 --arrival poisson
@@ -21,11 +21,11 @@ struct RunCommand: ParsableCommand {
               coordbench run --connect 127.0.0.1:6379 --clients 50
               coordbench run --resume results/latest
 
-            Without --rate the loop is closed: it finds what a system can do, not how long users wait. Latency under a \
-            load that users make is measured with --rate, from the moment at which an operation was due.
+            Without --rate the load is a closed loop, which measures capacity but not the latency that users would \
+            see. With --rate it is an open loop, and latency is measured from each operation's scheduled start.
 
-            Ctrl-C ends the trial under way and saves what was measured; --resume goes on from there. COORDBENCH_QUICK=1 cuts every trial to a \
-            glance of 0.3 s, which shows that all works and measures nothing.
+            Ctrl-C ends the current trial and saves the results so far; --resume continues from there. \
+            COORDBENCH_QUICK=1 shortens every trial to 0.3 s, which is a smoke test and not a measurement.
             """)
 
     @Argument(
@@ -38,39 +38,39 @@ struct RunCommand: ParsableCommand {
     @Option(help: "Exit with 3 if this holds for any trial: 'p99 > 5ms', 'put.p999 >= 10ms', 'verdict != correct'.")
     var failIf: [String] = []
 
-    @Option(help: "Print the results to standard output: markdown, html, csv or json. Without it, a summary.")
+    @Option(help: "Print the results to standard output: markdown, html, csv or json. The default is a text summary.")
     var format: ReportFormat?
 
     @Option(
         name: [.short, .long],
         help: ArgumentHelp(
-            "The folder for records and reports. An earlier run there is replaced, other files stay. Without it, each run "
-                + "gets a folder of its own in results/runs, and results/latest is a link to the last one.",
+            "The folder for records and reports. An earlier run there is replaced, other files stay. By default, each "
+                + "run gets a folder of its own in results/runs, and results/latest is a link to the last one.",
             valueName: "folder"),
         completion: .directory)
     var output: String?
 
-    @OptionGroup(title: "Meanwhile")
+    @OptionGroup(title: "Progress")
     var live: LiveFlags
 
     @Option(
         help: ArgumentHelp(
-            "Go on with a run that was broken off: its folder says what was asked for, and trials that ended aren't run again.",
+            "Resume the interrupted run in this folder with its original options, skipping finished trials.",
             valueName: "folder"),
         completion: .directory)
     var resume: String?
 
-    @Flag(help: "Print the plan with its duration and run nothing; --format json prints it for programs.")
+    @Flag(help: "Print the plan and its estimated duration without running it. Supports --format json.")
     var dryRun = false
 
-    @Flag(help: "Run although this is a debug build; every row is marked as not valid.")
+    @Flag(help: "Allow a debug build. Every row is marked as not valid.")
     var allowDebug = false
 
     func validate() throws {
         if resume != nil {
             guard systems.isEmpty, load.isEmpty, output == nil else {
                 throw ValidationError(
-                    "--resume takes systems, load and folder from the run that it goes on with; leave them out.")
+                    "--resume takes systems, load and folder from the interrupted run; leave them out.")
             }
             return
         }
@@ -88,13 +88,13 @@ struct RunCommand: ParsableCommand {
     }
 
     /// - Parameters:
-    ///   - output: the folder that the user named; nil for one of its own.
-    ///   - earlier: what a run of the same plan has left there that was broken off.
+    ///   - output: the folder that the user named, or nil to create a new one.
+    ///   - earlier: the results of the interrupted run to resume.
     func run(in output: String?, after earlier: LoadedResults?) throws {
         let thresholds = try failIf.map { text throws(ThresholdError) in try Threshold(parsing: text) }
         let request = try RunRequest(arguments: systems, flags: load.fields)
         let quick = Terminal.wantsQuickLook ? QuickLimits() : nil
-        // What is wrong with the request is said before any server is asked.
+        // Validate the request before contacting any server.
         var plan = try request.plan(catalogue: .offered, quick: quick)
         for limit in try plan.judgingLimits(catalogue: .offered) { Terminal.note("note: \(limit)") }
         if dryRun { return try Terminal.write(format == .json ? JSONText.of(plan) : plan.text) }
@@ -106,7 +106,7 @@ struct RunCommand: ParsableCommand {
         let place = try RunPlace.make(.run, title: plan.title, output: output)
         defer { Terminal.leave(place) }
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping; what was measured is saved (again to end at once)")
+        let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
         let progress = LiveRun(try live.views())
         var run = BenchmarkRun(
             plan: plan, catalogue: .offered, folder: place.path, commandLine: Terminal.commandLine,
@@ -121,8 +121,9 @@ struct RunCommand: ParsableCommand {
         try finish(outcome, thresholds, in: place.path)
     }
 
-    /// What a run came to: the answers of searches, and a table of the trials. Of a search only the trial that its answer rests
-    /// on is shown; the report has them all.
+    /// Summarises a run: the results of its searches, then a table of trials.
+    ///
+    /// The table shows only the best trial of each search. The report has them all.
     private static func summary(of results: LoadedResults) -> String {
         let searches = SaturationOutcome.all(in: results.records)
         var shown = results
@@ -132,7 +133,7 @@ struct RunCommand: ParsableCommand {
     }
 
     private func finish(_ outcome: BenchmarkRun.Outcome, _ thresholds: [Threshold], in folder: String) throws {
-        // What was there before a run that has measured nothing is left as it was.
+        // A run that measured nothing leaves earlier results untouched.
         let report = outcome.results.records.isEmpty ? nil : try Report.write(outcome.results, to: folder)
         if let format {
             try Terminal.write(Report.render(outcome.results, format: format))
@@ -144,12 +145,12 @@ struct RunCommand: ParsableCommand {
             for note in record.validity.gravest { Terminal.note("trial \(record.plan.number) is not valid: \(note)") }
         }
         Terminal.note(report.map { "report: \($0)" } ?? "nothing was measured, and nothing was written")
-        if outcome.isInterrupted, report != nil { Terminal.note("to go on: coordbench run --resume \(folder)") }
+        if outcome.isInterrupted, report != nil { Terminal.note("to resume: coordbench run --resume \(folder)") }
         let judged = outcome.results.records.flatMap { record in thresholds.map { $0.judge(record, as: .failIf) } }
         for result in judged where !result.hasPassed { Terminal.note("failed: \(result.words)") }
         if let failure = outcome.failure {
             Terminal.note(
-                "trial \(failure.trial.number), \(failure.trial.line), could not be run; the rest was left out")
+                "trial \(failure.trial.number), \(failure.trial.line), could not be run; the rest was skipped")
             throw failure.error
         }
         let audits = outcome.results.run.audits
@@ -161,7 +162,7 @@ struct RunCommand: ParsableCommand {
 }
 
 extension Array where Element: Hashable {
-    /// Every element once, where it comes first.
+    /// Removes duplicates, keeping the first occurrence of each element.
     fileprivate func uniqued() -> [Element] {
         var seen: Set<Element> = []
         return filter { seen.insert($0).inserted }

@@ -7,7 +7,7 @@ import ProtocolKit
 struct ServeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "serve",
-        abstract: "Runs a cluster to play with, until Ctrl-C.",
+        abstract: "Runs a cluster for interactive use, until Ctrl-C.",
         discussion: """
             Prints every node's client address, the leader marked. Clients speak the Redis protocol:
 
@@ -21,16 +21,16 @@ struct ServeCommand: ParsableCommand {
     @Argument(help: "The system, with options in brackets.")
     var system: String
 
-    @Option(help: "How many nodes; the system's usual number unless given.")
+    @Option(help: "The number of nodes. The default depends on the system.")
     var nodes: Int?
 
     @Option(help: "How durable the logs are: memory, buffered or synced.")
     var durability = Durability.synced
 
-    @Option(help: "Where nodes run: processes (of their own) or shared (one process).")
+    @Option(help: "Where nodes run: processes (one each) or shared (one process).")
     var isolation = PlannedTrial.Isolation.processes
 
-    @Option(help: "The first node's client port, the others' follow; 0 takes free ones.")
+    @Option(help: "The first node's client port. The others use the following ports; 0 picks free ones.")
     var clientPort: UInt16 = 0
 
     @Option(help: "The address to listen on; anyone who reaches it may write.")
@@ -41,8 +41,8 @@ struct ServeCommand: ParsableCommand {
 
     @Option(
         help: """
-            Start this node as a replacement, because its data is lost or damaged. Its old files are kept in a subfolder, \
-            and the other nodes bring it up to date.
+            Start this node as a replacement, because its data is lost or damaged. Its old files are kept in a \
+            subfolder, and the other nodes bring it up to date.
             """)
     var replace: [Int] = []
 
@@ -71,7 +71,7 @@ struct ServeCommand: ParsableCommand {
                 let lines = nodes.map { "\($0.id) \($0.clientAddress)\($0.isLeader ? " leader" : "")" }
                 try? Terminal.write(lines.joined(separator: "\n"))
                 guard !replace.isEmpty else { return }
-                Terminal.note("replaced; leave --replace out next time, since each use of it replaces the node anew")
+                Terminal.note("replaced; leave --replace out next time, since each use of it replaces the node again")
             }, warn: { Terminal.note($0) })
         withExtendedLifetime(watch) {}
     }

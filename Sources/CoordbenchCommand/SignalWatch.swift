@@ -2,16 +2,15 @@ import Dispatch
 import Glibc
 import Harness
 
-/// Turns SIGINT (Ctrl-C), SIGTERM and SIGHUP (a terminal that is closed) into a request to stop, for as long as it lives. A
-/// second one ends the process.
+/// Turns SIGINT, SIGTERM and SIGHUP into a request to stop while the instance exists. A second signal ends the process.
 ///
-/// A handler writes into a pipe that a Dispatch source reads. Dispatch's own signal sources need the signals blocked on
-/// every thread, and node processes would inherit that; handlers, they don't.
+/// The handler writes to a pipe that a Dispatch source reads. Dispatch's signal sources need the signals blocked on
+/// every thread, and node processes would inherit that mask. They don't inherit handlers.
 final class SignalWatch {
-    /// Where the handler writes to; set once, before the handler is.
+    /// The write end of the pipe, set once before the handler is installed.
     private nonisolated(unsafe) static var pipeEnd: Int32 = -1
 
-    /// Those that it takes: a closed terminal is ignored where the process was started so, as `nohup` does.
+    /// The handled signals, without SIGHUP if the process was started with it ignored, as under `nohup`.
     private let signals: [Int32]
     private let source: any DispatchSourceRead
 
@@ -28,7 +27,7 @@ final class SignalWatch {
         source = DispatchSource.makeReadSource(fileDescriptor: ends[0], queue: queue)
         source.setEventHandler(handler: Self.handler(interruption, message, reading: ends[0]))
         source.activate()
-        // Whoever started this process may have left them blocked, as Dispatch's threads do.
+        // The parent may have left the signals blocked, as Dispatch's threads do.
         var wanted = sigset_t()
         sigemptyset(&wanted)
         for number in signals { sigaddset(&wanted, number) }

@@ -8,12 +8,13 @@ import Simulation
 struct SimulateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "simulate",
-        abstract: "Runs a system in virtual time under faults, one run a seed, and checks every step.",
+        abstract: "Runs a system in virtual time under faults, one run per seed, and checks every step.",
         discussion: """
-            The very code that is measured on sockets, on a network, disks and clocks that all follow from the seed: a \
-            failure replays exactly. The invariants are checked after every step and the history by the same checkers \
-            as a measurement. Once the faults are healed, for all nodes or for a quorum, everything must be answered \
-            and the replicas must come to agree. Each seed draws its own kinds of fault, network, disks and clocks.
+            Runs the same code that is measured on sockets, but simulates the network, disks and clocks from the seed, \
+            so a failure replays exactly. The invariants are checked after every step and the history by the same \
+            checkers as a measurement. Once the faults are healed, for all nodes or for a quorum, every request must \
+            be answered and the replicas must converge. Each seed draws its own kinds of fault, network, disks and \
+            clocks.
 
               coordbench simulate raft --seeds 1..1000
               coordbench simulate 'raft[reads=lease]' --nodes 5 --region-matrix five-regions
@@ -27,25 +28,25 @@ struct SimulateCommand: ParsableCommand {
             the checkers notice: it is caught when the exit code is 4.
 
             --audit counts, in runs without faults on 3, 5 and 7 nodes, what one operation of each kind costs in \
-            message delays, messages, sync delays and syncs, and compares it with what the papers say: of the system \
-            named, or of all. The exit code is 4 where a single operation differs.
+            message delays, messages, sync delays and syncs, and compares it with the papers. It covers the named \
+            system, or all systems if none is named. The exit code is 4 if any operation differs.
             """)
 
     @OptionGroup var flags: SimulateFlags
 
-    @Flag(help: "Print the trace of the first seed, its newest 4 MiB, and run no other.")
+    @Flag(help: "Run only the first seed and print the last 4 MiB of its trace.")
     var trace = false
 
-    @Flag(help: "Go on to the last seed after a violation.")
+    @Flag(help: "Continue with the remaining seeds after a violation.")
     var keepGoing = false
 
-    @Flag(help: "Show the first failure as it is found, without making it smaller.")
+    @Flag(help: "Show the first failure without shrinking it.")
     var noShrink = false
 
     @Flag(help: "Count what single operations cost instead, and compare it with the papers.")
     var audit = false
 
-    @Option(help: "How to print what came of it: text or json.")
+    @Option(help: "The output format: text or json.")
     var format = SimulateFormat.text
 
     func validate() throws {
@@ -63,7 +64,7 @@ struct SimulateCommand: ParsableCommand {
         if trace { return try printTrace(system, options) }
 
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping; what was done is printed (again to end at once)")
+        let watch = SignalWatch(interruption, says: "\nstopping; partial results follow (Ctrl-C again to quit now)")
         let progress = SimulateProgress(isShown: Terminal.showsProgress, seeds: request.seeds)
         let summary = try SimulationCampaign.run(
             system, seeds: request.seeds, options: options, stopsAtFailure: !keepGoing,

@@ -1,9 +1,9 @@
 import ProtocolKit
 import Simulation
 
-/// What a campaign went through, as a table: a campaign that never crashed a node has shown little.
+/// A table of the events that a campaign exercised, since a pass means little if, say, no node ever crashed.
 struct SimulateCoverage {
-    /// Names and counts, those that are not zero.
+    /// The non-zero counts, by name.
     let counts: [(name: String, count: UInt64)]
 
     init(_ summary: SimulationCampaign.Summary) {
@@ -37,7 +37,7 @@ struct SimulateCoverage {
         }
     }
 
-    /// Two columns.
+    /// The counts in two columns.
     var text: String {
         guard !counts.isEmpty else { return "nothing was covered" }
         let cells = counts.map { name, count in

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ProtocolKit
 
-/// What a simulation is made of, as flags.
+/// Flags that configure a simulation.
 struct SimulateFlags: ParsableArguments {
     @Argument(help: "The system, with options in brackets.")
     var system: String?
@@ -9,19 +9,19 @@ struct SimulateFlags: ParsableArguments {
     @Option(help: "A seed, or a range of them: 1..1000.")
     var seeds = "1..100"
 
-    @Option(help: "How many nodes; the system's usual number unless given.")
+    @Option(help: "The number of nodes. The default depends on the system.")
     var nodes: Int?
 
-    @Option(help: "Operations that users start while faults strike, 1 to 100000.")
+    @Option(help: "Operations that users start while faults are injected, 1 to 100000.")
     var operations = 500
 
     @Option(help: "How many clients, 1 to 64.")
     var clients = 3
 
-    @Option(help: "Users of each client, each with one operation under way, 1 to 64.")
+    @Option(help: "Users per client, each with one operation in flight, 1 to 64.")
     var users = 2
 
-    @Option(help: "Shares of the kinds of operation, get=50,put=50; the service's usual mix unless given.")
+    @Option(help: "The operation mix, such as get=50,put=50. The default depends on the service.")
     var workload: String?
 
     @Option(help: "How many keys, locks or accounts.")
@@ -29,7 +29,7 @@ struct SimulateFlags: ParsableArguments {
 
     @Option(
         help: """
-            Which faults strike: all (each seed draws some), none, kinds that always strike (crash,partition,loss) or \
+            The faults to inject: all (each seed draws some), none, a fixed list of kinds (crash,partition,loss) or \
             a script ('@1s kill 0; @2s restart 0').
             """)
     var fault = "all"
@@ -46,6 +46,6 @@ struct SimulateFlags: ParsableArguments {
     @Option(help: "What survives a crash: synced (what was synced), buffered (what was written), memory (nothing).")
     var durability = Durability.synced
 
-    @Option(help: "A planted fault of the system or of the runtime, to see it caught.")
+    @Option(help: "A planted fault of the system or of the runtime, to verify that the checkers catch it.")
     var mutation: String?
 }

@@ -4,7 +4,7 @@ import Measurement
 import Simulation
 import Synchronization
 
-/// Shows on a terminal's standard error how far a campaign is: one line that is overwritten a few times a second.
+/// Shows a campaign's progress on a terminal, in a status line that is updated a few times a second.
 final class SimulateProgress: Sendable {
     private static let interval = UInt64(150_000_000)
     private let isShown: Bool

@@ -2,7 +2,7 @@ import Records
 import ProtocolKit
 import Simulation
 
-/// What a campaign came to, for programs.
+/// The result of a campaign, as encoded in JSON.
 struct SimulateRecord: Encodable {
     struct Failure: Encodable {
         var seed: UInt64
@@ -50,7 +50,6 @@ struct SimulateRecord: Encodable {
 }
 
 extension SimulateReport {
-    /// What programs read.
     var record: SimulateRecord {
         func failure(_ result: SimulationResult) -> SimulateRecord.Failure {
             SimulateRecord.Failure(

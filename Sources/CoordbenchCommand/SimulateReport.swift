@@ -3,11 +3,11 @@ import Harness
 import ProtocolKit
 import Simulation
 
-/// What a campaign came to, for people and for programs.
+/// The result of a campaign, printable as text or JSON.
 struct SimulateReport {
     let request: SimulateRequest
     let summary: SimulationCampaign.Summary
-    /// The first failure made small; nil where nothing failed or it couldn't be.
+    /// The first failure after shrinking, or nil if nothing failed or it wasn't shrunk.
     let shrunk: ShrunkFailure?
     let isInterrupted: Bool
 
@@ -17,7 +17,6 @@ struct SimulateReport {
         return summary.unknownCount > 0 || summary.seeds == 0 ? .inconclusive : .done
     }
 
-    /// What people read.
     var text: String {
         var parts = [totals, SimulateCoverage(summary).text]
         for (place, result) in (summary.failures + summary.unknown).prefix(10).enumerated() {
@@ -38,7 +37,8 @@ struct SimulateReport {
             \(summary.unknownCount) unknown
             \(summary.steps) steps checked, \(Int(summary.stepsPerSecond)) a second on \(summary.workers) cores, \
             \(Int(perCore)) on each
-            \(summary.answered) operations answered, \(summary.failed) refused, \(summary.indeterminate) of unknown effect
+            \(summary.answered) operations answered, \(summary.failed) refused, \(summary.indeterminate) of unknown \
+            effect
             \(Quantity.describe(nanoseconds: summary.virtualNanoseconds)) of virtual time in \
             \(Quantity.describe(nanoseconds: summary.elapsedNanoseconds))
             """
@@ -61,7 +61,7 @@ struct SimulateReport {
         return lines.joined(separator: "\n")
     }
 
-    /// The seeds that weren't started, as a command.
+    /// The command that runs the remaining seeds.
     var resume: String? {
         guard isInterrupted, let next = summary.nextSeed else { return nil }
         return command(seeds: "\(next)..\(request.seeds.upperBound)", isTrace: false)
@@ -105,7 +105,7 @@ struct SimulateReport {
         return words.joined(separator: " ")
     }
 
-    /// A word as the shell takes it.
+    /// Quotes a word for the shell if necessary.
     private static func quoted(_ word: String) -> String {
         let isPlain = word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_=,./:".contains($0)) }
         return isPlain

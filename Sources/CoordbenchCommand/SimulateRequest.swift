@@ -5,14 +5,14 @@ import ProtocolKit
 import Simulation
 import Workload
 
-/// Which faults a user wants.
+/// The parsed value of `--fault`.
 enum RequestedFaults {
     case all
     case none
     case kinds([FaultRates.Kind], mishaps: [String])
     case script([ScheduledFault])
 
-    /// Kinds of the network's own, beside those that strike now and then.
+    /// Per-message network faults, as opposed to faults injected at intervals.
     static let mishaps = ["loss", "duplicate", "reorder"]
 
     /// Every kind's name.
@@ -45,7 +45,7 @@ enum RequestedFaults {
     }
 }
 
-/// Rules of the runtime that can be left out, to see a checker notice.
+/// Planted faults of the runtime, which test the checkers.
 enum RuntimeMutation: String, CaseIterable {
     /// Syncs are announced before they are done.
     case announceBeforeSync = "announce-before-sync"
@@ -53,7 +53,7 @@ enum RuntimeMutation: String, CaseIterable {
     case ignoreChecksum = "ignore-checksum"
 }
 
-/// What is to be simulated, whatever the system's type; checked.
+/// A validated simulation request, independent of the system's type.
 struct SimulateRequest {
     let flags: SimulateFlags
     let variant: Variant
@@ -83,7 +83,7 @@ struct SimulateRequest {
         }
     }
 
-    /// Names the runtime's planted faults too where a fault isn't known.
+    /// Validates the options, adding the runtime's planted faults to the suggestions for an unknown one.
     private static func checkOptions(
         _ variant: Variant, _ mutation: String?, _ entry: ClusterEntry
     ) throws(OptionError) {
@@ -148,7 +148,7 @@ struct SimulateRequest {
         throw ScenarioError("no delay '\(text)'; write it as \(forms)", at: .commandLine("--delay"))
     }
 
-    /// The options of a run, its seed apart.
+    /// The options shared by the runs of all seeds.
     func options(for system: SimulatedSystem) -> SimulationOptions {
         var options: SimulationOptions
         switch faults {
@@ -174,7 +174,7 @@ struct SimulateRequest {
         return options
     }
 
-    /// Only some kinds of fault, and those for sure.
+    /// Enables exactly the given kinds of fault for every seed.
     private static func only(
         _ kinds: [FaultRates.Kind], _ mishaps: [String], _ chaos: SimulationOptions
     ) -> SimulationOptions {
@@ -192,7 +192,7 @@ struct SimulateRequest {
         return options
     }
 
-    /// What the user may not expect of the faults.
+    /// Explains which requested faults are omitted or behave differently for this system.
     func notes(_ world: FaultWorld) -> [String] {
         let wanted: [FaultRates.Kind]
         let mishaps: [String]
@@ -220,10 +220,10 @@ struct SimulateRequest {
 }
 
 extension ClosedRange<UInt64> {
-    /// The most seeds of one campaign.
+    /// The maximum number of seeds in a campaign.
     static var mostSeeds: UInt64 { 10_000_000 }
 
-    /// Reads seeds as people write them: `7` or `1..100`.
+    /// Parses a seed or a range of seeds: `7` or `1..100`.
     init(parsing text: String) throws(ScenarioError) {
         let parts = text.split(separator: "..", omittingEmptySubsequences: false).map { UInt64($0) }
         guard let first = parts.first ?? nil, parts.count <= 2, let last = parts.last ?? nil, first <= last,

@@ -26,7 +26,7 @@ enum Terminal {
                 let count = Glibc.write(
                     STDOUT_FILENO, UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: rest)).baseAddress, rest.count)
                 if count < 0, errno == EINTR { continue }
-                // A reader such as `head` that has gone has had enough: no error of ours.
+                // It is not an error if a reader such as `head` closes the pipe early.
                 if count < 0, errno == EPIPE { return true }
                 guard count > 0 else { return false }
                 rest = rest.dropFirst(count)
@@ -36,25 +36,25 @@ enum Terminal {
         guard whole else { throw OutputError(reason: String(cString: strerror(errno))) }
     }
 
-    /// What standard error shows besides messages.
+    /// The display state of standard error.
     private struct Errors {
-        /// The line that is renewed; nil while there is none.
+        /// The current status line, if any.
         var status: String?
-        /// Whether messages are JSON, an object a line, for programs that follow the run.
+        /// Whether messages are written as JSON lines.
         var hasEvents = false
     }
     private static let errors = Mutex(Errors())
 
-    /// Clears the line that is renewed, for what comes next.
+    /// The escape sequence that clears the status line.
     private static let clearLine = "\r\u{1B}[K"
 
-    /// Whether messages are written as events, an object a line.
+    /// Whether messages are written as JSON lines.
     static var writesEvents: Bool {
         get { errors.withLock { $0.hasEvents } }
         set { errors.withLock { $0.hasEvents = newValue } }
     }
 
-    /// Writes a line to standard error; a message that nobody reads is no error.
+    /// Writes a line to standard error, ignoring write errors.
     static func note(_ text: String) {
         guard !writesEvents else {
             var event = LiveEvent("note")
@@ -67,7 +67,7 @@ enum Terminal {
         }
     }
 
-    /// Shows a line on standard error, a terminal, in place of the one before; nil for none. Messages appear above it.
+    /// Replaces the status line on standard error, or removes it if `line` is nil. Messages appear above it.
     static func status(_ line: String?) {
         errors.withLock { errors in
             guard line != nil || errors.status != nil else { return }
@@ -76,27 +76,27 @@ enum Terminal {
         }
     }
 
-    /// Names what is wrong with results.
+    /// Prints the problems found in results.
     ///
-    /// - Throws: `EndedWith`, where any of it is damage.
+    /// - Throws: `EndedWith` if `isDamage` is true.
     static func report(_ problems: [RecordError], isDamage: Bool) throws(EndedWith) {
         for problem in problems { note("\(isDamage ? "Error: " : "")\(problem)") }
         if isDamage { throw EndedWith(status: .unreadable) }
     }
 
-    /// Ends a run's hold on its folder, and says what there is to say of it.
+    /// Releases a run's folder and prints any notes about it.
     static func leave(_ place: RunPlace) {
         place.leave()
         place.notes.forEach(note)
     }
 
-    /// Writes to standard error as it is.
+    /// Writes to standard error without adding a newline.
     static func draw(_ text: String) {
         var text = readable(text, on: .errors)
         text.withUTF8 { bytes in _ = Glibc.write(STDERR_FILENO, bytes.baseAddress, bytes.count) }
     }
 
-    /// The text, in letters that a terminal can show: one whose locale isn't UTF-8 gets ASCII of the same width.
+    /// Substitutes ASCII of the same width if the stream is a terminal whose locale isn't UTF-8.
     private static func readable(_ text: String, on stream: Stream) -> String {
         guard !isUnicode, stream.isTerminal else { return text }
         return String(text.map { $0.isASCII ? $0 : ascii[$0] ?? "?" })
@@ -107,7 +107,7 @@ enum Terminal {
         "·": ".", "→": ">",
     ]
 
-    /// Whether letters beyond ASCII can be shown. Where the environment says nothing of the locale, terminals of today can.
+    /// Whether the terminal can show non-ASCII characters, which is assumed if no locale is set.
     private static let isUnicode: Bool = {
         let names = ["LC_ALL", "LC_CTYPE", "LANG"].compactMap { (name: String) in
             getenv(name).map { String(cString: $0) }
@@ -119,13 +119,13 @@ enum Terminal {
     /// Whether standard error is a terminal, so that progress makes sense.
     static var showsProgress: Bool { isatty(STDERR_FILENO) == 1 }
 
-    /// Whether there is someone to ask.
+    /// Whether the session is interactive.
     static var canAsk: Bool { isatty(STDIN_FILENO) == 1 && showsProgress }
 
-    /// Asks a question whose usual answer is yes.
+    /// Asks a yes/no question that defaults to yes.
     static func agrees(_ question: String) -> Bool {
         draw("\(question) [Y/n] ")
-        // The end of the input is no answer.
+        // End of input counts as no.
         guard let answer = readLine() else { return false }
         return ["", "y", "yes"].contains(answer.lowercased().filter { $0 != " " })
     }
@@ -136,10 +136,10 @@ enum Terminal {
         return getenv("TERM").map { String(cString: $0) } != "dumb"
     }
 
-    /// Columns of the terminal, or a usual number.
+    /// The terminal's width in columns, or a default.
     static var width: Int { width(of: .output) }
 
-    /// Columns of the terminal that a stream goes to, or the other stream's, or a usual number.
+    /// The width of the stream's terminal, falling back to the other stream's and then to a default.
     static func width(of stream: Stream) -> Int {
         var size = winsize()
         for descriptor in [stream.rawValue, Stream.output.rawValue, Stream.errors.rawValue]
@@ -149,7 +149,7 @@ enum Terminal {
         return 120
     }
 
-    /// What standard output can show. Where no locale is set, as in many containers, UTF-8 is what people have.
+    /// The capabilities of standard output. UTF-8 is assumed if no locale is set, as in many containers.
     static var style: TextStyle {
         let names = ["LC_ALL", "LC_CTYPE", "LANG"]
         let locales = names.map { name in getenv(name).map { String(cString: $0).uppercased() } ?? "" }
@@ -160,12 +160,12 @@ enum Terminal {
             isWrapped: isatty(STDOUT_FILENO) == 1)
     }
 
-    /// Whether the environment asks for a quick look (`COORDBENCH_QUICK=1`).
+    /// Whether quick mode is on (`COORDBENCH_QUICK=1`).
     static var wantsQuickLook: Bool {
         getenv("COORDBENCH_QUICK").map { String(cString: $0) } == "1"
     }
 
-    /// The command and its arguments as records keep them: passwords of servers are taken out.
+    /// The command line to store in records, with server passwords removed.
     static var commandLine: [String] {
         var passwords = ServerPasswords()
         return ["coordbench"]
@@ -195,15 +195,16 @@ struct OutputError: Error, CustomStringConvertible {
     var description: String { "can't write the result to standard output: \(reason)" }
 }
 
-/// Figures of a build without optimisation mean nothing.
+/// Guards against measuring with an unoptimised build.
 enum DebugBuild {
-    /// Refuses to measure with one, unless that is wanted or only a quick look is.
+    /// Throws in a debug build, unless that is allowed or quick mode is on.
     static func refuse(unless isAllowed: Bool) throws {
         #if DEBUG
             guard isAllowed || Terminal.wantsQuickLook else {
                 throw ValidationError(
-                    "This is a debug build, whose figures mean nothing. Build with 'swift build -c release', or take "
-                        + "--allow-debug to see it work.")
+                    "This is a debug build, whose figures mean nothing. Build with 'swift build -c release', or pass "
+                        + "--allow-debug to run anyway."
+                )
             }
         #endif
     }

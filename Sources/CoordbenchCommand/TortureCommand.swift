@@ -11,9 +11,9 @@ struct TortureCommand: ParsableCommand {
         abstract: "Tries to make coordbench's own servers lose data, answer wrongly or crash.",
         discussion: """
             Runs clusters of real node processes, one after the other. Clients send random valid commands and check \
-            every answer. Meanwhile nodes are killed and paused, logs are cut back to what was synced, files are damaged, \
-            disks filled and links cut, and other clients send garbage or don't read their answers. At the end of each \
-            round everything is read back, and once more after a restart of all nodes.
+            every answer. Meanwhile nodes are killed and paused, logs are cut back to what was synced, files are \
+            damaged, disks filled and links cut, and other clients send garbage or don't read their answers. At the \
+            end of each round everything is read back, and once more after a restart of all nodes.
 
               coordbench torture --time 10m
               coordbench torture raft zab --time 1m --seed 7
@@ -21,7 +21,7 @@ struct TortureCommand: ParsableCommand {
             If a server lost data, answered wrongly or crashed, its logs are kept and the exit code is 4.
             """)
 
-    @Argument(help: "The systems, with options in brackets. Without any, all whose commands it knows.")
+    @Argument(help: "The systems, with options in brackets. Defaults to all supported systems.")
     var systems: [String] = []
 
     @Option(help: "How long it runs: 30s, 10m, 1h. The last round is finished.")
@@ -30,12 +30,12 @@ struct TortureCommand: ParsableCommand {
     @Option(help: "The seed of commands and faults. Runs still differ, because timing does.")
     var seed: UInt64 = 1
 
-    @Option(help: "How long the faults of one round go on.")
+    @Option(help: "How long faults are injected in each round.")
     var round = "8s"
 
     @Option(
         parsing: .upToNextOption,
-        help: "Which faults: \(Torment.allCases.map(\.rawValue).joined(separator: ", ")). Without any, all of them.")
+        help: "Which faults: \(Torment.allCases.map(\.rawValue).joined(separator: ", ")). Defaults to all.")
     var torments: [Torment] = []
 
     @Option(help: "The folder for logs. Those of rounds that found something are kept.", completion: .directory)
@@ -66,7 +66,7 @@ struct TortureCommand: ParsableCommand {
         if !torments.isEmpty { options.torments = torments }
         options.skipsSync = skipSync
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping (again to end at once)")
+        let watch = SignalWatch(interruption, says: "\nstopping (Ctrl-C again to quit now)")
         let summary = try TortureRun.run(options, interruption) { Terminal.note($0) }
         withExtendedLifetime(watch) {}
         try Terminal.write(Self.text(of: summary))

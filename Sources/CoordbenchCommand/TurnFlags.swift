@@ -6,8 +6,8 @@ import Harness
 struct TurnFlags: ParsableArguments {
     @Option(
         help: """
-            How long the load stays with one cluster before the next has its turn; all are up at the same time. As long \
-            as --duration or longer: each is measured in one piece.
+            How long one cluster receives the load before the next has its turn. All clusters run at the same time. If \
+            this is at least --duration, each is measured without interruption.
             """)
     var turn: String?
 

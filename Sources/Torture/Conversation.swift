@@ -27,7 +27,7 @@ struct Conversation<Subject: Player>: Sendable {
         }
     }
 
-    /// Reads everything that the player knows of; a finding where that isn't possible within the time.
+    /// Reads back all of the player's data, and logs a finding on timeout.
     mutating func audit(_ addresses: [MemberAddress], timeoutNanoseconds: UInt64) {
         player.beginAudit()
         isAuditing = true
@@ -39,13 +39,14 @@ struct Conversation<Subject: Player>: Sendable {
         }
     }
 
-    /// One connection, from its beginning to its end.
+    /// Opens a connection and uses it until it ends.
     ///
     /// - Returns: whether the player has nothing more to ask.
     private mutating func connect(to addresses: [MemberAddress], until isOver: () -> Bool) -> Bool {
         do throws(RuntimeError) {
             let connection = try ControlConnection(to: addresses[node].client, timeoutNanoseconds: .seconds(1))
-            // First the player, then the server: a lock that the server frees at the connection's end must not count as held.
+            // Notify the player before closing, so that a lock that the server frees on disconnect no longer counts as
+            // held.
             defer { withExtendedLifetime(connection) { player.loseConnection() } }
             let talksTo = node
             while !isOver(), node == talksTo {
@@ -86,7 +87,7 @@ struct Conversation<Subject: Player>: Sendable {
         return count
     }
 
-    /// Why a command had no effect; nil for an answer, and for an error that the command itself deserves.
+    /// The reason why a command had no effect; nil for a normal reply or an error caused by the command itself.
     private func refusal(in answer: RESPValue) -> Refusal? {
         guard case .error(let line) = answer else { return nil }
         let refusal = Refusal(errorLine: line)

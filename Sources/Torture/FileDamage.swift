@@ -4,7 +4,7 @@ import LoopbackRuntime
 import Records
 import Workload
 
-/// Damage to the files of a node that doesn't run.
+/// Damage to the files of a stopped node.
 enum FileDamage: CaseIterable {
     case cut
     case empty
@@ -14,7 +14,7 @@ enum FileDamage: CaseIterable {
 
     /// Damages one file of a folder.
     ///
-    /// - Returns: the damage in words; nil where the folder has no such file.
+    /// - Returns: the damage in words; nil if the folder has no such file.
     static func strike(_ folder: String, _ random: inout SeededGenerator) throws -> String? {
         let names = AtomicFile.names(in: folder).filter { $0.hasPrefix("wal-") || $0 == "snapshot" || $0 == "synced" }
         guard !names.isEmpty else { return nil }
@@ -48,7 +48,7 @@ enum FileDamage: CaseIterable {
         }
     }
 
-    /// Copies a node's files, in place of the other folder's contents.
+    /// Replaces the contents of `other` with a copy of a node's files.
     static func copy(_ folder: String, to other: String) throws {
         FileTree.remove(other)
         try AtomicFile.makeFolder(other)

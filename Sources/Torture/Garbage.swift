@@ -3,7 +3,7 @@ import RESP
 import Workload
 
 enum Garbage {
-    /// Random bytes, or the beginning of something that could have been sensible.
+    /// Returns random bytes, possibly after a plausible protocol prefix.
     static func next(_ random: inout SeededGenerator) -> ByteWriter {
         var writer = ByteWriter()
         switch random.below(5) {

@@ -9,15 +9,15 @@ import Workload
 struct Nemesis {
     let cluster: TorturedCluster
     private let torments: [Torment]
-    /// Whether a node may still lose its files: no more than one a round does, which every such system tolerates.
+    /// Whether a node may still be replaced. The limit is one per round, which every system with replacement tolerates.
     private var canReplace: Bool
-    /// Whether a node that was killed can go on with the others. Otherwise all are killed together.
+    /// Whether a killed node can rejoin the others. If not, all nodes are killed together.
     private let restartsAlone: Bool
     let log: RoundLog
     /// Whether clients read and write keys, so that a large value can be asked for.
     let hasKeys: Bool
     var random: SeededGenerator
-    private var strangers: [ControlConnection] = []
+    private var garbageConnections: [ControlConnection] = []
 
     init(
         _ cluster: TorturedCluster, _ torments: [Torment], canReplace: Bool, restartsAlone: Bool, log: RoundLog,
@@ -51,10 +51,10 @@ struct Nemesis {
             default: break
             }
             for node in 0..<count where !cluster.isAlive(node) {
-                log.find("node \(node) ended by itself")
+                log.find("node \(node) exited unexpectedly")
             }
         }
-        strangers = []
+        garbageConnections = []
     }
 
     private mutating func someNodes() -> [Int] {
@@ -63,7 +63,7 @@ struct Nemesis {
         return Array(nodes.prefix(random.chance(0.6) ? 1 : 1 + random.below(count)))
     }
 
-    /// Kills nodes, takes away what they hadn't synced, and starts them again.
+    /// Kills some nodes, sometimes discards their unsynced writes, and restarts them.
     private mutating func killSome() throws {
         let victims = restartsAlone ? someNodes() : Array(0..<count)
         let hasPowerCut = isSynced && random.chance(0.5)
@@ -80,7 +80,7 @@ struct Nemesis {
         for node in victims { restart(node) }
     }
 
-    /// Starts a node that must be able to start.
+    /// Restarts a node, and logs a finding if that fails.
     private func restart(_ node: Int) {
         do throws(RuntimeError) {
             try cluster.restart(node)
@@ -122,7 +122,7 @@ struct Nemesis {
             let deadline = MonotonicClock.now() + .seconds(1)
             while cluster.isAlive(node), MonotonicClock.now() < deadline { Pause.milliseconds(5) }
         } catch {
-            // Full before it was ready.
+            // The disk filled up during start-up.
             log.note("node \(node) didn't start: \(error)")
         }
         try cluster.nodes.kill(node)
@@ -146,7 +146,7 @@ struct Nemesis {
         }
     }
 
-    /// Files are damaged while their nodes are down: a node refuses to start, or has lost nothing that matters.
+    /// Damages the files of stopped nodes, each of which must refuse to start or have lost nothing acknowledged.
     private mutating func damage() throws {
         let victims = someNodes()
         for node in victims { try cluster.nodes.kill(node) }
@@ -177,9 +177,9 @@ struct Nemesis {
 }
 
 extension Nemesis {
-    private static var strangersBound: Int { 100 }
+    private static var maximumGarbageConnections: Int { 100 }
 
-    /// Connections to client and peer ports that say nothing sensible. Some stay open.
+    /// Sends garbage to client and peer ports, leaving some connections open.
     private mutating func sendGarbage() {
         for _ in 0..<(1 + random.below(10)) {
             let member = cluster.nodes.addresses[random.below(count)]
@@ -189,15 +189,17 @@ extension Nemesis {
                     to: random.chance(0.5) ? member.client : member.peer, timeoutNanoseconds: .milliseconds(200))
                 log.count(.garbageConnection)
                 try connection.send(&writer, until: MonotonicClock.now() + .milliseconds(200))
-                if random.chance(0.3) { strangers.append(connection) }
+                if random.chance(0.3) { garbageConnections.append(connection) }
             } catch {
                 // The node has ended the connection, as it should.
             }
         }
-        if strangers.count > Self.strangersBound { strangers.removeFirst(strangers.count - Self.strangersBound) }
+        if garbageConnections.count > Self.maximumGarbageConnections {
+            garbageConnections.removeFirst(garbageConnections.count - Self.maximumGarbageConnections)
+        }
     }
 
-    /// Most memory that a node may take because of a client that doesn't read.
+    /// The maximum memory that a node may use while a client doesn't read.
     private static var memoryBound: Int { 1 << 30 }
 
     /// A client asks for a large value many times and reads none of the answers.
@@ -206,8 +208,7 @@ extension Nemesis {
         do throws(RuntimeError) {
             let connection = try ControlConnection(
                 to: cluster.nodes.addresses[node].client, timeoutNanoseconds: .milliseconds(500))
-            // The connection ends with its object, and with it what the node keeps for it: both live until the node's memory
-            // was read.
+            // Keep the connection open until the node's memory is measured, since closing it frees the buffers.
             defer { withExtendedLifetime(connection) {} }
             var writer = Garbage.largeReads(valueBytes: 1 << 20, times: 2_000)
             log.note("a client asks node \(node) for 2 GB and doesn't read")

@@ -2,7 +2,7 @@
 package enum Torment: String, Sendable, CaseIterable {
     /// Nodes are killed, their logs cut back to the synced part, and started again.
     case kill
-    /// Nodes are stopped with their connections kept, and go on later.
+    /// Nodes are suspended with their connections open, and resumed later.
     case pause
     /// Some nodes are cut off from the others.
     case partition
@@ -11,8 +11,8 @@ package enum Torment: String, Sendable, CaseIterable {
     case damage
     /// A node loses all its files and is started as a replacement; at most once a round.
     case replace
-    /// Clients and peers send what makes no sense.
+    /// Malformed data is sent to client and peer ports.
     case garbage
-    /// A client asks for much and doesn't read the answers.
+    /// A client requests large replies and doesn't read them.
     case slowReader = "slow-reader"
 }

@@ -4,7 +4,7 @@ import ProtocolKit
 /// Which systems are tortured, for how long and where.
 package struct TortureOptions: Sendable {
     package var catalogue: SystemCatalogue
-    /// The systems; every round takes the next.
+    /// The systems, used in rotation, one per round.
     package var variants: [Variant]
     /// How long the run may take, in nanoseconds; the round under way is finished.
     package var nanoseconds: UInt64
@@ -14,7 +14,7 @@ package struct TortureOptions: Sendable {
     package var torments = Torment.allCases
     /// The seed of all random choices; the rest is left to the machine's timing.
     package var seed: UInt64
-    /// The folder for logs; what shows a finding stays there.
+    /// The folder for logs, which are kept for rounds with findings.
     package var folder: String
     package var executable: String
     /// A planted fault of the log, for tests.

@@ -7,14 +7,14 @@ import Synchronization
 import Verification
 import Workload
 
-/// One cluster of one system under faults and random commands, then healed, checked, restarted in good order and checked
+/// Runs one cluster under faults and random commands, then heals it, checks it, restarts it cleanly and checks it
 /// again.
 struct TortureRound {
     struct Outcome: Sendable {
         var title: String
         var tally: TortureTally
         var findings: [String]
-        /// Where the logs, the nodes' messages and the events are; nil where nothing was found.
+        /// Where the logs, the nodes' messages and the events are; nil if nothing was found.
         var folder: String?
     }
 
@@ -131,7 +131,7 @@ struct TortureRound {
         _ = try cluster.nodes.waitUntilReady(timeoutNanoseconds: Self.auditTimeout)
         audit(&conversations, cluster)
         guard !interruption.isRequested, durability != .memory, !log.hasFindings else { return }
-        log.note("stop all nodes in good order and start them again")
+        log.note("stop all nodes cleanly and start them again")
         cluster.nodes.stop()
         let again = try TorturedCluster(launch, messages: messages)
         defer { again.nodes.stop() }
@@ -162,7 +162,7 @@ struct TortureRound {
         }
     }
 
-    /// A node that traps says so before it ends.
+    /// Searches the nodes' output for traps.
     private func readMessages() {
         guard let bytes = try? AtomicFile.read(messages) else { return }
         for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n") where line.contains("Fatal error") {

@@ -1,15 +1,15 @@
 import Harness
 import Measurement
 
-/// Tries for a chosen time to make the project's own servers lose, repeat or refuse what they must not.
+/// Tries to make coordbench's own servers lose, duplicate or wrongly refuse operations.
 package enum TortureRun {
     package struct Summary: Sendable {
         package var tally = TortureTally()
-        /// Broken rules, each with its round and the folder that shows it.
+        /// The violations found, each with its round and log folder.
         package var findings: [String] = []
     }
 
-    /// Runs rounds until the time is over or a stop is asked for.
+    /// Runs rounds until the time is over or a stop is requested.
     ///
     /// - Parameter progress: gets a line after each round.
     package static func run(
@@ -31,7 +31,7 @@ package enum TortureRun {
         }
         return summary
     }
-    /// Most findings of a round that are printed: one fault often shows many times.
+    /// The maximum number of findings printed per round, since one bug often causes many.
     private static let shown = 5
 
     private static func text(of outcome: TortureRound.Outcome, in folder: String) -> String {

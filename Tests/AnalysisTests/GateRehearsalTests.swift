@@ -40,7 +40,7 @@ struct GateRehearsalTests {
         try ComparisonOptions(metrics: pool.metrics)
     }
 
-    @Test("drawn gate runs seldom accuse identical code and mostly see what was planted")
+    @Test("resampled gate runs rarely flag identical code and usually detect planted slowdowns")
     func rates() throws {
         let pool = try pool(blocks: 200, noise: 0.04)
         let rehearsal = GateRehearsal(pool: pool, blocks: 40, options: try options(pool))
@@ -56,7 +56,7 @@ struct GateRehearsalTests {
         #expect(rehearsal.rehearseApart(.slower10, seed: 3).runs == 5)
     }
 
-    @Test("a stretch doesn't reach from one recording into the next")
+    @Test("a range of blocks never spans two recordings")
     func sessions() throws {
         var pool = try pool(blocks: 10, noise: 0.01)
         for place in 6..<10 { pool.blocks[place].session = 2 }
@@ -66,7 +66,7 @@ struct GateRehearsalTests {
         #expect(GateRehearsal(pool: pool, blocks: 11, options: try options(pool)).starts.isEmpty)
     }
 
-    @Test("a violated trial makes a drawn run violated, those at the generator's limit make it inconclusive")
+    @Test("a violated trial makes a run violated, and generator-limited trials make it inconclusive")
     func soundness() throws {
         var pool = try pool(blocks: 20, noise: 0.01)
         for place in pool.blocks.indices {
@@ -79,7 +79,7 @@ struct GateRehearsalTests {
         #expect(violated.rehearse(.slower5, runs: 3, seed: 1)[.violated] == 3)
     }
 
-    @Test("a pool reads back from its table; a block that a crash cut off is left out, a damaged line is named")
+    @Test("a pool round-trips through its table, drops a truncated block and reports a damaged line")
     func table() throws {
         var pool = try pool(blocks: 3, noise: 0.01)
         pool.blocks[1].trials[.tail]?.values[1] = nil
@@ -97,7 +97,7 @@ struct GateRehearsalTests {
         #expect(throws: TrialPoolError.self) { try TrialPool(parsing: "nothing\n", path: "pool.tsv") }
     }
 
-    @Test("the planted delays follow from what a known one did")
+    @Test("the planted delays are extrapolated from a known delay's effect")
     func delays() throws {
         // A tenth more time for an operation: 1 µs of 10.
         let found = try #require(PlantedSlowdowns(tried: 1_000, ratio: 1 / 1.1, atOnce: 64, p99: 2e6))
@@ -110,7 +110,7 @@ struct GateRehearsalTests {
         #expect(PlantedSlowdowns(tried: 1_000, ratio: 1.01, atOnce: 64, p99: 2e6) == nil)
     }
 
-    @Test("Clopper and Pearson's interval is SciPy's")
+    @Test("the Clopper-Pearson interval matches SciPy's")
     func binomial() {
         // scipy.stats.binomtest(k, n).proportion_ci(method="exact")
         let references: [(Int, Int, Double, Double)] = [

@@ -6,7 +6,7 @@ import Testing
 
 @Suite("A metric's shift")
 struct MetricShiftTests {
-    @Test("reads back from its own JSON, what is missing too")
+    @Test("round-trips through JSON, including missing values")
     func roundTrip() throws {
         let known = MetricShift(
             metric: "latency_p99_ns", operation: "put", samples: 12, a: 1_000, b: 1_100, shift: 0.1,

@@ -10,7 +10,7 @@ struct AllocationTests {
     func arrays() throws {
         let counter = JemallocCounter.allocationCounter
         var counts: [AllocationCounts] = []
-        // Other tests allocate beside it, which can only add to a count. In between there is a moment of rest.
+        // Concurrent tests can only inflate the count, so retry until a quiet moment.
         while counts.count < 1_000, !counts.contains(where: { $0.allocations < 40_000 }) {
             let before = try #require(counter.read(), "jemalloc is linked and keeps statistics")
             var arrays: [[UInt64]] = []
@@ -35,10 +35,11 @@ struct AllocationTests {
         #expect(counted.bytes >= 20 << 20)
     }
 
-    @Test("of a thread counts what it was given, to the byte, and takes nothing for its readings")
+    @Test("counts a thread's allocated bytes exactly, without allocating itself")
     func thread() throws {
         let read = try #require(JemallocCounter.allocatedBytes, "jemalloc is linked and keeps statistics")
-        // A first reading may set up the thread's cache. Nothing else may stand between the readings: `#expect` allocates.
+        // A first reading may set up the thread's cache. Nothing else may stand between the readings: `#expect`
+        // allocates.
         _ = read()
         let first = read()
         let second = read()
@@ -51,7 +52,7 @@ struct AllocationTests {
         #expect(fourth - third == 0, "what is given back isn't taken off")
     }
 
-    @Test("never falls")
+    @Test("never decreases")
     func monotone() throws {
         var last = try #require(JemallocCounter.read())
         for _ in 0..<50 {

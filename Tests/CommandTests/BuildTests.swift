@@ -14,7 +14,7 @@ struct BuildTests {
             note: { notes.all.append($0) })
     }
 
-    @Test("of revisions and folders run nodes; one that was made is not made again; one that can't be made says why")
+    @Test("of revisions and folders run nodes, are cached, and report build failures")
     func revisions() async throws {
         try await TemporaryFolder.with { scratch in
             let repository = try Repository(in: scratch)
@@ -50,7 +50,7 @@ struct BuildTests {
         }
     }
 
-    @Test("that aren't there, or are no build, are refused in words")
+    @Test("that are missing or invalid are refused with a reason")
     func refused() async throws {
         try await TemporaryFolder.with { scratch in
             let workshop = workshop(scratch)
@@ -84,7 +84,7 @@ struct BuildTests {
         }
     }
 
-    @Test("read back from their texts", arguments: ["current", "git:HEAD~1", "../other", "./coordbench-old"])
+    @Test("round-trip through their text form", arguments: ["current", "git:HEAD~1", "../other", "./coordbench-old"])
     func texts(_ text: String) throws {
         #expect("\(try BuildSource(parsing: text))" == text)
     }

@@ -10,7 +10,7 @@ struct CalibrateTests {
     ]
     private static let quick = ["COORDBENCH_QUICK": "1"]
 
-    @Test("records a pool and real gates, goes on with what is there, and reports", .timeLimit(.minutes(20)))
+    @Test("records a pool and real gates, adds to an existing folder, and reports", .timeLimit(.minutes(20)))
     func records() async throws {
         try await TemporaryFolder.with { folder in
             let first = try await Command.run(
@@ -43,15 +43,15 @@ struct CalibrateTests {
             other[other.firstIndex(of: "--key-count")! + 1] = "20"
             let refused = try await Command.run(other + ["--record", "1s"], in: folder, environment: Self.quick)
             #expect(refused.status == 64, "\(refused.testDescription)")
-            #expect(refused.errors.contains("was begun with another load"))
+            #expect(refused.errors.contains("was recorded with another load"))
         }
     }
 
-    @Test("says what it needs")
+    @Test("explains invalid usage")
     func usage() async throws {
         try await TemporaryFolder.with { folder in
             for (arguments, status, words) in [
-                (["raft"], Int32(64), "say --record 1h"), (["mcs", "--record", "1s"], 64, "has no nodes"),
+                (["raft"], Int32(64), "pass --record 1h"), (["mcs", "--record", "1s"], 64, "has no node processes"),
                 (["--report", "nowhere"], 5, "holds no trials yet"),
                 (["raft", "--record", "soon"], 64, "is not a time"),
             ] {

@@ -49,7 +49,7 @@ struct CheckTests {
         }
     }
 
-    @Test("the same history is judged by what was promised")
+    @Test("the verdict depends on the consistency model")
     func weaker() async throws {
         for (consistency, status) in [("sequential", 0), ("session", 0), ("eventual", 0), ("regular", 4)] {
             try await check(Self.stale, ["--model", "kv", "--consistency", consistency]) { result, _ in
@@ -58,7 +58,7 @@ struct CheckTests {
         }
     }
 
-    @Test("what can't be proved ends with 5")
+    @Test("an unknown verdict exits with 5")
     func unknown() async throws {
         let noReads = "{:process 0, :type :invoke, :f :write, :value 1}\n{:process 0, :type :ok, :f :write, :value 1}"
         try await check(noReads, ["--model", "register"]) { result, _ in
@@ -71,7 +71,7 @@ struct CheckTests {
         }
     }
 
-    @Test("JSON for programs says the same")
+    @Test("JSON output has the same verdict")
     func json() async throws {
         try await check(Self.stale, ["--model", "kv", "--format", "json"]) { result, _ in
             #expect(result.status == 4)
@@ -83,7 +83,7 @@ struct CheckTests {
         }
     }
 
-    @Test("a file that is no history ends with 65, the line and what to do")
+    @Test("an invalid history exits with 65 and reports the line and a remedy")
     func unreadable() async throws {
         try await check(Self.good + "\n{:process 1, :type :ok, :f :read, :value 1}", ["--model", "register"]) {
             result, _ in

@@ -3,7 +3,7 @@ import Glibc
 
 /// The nodes that a running `coordbench` has started.
 enum ChildProcesses {
-    /// Processes whose parent is this one, by their number.
+    /// The live children of a process, sorted by ID.
     static func of(_ parent: pid_t) -> [pid_t] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
         return names.compactMap { pid_t($0) }.filter { process in
@@ -20,8 +20,9 @@ enum ChildProcesses {
         ((try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(process)/fd")) ?? []).count
     }
 
-    /// Waits on a thread of its own until so many clients are connected to one of the parent's nodes, and hands out the
-    /// nodes; the one that the clients ask comes first. Nothing is done when the parent ends before.
+    /// Calls `body` on a new thread once `clients` clients are connected to one of the parent's nodes.
+    ///
+    /// That node comes first in the list. `body` is not called if the parent exits first.
     static func whenLoaded(
         _ parent: pid_t, nodes: Int, clients: Int, _ body: @escaping @Sendable ([pid_t]) -> Void
     ) {

@@ -4,7 +4,7 @@ import Testing
 
 /// The built `coordbench`, run as a user runs it: a process of its own, arguments in, output and exit code out.
 struct Command {
-    /// What a finished process left behind.
+    /// The exit status and output of a finished process.
     struct Result: CustomTestStringConvertible {
         var status: Int32
         var output: String
@@ -25,8 +25,9 @@ struct Command {
             .deletingLastPathComponent()
     }
 
-    /// Runs it to its end, without blocking a thread of the test's pool; through a shell's command where one is given, in
-    /// which `exec "$0" "$@"` stands for it.
+    /// Runs the program to completion without blocking a thread of the test pool.
+    ///
+    /// If `shell` is given, that script runs instead and can start the program with `exec "$0" "$@"`.
     static func run(
         _ arguments: [String], in folder: URL = package, environment: [String: String] = [:], shell: String? = nil,
         whileRunning: (@Sendable (Process) -> Void)? = nil
@@ -39,7 +40,7 @@ struct Command {
             process.arguments = (shell.map { ["-c", $0, executable.path] } ?? []) + arguments
             process.currentDirectoryURL = folder
             var variables = ProcessInfo.processInfo.environment
-            // A width of its own, so that help wraps the same everywhere.
+            // Fix the width, so that help wraps the same everywhere.
             variables["COLUMNS"] = "80"
             process.environment = variables.merging(environment) { $1 }
             process.standardInput = FileHandle.nullDevice
@@ -65,7 +66,7 @@ struct Command {
     }
 }
 
-/// A folder that is there for the length of a closure.
+/// A folder that exists while a closure runs.
 enum TemporaryFolder {
     static func with<Value>(_ body: (URL) async throws -> Value) async throws -> Value {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("coordbench-\(UUID().uuidString)")

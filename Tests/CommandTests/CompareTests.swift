@@ -16,10 +16,10 @@ struct CompareTests {
         try ComparisonOutcome.load(from: folder.appendingPathComponent("\(name)/comparison.json").path)
     }
 
-    @Test("tells two systems apart that differ hugely, by its exit code, and analyses the folder again alike")
+    @Test("reports a large difference in its exit code, and reanalysing the folder gives the same result")
     func planted() async throws {
         try await TemporaryFolder.with { folder in
-            // Three nodes that agree send several times the bytes of one that need not; counted, so no noise hides it.
+            // Three replicas send several times the bytes of one server. Bytes are counted, so noise can't hide it.
             let judgement = ["--metric", "bytes_per_op", "--level", "20%", "--margin", "20%", "--allow-debug"]
             let result = try await Command.run(
                 ["compare", "unreplicated", "raft", "--mix", "put", "--blocks", "3"] + judgement + Self.short,
@@ -27,7 +27,7 @@ struct CompareTests {
             let found = try outcome(folder)
             let shift = try #require(found.cells.first?.shifts.first)
             #expect((shift.shift ?? 0) > 0.5, "\(result.testDescription)")
-            // A machine that disturbs more than a tenth of the trials is no ground to judge on.
+            // The result is inconclusive if more than a tenth of the trials were disturbed.
             let isSound = found.cells.allSatisfy { $0.problems.isEmpty }
             #expect(result.status == (isSound ? 3 : 5), "\(result.testDescription)")
             #expect(shift.verdict == (isSound ? .regressed : .inconclusive))
@@ -44,7 +44,7 @@ struct CompareTests {
         }
     }
 
-    @Test("in a quick look goes all the way, and has too few blocks for anything but inconclusive")
+    @Test("in quick mode runs end to end and is inconclusive")
     func quickLook() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -60,10 +60,10 @@ struct CompareTests {
         }
     }
 
-    @Test("of two builds starts each arm's nodes from a copy of its own program")
+    @Test("two builds starts each arm's nodes from a copy of its own program")
     func builds() async throws {
         try await TemporaryFolder.with { folder in
-            // A build that takes down that it was started, and then is the same program.
+            // A wrapper that logs its arguments and then executes the real program.
             let script = folder.appendingPathComponent("old-build")
             let log = folder.appendingPathComponent("log")
             try """
@@ -78,7 +78,7 @@ struct CompareTests {
             #expect(result.status == 5, "\(result.testDescription)")
             let starts = try String(contentsOf: log, encoding: .utf8).split(separator: "\n")
             #expect(starts.count { $0.hasSuffix("/old-build node --interface") } == 1, "\(starts)")
-            // Two blocks, the one that warms up among them: A from its copy, the control from one whose path is as long.
+            // Two blocks, including the warm-up. A and the control each run from a copy, with paths of equal length.
             #expect(starts.count { $0.contains("/builds/1/coordbench node --system") } == 2, "\(starts)")
             #expect(starts.count { $0.contains("/builds/3/coordbench node --system") } == 2, "\(starts)")
             #expect(!starts.contains { $0.contains("/builds/2/") }, "B is another program")
@@ -87,7 +87,7 @@ struct CompareTests {
         }
     }
 
-    @Test("of two folders compares cells of equal settings, and refuses what can't be compared")
+    @Test("two folders matches cells with equal settings, and refuses incomparable results")
     func folders() async throws {
         try await TemporaryFolder.with { folder in
             let load = ["run", "pthread", "--duration", "300ms", "--warm-up", "0", "--allow-debug", "--output"]
@@ -116,27 +116,27 @@ struct CompareTests {
                 try FileManager.default.removeItem(at: file)
             }
             let cut = try await Command.run(["compare", "r/one", "r/two"], in: folder)
-            #expect(cut.status == 65 && cut.errors.contains("not there"), "\(cut.testDescription)")
+            #expect(cut.status == 65 && cut.errors.contains("but is missing"), "\(cut.testDescription)")
         }
     }
 
     @Test(
-        "that is asked for wrongly says what would be right",
+        "with invalid arguments explains the correct usage",
         arguments: [
             (["compare"], 64, "Name two systems"),
             (["compare", "raft"], 64, "Name a second system"),
             (["compare", "raft", "rafft"], 64, "did you mean 'raft'?"),
             (["compare", "raft", "raft", "--metric", "thruput"], 64, "did you mean throughput?"),
             (["compare", "raft", "raft", "--metric", "clients"], 64, "not a figure"),
-            (["compare", "raft", "raft", "--margin", "much"], 64, "--margin: 'much' is not a share"),
+            (["compare", "raft", "raft", "--margin", "much"], 64, "--margin: 'much' is not a fraction"),
             (["compare", "raft", "raft", "--level", "60%"], 64, "above 0 % and below 50 %"),
             (["compare", "raft", "raft", "--blocks", "0"], 64, "1 to 1000 are possible"),
             (["compare", "raft", "raft", "--blocks", "5", "--time", "5m"], 64, "--blocks or --time"),
             (["compare", "raft", "raft", "--time", "5"], 64, "for example 5m"),
-            (["compare", "raft", "raft", "--repetitions", "5"], 64, "say --blocks"),
+            (["compare", "raft", "raft", "--repetitions", "5"], 64, "use --blocks"),
             (["compare", "raft", "--connect", "127.0.0.1:1"], 69, "no server answers at 127.0.0.1:1"),
             (["compare", "redis", "raft", "--connect", "127.0.0.1:1"], 64, "name one of coordbench's systems first"),
-            (["compare", "raft", "raft", "--blocks", "2"], 64, "at least 9 can, and take about"),
+            (["compare", "raft", "raft", "--blocks", "2"], 64, "at least 9 are needed, which take about"),
             (["compare", "raft", "raft", "--find-max", "p99 < 5ms"], 64, "compare at a rate that both sustain"),
             (["compare", "raft", "raft", "results/none"], 64, "Name two systems"),
             (["compare", "raft", "results/none"], 64, "'raft' holds no run.json"),
@@ -167,16 +167,16 @@ struct CompareTests {
             let result = try await Command.run(
                 ["compare", "raft[batch=1]", "raft", "--blocks", "20", "--clients", "1,16", "--dry-run"], in: folder)
             #expect(result.status == 0)
-            #expect(result.output.contains("20 blocks and one that warms up, 126 trials, about"), "\(result.output)")
-            #expect(!result.errors.contains("can't be evidence"))
+            #expect(result.output.contains("20 blocks and a warm-up block, 126 trials, about"), "\(result.output)")
+            #expect(!result.errors.contains("can't give a verdict"))
             let few = try await Command.run(
                 ["compare", "raft[batch=1]", "raft", "--blocks", "2", "--dry-run"], in: folder)
             #expect(few.status == 0, "\(few.testDescription)")
             #expect(
                 few.errors.contains(
-                    "2 pairs can't be evidence over 3 metrics at this level; at least 9 can, and take about"),
+                    "2 pairs can't give a verdict on 3 metrics at this level; at least 9 are needed, which take about"),
                 "\(few.testDescription)")
-            #expect(few.errors.contains("say --blocks 9"))
+            #expect(few.errors.contains("use --blocks 9"))
             let builds = try await Command.run(
                 ["compare", "raft", "--a", "git:HEAD~1", "--time", "5m", "--dry-run"], in: folder)
             #expect(

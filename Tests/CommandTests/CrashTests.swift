@@ -29,8 +29,8 @@ struct CrashTests {
     }
 }
 
-/// A replicated store under load whose nodes are all killed at random moments, their logs cut back to what was synced, and
-/// started again.
+/// A replicated store under load whose nodes are all killed at random moments, their logs cut back to what was synced,
+/// and started again.
 private struct CrashRun {
     static let operationsBetweenCuts = 200
 
@@ -68,7 +68,7 @@ private struct CrashRun {
             plan.durability = .synced
             plan.warmUpNanoseconds = 1_000_000
             plan.windowNanoseconds = .seconds(3600)
-            // What only waited for a busy machine is not to be counted among them.
+            // Use a long timeout, so that a busy machine doesn't add more unanswered operations.
             plan.timeoutNanoseconds = .seconds(30)
             plan.seed = seed
             return plan
@@ -128,7 +128,7 @@ private struct CrashRun {
         return lost
     }
 
-    /// Waits until so many further operations have been acknowledged.
+    /// Waits until `count` more operations have been acknowledged.
     private func awaitOperations(_ session: LoadSession, _ count: Int) throws {
         func acknowledged() -> UInt64 {
             session.loop.queue.sync { session.recorder.kinds.reduce(0) { $0 + $1.completedInWindow } }

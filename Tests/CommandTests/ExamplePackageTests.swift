@@ -35,7 +35,7 @@ struct ExamplePackageTests {
                     environment: ["COORDBENCH_QUICK": "1"], shell: "exec ./own-system \"$@\"")
                 #expect(statuses.contains(result.status), "\(arguments): \(result.testDescription)")
             }
-            // 5: so short a trial of a debug build is never valid.
+            // Exit code 5 is expected, because a trial of a debug build is never valid.
             try await run("run fixed-leader flag --clients 2", expecting: 0, 5)
             try await run("simulate fixed-leader --seeds 1..10", expecting: 0)
             try await run("simulate --audit fixed-leader", expecting: 0)

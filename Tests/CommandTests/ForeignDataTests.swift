@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Testing
 
-/// A Redis of its own on a free port, with some data in it that no load may touch.
+/// A private Redis server on a free port, holding data that no load may touch.
 private final class RedisServer: Sendable {
     let port: UInt16
     let process: Process
@@ -43,7 +43,7 @@ private final class RedisServer: Sendable {
 
     func ask(_ command: String) async throws -> String { try await Self.shell("redis-cli -p \(port) \(command)") }
 
-    /// What a shell command prints.
+    /// Runs a shell command and returns its output.
     static func shell(_ command: String) async throws -> String {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/bin/sh")
@@ -108,7 +108,7 @@ struct ForeignDataTests {
         }
     }
 
-    @Test("with a password is told what it lacks, names the row after the server, and writes the password nowhere")
+    @Test("reports a missing or wrong password, names the row after the server, and never stores the password")
     func password() async throws {
         try await withRedis { redis, folder in
             let quick = ["COORDBENCH_QUICK": "1"]
@@ -136,14 +136,14 @@ struct ForeignDataTests {
             let both = try await Command.run(
                 ["compare", "unreplicated", "--connect", address] + load, in: folder,
                 environment: quick.merging(["REDISCLI_AUTH": "se:cret"]) { $1 })
-            // Two blocks are no evidence.
+            // Two blocks are too few for a verdict.
             #expect(both.status == 5, "\(both.testDescription)")
             #expect(both.output.contains("unreplicated and redis 7"), "\(both.testDescription)")
             #expect(both.output.contains("unreplicated, 1 node, memory"), "as durable as the server")
         }
     }
 
-    /// Waits until a load has written, on a thread of its own, and then does something.
+    /// Returns a hook that runs `action` in the background once the load has written some keys.
     private static func onceWritten(
         _ redis: RedisServer, _ action: @escaping @Sendable (Process) -> Void
     ) -> @Sendable (Process) -> Void {
@@ -170,7 +170,7 @@ struct ForeignDataTests {
         }
     }
 
-    @Test("says what it couldn't remove, with a command that does")
+    @Test("prints a command that removes any keys it left behind")
     func leftOver() async throws {
         try await withRedis { redis, folder in
             let before = try await redis.digest()

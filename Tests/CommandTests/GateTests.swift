@@ -30,7 +30,7 @@ struct GateTests {
         return try await Command.run(["gate", file.path] + arguments, in: folder)
     }
 
-    @Test("passes where all holds, and two runs print and write the same bytes")
+    @Test("passes if all conditions hold, with identical output on every run")
     func passes() async throws {
         try await TemporaryFolder.with { folder in
             var seen: [[String]] = []
@@ -47,7 +47,7 @@ struct GateTests {
         }
     }
 
-    @Test("ends with 3 where a condition fails, and with 5 without the baseline that it needs")
+    @Test("ends with 3 if a condition fails, and with 5 without the baseline that it needs")
     func fails() async throws {
         try await TemporaryFolder.with { folder in
             let failed = try await gate(
@@ -63,7 +63,7 @@ struct GateTests {
     }
 
     @Test(
-        "ends with 64 and the place of what is wrong with its file",
+        "exits with 64 and the error's location for an invalid gate file",
         arguments: [
             (
                 "checks: [{kind: exact, systems: rafft, require: x < 1}]", [String](),
@@ -88,7 +88,7 @@ struct GateTests {
         }
     }
 
-    @Test("ends with 65 by a damaged baseline, and with 5 by one of another schema")
+    @Test("exits with 65 for a damaged baseline, and with 5 for another schema")
     func badBaseline() async throws {
         try await TemporaryFolder.with { folder in
             let file = folder.appendingPathComponent("baseline.csv")
@@ -96,7 +96,7 @@ struct GateTests {
             try "section,subject\n".write(to: file, atomically: true, encoding: .utf8)
             let damaged = try await gate(text, ["--baseline", folder.path], in: folder)
             #expect(damaged.status == 65, "\(damaged.testDescription)")
-            #expect(damaged.errors.contains("baseline.csv:1: it doesn't begin as a baseline does"))
+            #expect(damaged.errors.contains("baseline.csv:1: the baseline header is missing"))
             try """
             section,subject,operation,metric,value,lowest,highest,repetitions
             schema,,,,coordbench.baseline/9,,,
@@ -108,7 +108,7 @@ struct GateTests {
         }
     }
 
-    @Test("holds what steps allocate against the baseline that the same build made, whatever is simulated beside it")
+    @Test("compares step allocations with the same build's baseline, whichever other systems are simulated")
     func allocations() async throws {
         try await TemporaryFolder.with { folder in
             func text(_ systems: String) -> String {
@@ -138,7 +138,7 @@ struct GateTests {
         }
     }
 
-    @Test("judges results that are there by plain bounds and by the baseline that they made")
+    @Test("judges existing results against fixed bounds and a baseline")
     func results() async throws {
         try await TemporaryFolder.with { folder in
             try ResultsMaker.write(to: folder.appendingPathComponent("before").path)
@@ -193,7 +193,7 @@ struct GateTests {
             func isDisturbed(_ result: Command.Result) -> Bool {
                 result.status == 5 && result.output.contains("disturbed")
             }
-            // A machine too busy to be trusted says that it is, which is no pass: tried once more.
+            // A busy machine makes the result inconclusive, so retry once.
             func outcome(_ candidate: String) async throws -> Command.Result {
                 let result = try await gate(candidate)
                 return isDisturbed(result) ? try await gate(candidate) : result
@@ -208,7 +208,7 @@ struct GateTests {
         }
     }
 
-    @Test("needs builds that are there for a paired check")
+    @Test("fails a paired check with 69 if a build is missing")
     func missingBuild() async throws {
         try await TemporaryFolder.with { folder in
             let missing = try await gate(
@@ -249,7 +249,7 @@ struct BaselineCommandTests {
             try "checks: [{kind: exact, systems: raft, require: message_delays == audit}]".write(
                 to: folder.appendingPathComponent("gate.yaml"), atomically: true, encoding: .utf8)
             let unkept = try await Command.run(["baseline", "update", "--gate", "gate.yaml"], in: folder)
-            #expect(unkept.status == 64 && unkept.errors.contains("nothing to keep"), "\(unkept.testDescription)")
+            #expect(unkept.status == 64 && unkept.errors.contains("nothing to store"), "\(unkept.testDescription)")
             let unpaired = try await Command.run(["gate", "gate.yaml", "--candidate", "path:/nowhere"], in: folder)
             #expect(unpaired.status == 64, "\(unpaired.testDescription)")
             #expect(unpaired.errors.contains("--candidate: no check"), "\(unpaired.testDescription)")
@@ -297,7 +297,9 @@ struct BaselineCommandTests {
             let few = try await Command.run(["history", "runs/0", "runs/1"], in: folder)
             #expect(few.status == 0 && few.output.contains("fewer than the 10 runs"), "\(few.testDescription)")
             let twice = try await Command.run(["history", "runs/0", "runs/1", "runs/./0"], in: folder)
-            #expect(twice.status == 64 && twice.errors.contains("runs/./0 is runs/0 again"), "\(twice.testDescription)")
+            #expect(
+                twice.status == 64 && twice.errors.contains("runs/./0 is the same folder as runs/0"),
+                "\(twice.testDescription)")
             let wrong = try await Command.run(["history", "runs/0", "--metric", "troughput"], in: folder)
             #expect(
                 wrong.status == 64 && wrong.errors.contains("did you mean 'throughput'"), "\(wrong.testDescription)")

@@ -7,7 +7,7 @@ import Workload
 @testable import CoordbenchCommand
 @testable import Harness
 
-@Suite("What is told while a run goes on")
+@Suite("Live progress")
 struct LiveTests {
     private func moment(_ change: (inout LiveMoment) -> Void = { _ in }) throws -> LiveMoment {
         var plan = PlannedTrial(
@@ -28,7 +28,7 @@ struct LiveTests {
     }
 
     @Test(
-        "fits into the terminal, what matters least left out first",
+        "fits the terminal by dropping the least important parts first",
         arguments: [
             (40, ["12.3 k/s"], "p99"), (80, ["12.3 k/s", "p99 3.40 ms"], "left"),
             (140, ["2.1/5 s", "12.3 k/s", "p50 1.20 ms", "p99 3.40 ms", "1 min 20 s left"], "errors"),
@@ -46,7 +46,7 @@ struct LiveTests {
         #expect(failing.contains("1,234 errors") && failing.contains("after 'kill 0'") == (width > 40), "\(failing)")
     }
 
-    @Test("is Prometheus's text over HTTP, on GET /metrics alone")
+    @Test("is served in Prometheus's text format, only for GET /metrics")
     func metrics() throws {
         var page = MetricsPage(moment: try moment { $0.trial.variant = #"a"b\c"# }, trialsEnded: 2)
         let text = page.text
@@ -66,9 +66,9 @@ struct LiveTests {
     }
 }
 
-@Suite("A run that tells how it goes", .serialized, .timeLimit(.minutes(20)))
+@Suite("A run with live progress", .serialized, .timeLimit(.minutes(20)))
 struct LiveRunTests {
-    /// Asks over HTTP, as simply as can be.
+    /// Sends a minimal HTTP request.
     private static func get(_ path: String, port: Substring, into file: URL) {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/bin/bash")
@@ -80,7 +80,7 @@ struct LiveRunTests {
         process.waitUntilExit()
     }
 
-    @Test("in JSON and over HTTP, is broken off, and goes on where it was")
+    @Test("reports in JSON and over HTTP, and resumes after an interruption")
     func wholeWay() async throws {
         try await TemporaryFolder.with { folder in
             let load = ["--isolation", "shared", "--clients", "4", "--duration", "700ms", "--warm-up", "0"]
@@ -112,7 +112,7 @@ struct LiveRunTests {
             let events = try String(contentsOf: folder.appendingPathComponent("events"), encoding: .utf8)
                 .split(separator: "\n").map { try JSONDecoder().decode(LiveEvent.self, from: Data($0.utf8)) }
             #expect(Set(events.map(\.event)).isSuperset(of: ["note", "progress", "trial_ended"]))
-            #expect(events.contains { $0.text?.hasPrefix("to go on: coordbench run --resume results/runs/") == true })
+            #expect(events.contains { $0.text?.hasPrefix("to resume: coordbench run --resume results/runs/") == true })
             let metrics = try String(contentsOf: page, encoding: .utf8)
             #expect(metrics.contains("coordbench_operations_total{trial="), "\(metrics)")
 
@@ -125,7 +125,7 @@ struct LiveRunTests {
             let before = try records()
             let target = try FileManager.default.destinationOfSymbolicLink(
                 atPath: folder.appendingPathComponent("results/latest").path)
-            // The run has many trials, so it is broken off again.
+            // The run has many trials, so it is interrupted again.
             let second = try await Command.run(
                 ["run", "--resume", "results/latest"], in: folder,
                 whileRunning: { process in
@@ -142,7 +142,7 @@ struct LiveRunTests {
             #expect(
                 try FileManager.default.destinationOfSymbolicLink(
                     atPath: folder.appendingPathComponent("results/latest").path) == target, "in the same folder")
-            // A line a trial where standard error is no terminal.
+            // There is one line per trial, because standard error is not a terminal.
             #expect(
                 second.errors.split(separator: "\n").contains { $0.hasPrefix("[2/30] unreplicated, 1 node, memory") })
         }

@@ -89,7 +89,7 @@ struct LostDataTests {
         }
     }
 
-    @Test("A disk without room ends a server with 74", arguments: ["processes", "shared"])
+    @Test("A full disk makes the server exit with 74", arguments: ["processes", "shared"])
     func fullDisk(isolation: String) async throws {
         try await TemporaryFolder.with { folder in
             // No file may grow beyond a megabyte: a log's first segment doesn't fit.

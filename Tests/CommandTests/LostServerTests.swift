@@ -25,8 +25,8 @@ struct LostServerTests {
                     "5s",
                     "--fault", "800ms kill 0", "--fail-if", "p99 > 300ms", "--allow-debug",
                 ] + load, in: folder)
-            // About 10 s on a quiet machine. The final reads of a thousand keys once took a time-out for each 32 of them:
-            // 160 s at least.
+            // This takes about 10 s on a quiet machine. It once took at least 160 s, because the final reads of 1,000
+            // keys timed out in batches of 32.
             #expect(MonotonicClock.now() - start < 120_000_000_000)
             #expect(result.status == 3, "\(result.testDescription)")
             #expect(result.output.contains("≥") && result.output.contains("% served)"), "\(result.testDescription)")
@@ -93,7 +93,7 @@ struct LostServerTests {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
                 [
-                    // Long, so that a busy machine stops it within the window, too.
+                    // Use a long window, so that the stop falls inside it even on a busy machine.
                     "run", "unreplicated", "--clients", "40", "--think", "20ms", "--duration", "10s", "--warm-up", "0",
                     "--allow-debug",
                 ], in: folder,
@@ -118,7 +118,7 @@ struct LostServerTests {
 
 @Suite("A served cluster", .serialized, .timeLimit(.minutes(20)))
 struct LostClusterTests {
-    /// Serves a cluster of three, and does something on a thread of its own once it has said where its nodes are.
+    /// Serves a three-node cluster, and calls `body` on a new thread once the addresses are printed.
     private static func serve(_ body: @escaping @Sendable (_ parent: pid_t, _ nodes: [pid_t]) -> Void) async throws
         -> Command.Result
     {

@@ -15,7 +15,7 @@ struct ManifestTests {
         var targets: [Target]
     }
 
-    /// The build finds some of what is wrong here, depending on what it builds first.
+    /// The build catches only some of these errors, depending on the build order.
     @Test("every target declares the targets that it imports, and no others")
     func imports() async throws {
         // The build folder is locked while the tests run.

@@ -47,7 +47,7 @@ struct PlaceTests {
     }
 
     @Test(
-        "wrong nodes and options end with 64 and say what would be right",
+        "invalid nodes and options exit with 64 and explain the correct usage",
         arguments: [
             (["--algorithm", "hrw", "--nodes", "3"], "no placement function is called 'hrw'"),
             (["--algorithm", "jump"], "name each node, or give their number with --nodes"),
@@ -72,13 +72,13 @@ struct PlaceTests {
     }
 
     @Test(
-        "what is no key ends with 65 and names the line",
+        "an invalid key ends with 65 and names the line",
         arguments: [
-            (Data([0x61, 10, 0x00, 0x01, 10]), "text", "keys:2: the byte 0 is no text"),
+            (Data([0x61, 10, 0x00, 0x01, 10]), "text", "keys:2: the byte 0 is a control character"),
             (Data([0xFF, 0xFE, 10]), "text", "keys:1: the line isn't UTF-8"),
             (Data("a\n\nb\n".utf8), "text", "keys:2: the line is empty"),
-            (Data(repeating: 0x61, count: 400_000), "text", "keys:1: a key may have 65536 bytes"),
-            (Data("1\n-2\n".utf8), "integer", "keys:2: '-2' is no whole number below 2^64"),
+            (Data(repeating: 0x61, count: 400_000), "text", "keys:1: a key may have at most 65536 bytes"),
+            (Data("1\n-2\n".utf8), "integer", "keys:2: '-2' is not a whole number below 2^64"),
         ])
     func binary(keys: Data, type: String, message: String) async throws {
         let result = try await place(keys, ["--algorithm", "ring", "--nodes", "3", "--key-type", type])

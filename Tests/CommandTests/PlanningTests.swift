@@ -27,7 +27,7 @@ struct PlanningTests {
         var trials: [Trial]
     }
 
-    @Test("list prints the catalogue for programs")
+    @Test("list prints the catalogue as JSON")
     func listing() async throws {
         let result = try await Command.run(["list", "--format", "json"])
         #expect(result.status == 0)
@@ -40,7 +40,7 @@ struct PlanningTests {
         #expect(systems.contains { $0.name == "unreplicated" })
     }
 
-    @Test("list tells people everything about one system")
+    @Test("list describes one system in detail")
     func details() async throws {
         let result = try await Command.run(["list", "raft"])
         #expect(result.status == 0)
@@ -60,7 +60,7 @@ struct PlanningTests {
         }
     }
 
-    @Test("a dry run prints the plan for programs")
+    @Test("a dry run prints the plan as JSON")
     func dryRunJSON() async throws {
         let result = try await Command.run(
             ["run", "raft", "--nodes", "1,3", "--clients", "2", "--dry-run", "--format", "json"])

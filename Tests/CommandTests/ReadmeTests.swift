@@ -8,8 +8,7 @@ struct ReadmeTests {
         var status: Int32
     }
 
-    /// The commands of the fenced blocks that stand under a `<!-- tested -->` mark, or one that names the exit code, in
-    /// order.
+    /// The commands in the code blocks marked `<!-- tested -->` or `<!-- tested: exits with N -->`, in order.
     private static func examples(in page: String) throws -> [Example] {
         let text = try String(contentsOf: Command.package.appendingPathComponent(page), encoding: .utf8)
         var examples: [Example] = []
@@ -38,7 +37,7 @@ struct ReadmeTests {
         }
     }
 
-    @Test("has commands that all run, in order, in a quick form", .timeLimit(.minutes(20)))
+    @Test("has commands that all run, in order, in quick mode", .timeLimit(.minutes(20)))
     func commandsRun() async throws {
         let examples = try Self.examples(in: "README.md")
         #expect(examples.count >= 8)
@@ -103,14 +102,14 @@ struct ReadmeTests {
             #expect(words.first == "coordbench")
             let result = try await Command.run(
                 Array(words.dropFirst()), in: folder, environment: ["COORDBENCH_QUICK": "1"])
-            // 5: so short a trial of a debug build is never valid.
+            // Exit code 5 is expected, because a trial of a debug build is never valid.
             let allowed = ["run", "compare"].contains(words[1]) ? [example.status, 5] : [example.status]
             #expect(allowed.contains(result.status), "\(example.command): \(result.testDescription)")
             #expect(!result.output.isEmpty, "\(example.command)")
         }
     }
 
-    @Test("lists every exit code that there is")
+    @Test("lists every exit code")
     func exitCodes() throws {
         let text = try String(contentsOf: Command.package.appendingPathComponent("README.md"), encoding: .utf8)
         for code in [

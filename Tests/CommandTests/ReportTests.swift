@@ -3,13 +3,13 @@ import Testing
 
 @Suite("Printing a report")
 struct ReportTests {
-    @Test("into a pipe whose reader has had enough is no error, and a locale without UTF-8 gets ASCII")
+    @Test("into a closed pipe is not an error, and a locale without UTF-8 gets ASCII")
     func surroundings() async throws {
         try await TemporaryFolder.with { folder in
             let run = try await Command.run(
                 ["run", "jump"], in: folder, environment: ["COORDBENCH_QUICK": "1", "LC_ALL": "C"])
             #expect(run.output.contains("verdict") && run.output.allSatisfy(\.isASCII), "\(run.testDescription)")
-            // Where the signal is ignored, as some programs start others, writing fails.
+            // If the parent ignores SIGPIPE, as some programs do, the write fails instead.
             for trap in ["", #"trap "" PIPE; "#] {
                 let report = try await Command.run(
                     ["report", "results/latest", "--format", "json"], in: folder,

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// A repository whose program passes all on to the one under test, with what each revision adds.
+/// A Git repository whose program forwards to the program under test, with extra arguments per revision.
 struct Repository {
     let folder: URL
 
@@ -33,7 +33,7 @@ struct Repository {
         try #require(process.terminationStatus == 0, "git \(words)")
     }
 
-    /// Commits a program that runs `body` and then becomes the one under test, with `more` arguments.
+    /// Commits a program that runs `body` and then executes the program under test with `more` arguments.
     func commit(_ body: String = "", more: [String] = []) throws {
         try """
         import Glibc

@@ -38,7 +38,7 @@ struct ResultsTests {
         }
     }
 
-    @Test("runs at the same time have folders of their own, and a refused one changes nothing")
+    @Test("concurrent runs get separate folders, and a refused run changes nothing")
     func ownFolders() async throws {
         try await TemporaryFolder.with { folder in
             let quick = ["COORDBENCH_QUICK": "1"]
@@ -58,7 +58,7 @@ struct ResultsTests {
             let latest = folder.appendingPathComponent("results/latest").path
             let last = try FileManager.default.destinationOfSymbolicLink(atPath: latest)
             #expect(before.map { "runs/\($0)" }.contains(last))
-            // Nobody listens on port 1.
+            // Nothing listens on port 1.
             for output in [[], ["--output", latest], ["--output", "\(runs)/\(before[0])"]] {
                 let refused = try await Command.run(
                     ["run", "--connect", "127.0.0.1:1"] + output, in: folder, environment: quick)
@@ -85,7 +85,7 @@ struct ResultsTests {
         #expect(status == 74)
     }
 
-    @Test("the floor is measured and printed for programs")
+    @Test("the floor is measured and printed as JSON")
     func floor() async throws {
         let result = try await Command.run(["floor", "--format", "json"])
         #expect(result.status == 0, "\(result.testDescription)")

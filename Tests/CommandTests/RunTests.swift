@@ -5,7 +5,7 @@ import Testing
 struct RunTests {
     private static let quick = ["COORDBENCH_QUICK": "1"]
 
-    @Test("prints the asked format alone on standard output, and writes the reports")
+    @Test("prints only the requested format on standard output, and writes the reports")
     func formats() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -30,7 +30,7 @@ struct RunTests {
         }
     }
 
-    @Test("ends with 3 where a condition of --fail-if holds")
+    @Test("ends with 3 if a condition of --fail-if holds")
     func failIf() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -41,7 +41,7 @@ struct RunTests {
         }
     }
 
-    @Test("ends with 5 where nothing was judged")
+    @Test("ends with 5 if nothing was judged")
     func noJudge() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -51,7 +51,7 @@ struct RunTests {
         }
     }
 
-    @Test("shows no progress where standard error is not a terminal, and no colours anywhere")
+    @Test("shows no progress if standard error is not a terminal, and no colours anywhere")
     func quiet() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(["run", "jump"], in: folder, environment: Self.quick)
@@ -93,7 +93,7 @@ struct RunTests {
         }
     }
 
-    @Test("that nohup started goes on when its terminal is closed", .timeLimit(.minutes(20)))
+    @Test("under nohup continues when the terminal is closed", .timeLimit(.minutes(20)))
     func withoutTerminal() async throws {
         try await TemporaryFolder.with { folder in
             let trials = folder.appendingPathComponent("results/latest/trials")
@@ -121,7 +121,7 @@ struct RunTests {
                 ], in: folder,
                 whileRunning: Self.signalling(signal, trials: first))
             #expect(result.status == 130, "\(result.testDescription)")
-            #expect(result.errors.contains("what was measured is saved"))
+            #expect(result.errors.contains("partial results are saved"))
             let saved = try FileManager.default.contentsOfDirectory(atPath: first.path)
             #expect(!saved.isEmpty && saved.count < 200)
             let report = folder.appendingPathComponent("results/latest/report.md").path
@@ -134,13 +134,13 @@ struct RunTests {
         }
     }
 
-    @Test("that searches for the highest rate keeps every step, and the report has the curve")
+    @Test("a search for the highest rate saves every step and reports the curve")
     func findMax() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
                 ["run", "unreplicated", "--isolation", "shared", "--find-max", "p99 < 10s", "--rate", "2000"],
                 in: folder, environment: Self.quick)
-            // So short a search of a debug build finds no maximum that can be relied upon.
+            // Such a short search with a debug build finds no reliable maximum.
             #expect([3, 5].contains(result.status), "\(result.testDescription)")
             #expect(result.output.contains("'p99 < 10s'"), "\(result.testDescription)")
             let latest = folder.appendingPathComponent("results/latest")
@@ -156,7 +156,7 @@ struct RunTests {
         }
     }
 
-    @Test("of an address that is none ends with 64, and of a port that is taken with 69: neither is a bug")
+    @Test("exits with 64 for an invalid address and 69 for a port in use, without reporting a bug")
     func addresses() async throws {
         let none = try await Command.run(["run", "--connect", "nohost.invalid:1"], environment: Self.quick)
         #expect(none.status == 64, "\(none.testDescription)")
@@ -170,10 +170,10 @@ struct RunTests {
         }
     }
 
-    @Test("of servers that don't answer ends with 69")
+    @Test("against an unreachable server exits with 69")
     func nobodyThere() async throws {
         try await TemporaryFolder.with { folder in
-            // Port 1 of the loopback is reserved, and nobody listens there.
+            // Port 1 is reserved, and nothing listens on it.
             let result = try await Command.run(
                 ["run", "--connect", "127.0.0.1:1"], in: folder, environment: Self.quick)
             #expect(result.status == 69, "\(result.testDescription)")

@@ -19,7 +19,7 @@ struct ServedFolderTests {
         }
     }
 
-    @Test("is refused to a second server, which says which process holds it, and the first goes on")
+    @Test("is refused to a second server, which names the owning process, while the first keeps running")
     func twice() async throws {
         try await TemporaryFolder.with { folder in
             let arguments = ["unreplicated", "--data", folder.path]

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Testing
 
-/// A cluster that `coordbench serve` runs while a closure does.
+/// A cluster that `coordbench serve` runs for the duration of a closure.
 enum ServedCluster {
     /// One of its nodes, as `serve` prints it.
     struct Node {
@@ -46,7 +46,7 @@ enum ServedCluster {
 
 @Suite("Loading a server that others have used", .serialized)
 struct ServedTests {
-    @Test("through a node that doesn't lead goes to the one that does, and says so")
+    @Test("through a follower redirects to the leader, and says so")
     func follower() async throws {
         try await ServedCluster.withNodes(["raft", "--durability", "memory", "--isolation", "shared"]) { nodes, _ in
             let leader = try #require(nodes.first { $0.isLeader })
@@ -61,7 +61,7 @@ struct ServedTests {
         }
     }
 
-    @Test("judges what this run wrote, not what was there")
+    @Test("checks only this run's writes, ignoring existing data")
     func usedBefore() async throws {
         try await ServedCluster.with(["unreplicated", "--durability", "memory", "--isolation", "shared"]) { address in
             try await TemporaryFolder.with { folder in

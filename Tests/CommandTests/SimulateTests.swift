@@ -3,14 +3,14 @@ import Testing
 
 @Suite("simulate")
 struct SimulateTests {
-    @Test("says what was covered and how fast, and ends with 0 when everything held")
+    @Test("reports coverage and speed, and exits with 0 if all runs pass")
     func passes() async throws {
         let result = try await Command.run(["simulate", "raft", "--seeds", "1..4", "--operations", "100"])
         #expect(result.status == 0, "\(result.testDescription)")
         for text in ["4 runs of raft: 4 passed", "steps checked", "on each", "messages sent", "leader elected"] {
             #expect(result.output.contains(text), "\(text): \(result.testDescription)")
         }
-        // Progress belongs to terminals.
+        // Progress is shown only on terminals.
         #expect(!result.errors.contains("seeds,"))
     }
 
@@ -91,7 +91,7 @@ struct SimulateTests {
     }
 
     @Test(
-        "lists what is possible where it isn't understood",
+        "lists the valid values for an invalid argument",
         arguments: [
             (["--mutation", "nonsense"], "announce-before-sync, ignore-checksum"),
             (["--region-matrix", "mars"], "lan, three-regions, five-regions"),
@@ -108,7 +108,7 @@ struct SimulateTests {
         #expect(result.output.isEmpty)
     }
 
-    @Test("audits costs with the numbers of nodes that the options take, and refuses those that go with none")
+    @Test("audits the cluster sizes that the options allow, and refuses options that allow none")
     func audit() async throws {
         let weak = "voting[weights=2/1/1/0,r=2,write-back=on]"
         let fitting = try await Command.run(["simulate", "--audit", weak])
@@ -128,7 +128,7 @@ struct SimulateTests {
         return caught & (1 << UInt64(SIGINT - 1)) != 0
     }
 
-    /// The words of a printed command as a shell takes them, the program's name left out.
+    /// Splits a printed command as a shell would, and drops the program's name.
     private static func words(_ line: String) throws -> [String] {
         var words: [String] = []
         var word = ""

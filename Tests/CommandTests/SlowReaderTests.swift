@@ -41,7 +41,7 @@ struct SlowReaderTests {
     }
 
     @Test(
-        "keeps its memory and serves others",
+        "bounds its memory and serves others",
         arguments: [["unreplicated"], ["raft", "--nodes", "3"]])
     func thousandsOfLongAnswers(system: [String]) async throws {
         try await ServedCluster.withNodes(system + ["--durability", "memory"]) { nodes, _ in
@@ -56,7 +56,7 @@ struct SlowReaderTests {
                 let before = try peak(other)
                 let silent = try SilentReader(leader)
                 silent.send(String(repeating: "GET long\r\n", count: 3_000))
-                // All requests have been read when they have been counted: its own are among them.
+                // Wait until the server has counted the requests. The count includes this connection's own.
                 let deadline = Date().addingTimeInterval(60)
                 var requests = 0
                 while requests < 3_000, Date() < deadline {
@@ -64,11 +64,11 @@ struct SlowReaderTests {
                     usleep(10_000)
                 }
                 var answer = try other.ask(["INCR", "n"], timeoutNanoseconds: 20_000_000_000)
-                // On a busy machine a leader may lose its office for a moment; what it refused had no effect.
+                // On a busy machine the leader may briefly step down. Refused commands had no effect, so retry.
                 var asked = other
                 while case .error(let line) = answer, Date() < deadline {
                     usleep(50_000)
-                    // `MOVED 1 127.0.0.1:7001`: another leads by now.
+                    // `MOVED 1 127.0.0.1:7001` names the new leader.
                     if let address = try? SocketAddress(parsing: String(line.text.split(separator: " ").last ?? "")) {
                         asked = try ControlConnection(to: address, timeoutNanoseconds: 20_000_000_000)
                     }

@@ -9,13 +9,13 @@ import Statistics
 import Synchronization
 import Testing
 
-@Suite("A server that stands still, loaded over a real socket", .serialized)
+@Suite("A server stall under load over a real socket", .serialized)
 struct StallTests {
     private static let rate = 500.0
     private static let windowNanoseconds = 4_000_000_000.0
     private static let stallNanoseconds: UInt64 = 400_000_000
 
-    /// A load's record and how long the server really stood still.
+    /// Runs a load and returns its record with the actual length of the stall.
     private func load(_ arrival: [String]) async throws -> (record: TrialRecord, stallNanoseconds: Double) {
         // The warm-up has 250 operations, the window 2,000. Counted, not timed: a busy machine begins late.
         let server = try StallingServer(afterOperations: 600, nanoseconds: Self.stallNanoseconds)
@@ -36,8 +36,9 @@ struct StallTests {
         histogram?.value(atPercentile: percentile).map { Double($0) } ?? .nan
     }
 
-    /// What of theory doesn't show in a load; nothing where all does. Whatever else goes on, a stall never looks shorter
-    /// than it was: those failures are grave. On a busy machine it may look longer.
+    /// Deviations from the theoretical latencies.
+    ///
+    /// Noise can't make a stall look shorter, so such deviations are grave. A busy machine can make it look longer.
     private struct Failures {
         var grave: [String] = []
         var slight: [String] = []
@@ -57,7 +58,7 @@ struct StallTests {
             if !(measured > 0.95 * expected - 10e6) { failures.grave.append(words) }
             if !(measured < 1.1 * expected + 40e6) { failures.slight.append(words) }
         }
-        // One operation met the stall as the server sees it: one in two thousand.
+        // Only one operation in 2,000 has the stall in its service time.
         if !(percentile(all.service, 99) < stalled / 4) { failures.slight.append("the service time shows the stall") }
         if !(percentile(all.service, 100) > 0.9 * stalled) { failures.grave.append("nobody met the stall") }
         return failures
@@ -72,9 +73,10 @@ struct StallTests {
         return failures
     }
 
-    /// Tries until a window is undisturbed, five times at most. On a machine that is busy throughout, as when all tests run
-    /// at once on two processors, only what nothing can disturb is asked for; the same is shown exactly, without sockets,
-    /// by the harness's own tests.
+    /// Retries up to five times until a window is undisturbed.
+    ///
+    /// If the machine stays busy, as when all tests share two processors, only grave deviations fail. The harness's
+    /// tests check the same behaviour exactly, without sockets.
     private func expectNone(_ attempt: () async throws -> Failures) async throws {
         for _ in 0..<5 {
             let failures = try await attempt()
@@ -91,7 +93,7 @@ struct StallTests {
     }
 
     @Test(
-        "gives the percentiles of theory in an open loop, and service times that know nothing of it",
+        "gives the theoretical percentiles in an open loop, but barely shows in service times",
         .timeLimit(.minutes(20)))
     func openLoop() async throws {
         try await expectNone(openLoopFailures)
@@ -103,14 +105,14 @@ struct StallTests {
     }
 }
 
-/// A server on a free loopback port that answers the Redis protocol from one thread, and once, after so many operations,
-/// doesn't answer for a while.
+/// A single-threaded Redis-protocol server on a free loopback port that stalls once, after a given number of
+/// operations.
 private final class StallingServer: Sendable {
     let port: UInt16
     private let stopper: Int32
     private let stalled = Atomic<UInt64>(0)
 
-    /// How long it stood still, by the clock; nil before that.
+    /// The measured length of the stall, or nil if it hasn't happened yet.
     var stalledNanoseconds: UInt64? {
         let value = stalled.load(ordering: .acquiring)
         return value > 0 ? value : nil
@@ -179,7 +181,7 @@ private final class StallingServer: Sendable {
         stalled.store(MonotonicClock.now() - start, ordering: .releasing)
     }
 
-    /// Answers all commands that are there, before each of which `taken` hears whether it is an operation.
+    /// Answers all complete commands, calling `taken` before each one other than INFO.
     private func answer(_ bytes: inout [UInt8], on descriptor: Int32, taken: (Bool) -> Void) {
         let parser = RESPCommandParser()
         var position = 0

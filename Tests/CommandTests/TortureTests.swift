@@ -10,14 +10,14 @@ struct TortureTests {
                 ["torture", "--time", "40s", "--round", "2s", "--output", folder.path + "/torture"])
             #expect(result.status == 0, "\(result)")
             #expect(result.output.contains("Nothing was lost"))
-            // What a run does and checks is counted: a run that did nothing shows nothing.
+            // Check the counts, because a run that did nothing proves nothing.
             for deed in ["commands answered", "checked after faults", "nodes killed", "nodes restarted"] {
                 #expect(result.output.contains(deed), "\(result.output)")
             }
         }
     }
 
-    @Test("finds the writes that a log loses when it skips its syncs, and keeps what shows it")
+    @Test("finds the writes that a log loses by skipping syncs, and keeps the evidence")
     func catchesSkippedSync() async throws {
         try await TemporaryFolder.with { folder in
             let output = folder.path + "/torture"

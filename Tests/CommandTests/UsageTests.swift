@@ -4,7 +4,7 @@ import Testing
 
 @Suite("The command line")
 struct UsageTests {
-    @Test("without arguments teaches how to begin")
+    @Test("without arguments prints the help")
     func help() async throws {
         let result = try await Command.run([])
         #expect(result.status == 0)
@@ -25,7 +25,7 @@ struct UsageTests {
         #expect(result.errors.isEmpty)
     }
 
-    @Test("has a flag for every setting of a scenario, with the value that holds without it")
+    @Test("has a flag for every scenario setting, and shows its default")
     func flagsAndFields() async throws {
         let help = try await Command.run(["run", "--help"]).output
         let words = help.split(whereSeparator: \.isWhitespace).joined(separator: " ")
@@ -65,7 +65,10 @@ struct UsageTests {
             (["run", "etcd"], "etcd replicates by Raft, which is here as 'raft'"),
             (["run", "redis"], "redis runs elsewhere: say where with connect: host:port, or --connect"),
             (["run", "mcs", "--durability", "synced"], "durability has no effect on mcs; leave it out"),
-            (["run", "--resume", "results", "raft"], "--resume takes systems, load and folder from the run"),
+            (
+                ["run", "--resume", "results", "raft"],
+                "--resume takes systems, load and folder from the interrupted run"
+            ),
             (["run", "raft", "--live", "loud"], "'line', 'lines', 'json' or 'off'"),
             (["run", "rafft", "--dry-run"], "no system 'rafft'; did you mean 'raft'?"),
             (["run", "raft", "--cleints", "4"], "Did you mean '--clients'?"),
@@ -97,7 +100,7 @@ struct UsageTests {
             (["run", "raft"], "This is a debug build"),
             (["list", "--family", "lock"], "is invalid for '--family"),
             (["serve", "raft", "--nodes", "1000"], "raft can't run on 1000 nodes"),
-            (["node", "--system", "raft", "--id", "3", "--nodes", "2"], "--id 3 is none of the 2"),
+            (["node", "--system", "raft", "--id", "3", "--nodes", "2"], "--id 3 is out of range for 2"),
             (["simulate", "raft", "--seeds", "5..1"], "--seeds: seeds can't be '5..1'"),
             (["simulate", "raft", "--mutation", "none-such"], "no planted fault 'none-such'"),
             (["simulate", "mcs"], "mcs has no nodes to start"),
@@ -118,30 +121,30 @@ struct UsageTests {
 }
 
 enum Snapshots {
-    /// What `coordbench` alone prints.
+    /// The output of `coordbench` without arguments.
     static let help = """
-        OVERVIEW: Measures coordination algorithms, and proves from the same run that
-        what it measured was correct.
+        OVERVIEW: Measures coordination algorithms, and checks their correctness in the
+        same run.
 
         Consensus, locks, placement on hash rings and atomic commit, over real sockets
         and real logs on this machine. Start with:
 
-          coordbench list                            what can be measured
-          coordbench run raft --duration 2s          a cluster, a load, a report
+          coordbench list                            list the systems
+          coordbench run raft --duration 2s          measure one system
           coordbench run raft unreplicated --durability memory,synced
-          coordbench serve raft --client-port 7000   to play with by redis-cli
-          coordbench check history.edn --model kv    judges a history of any store
-          coordbench compare 'raft[batch=1]' raft    which is better, and how surely
-          coordbench doctor                          what spoils measurements here
-          coordbench gate gate.yaml                  may this change be merged?
+          coordbench serve raft --client-port 7000   run a cluster for redis-cli
+          coordbench check history.edn --model kv    check a history of any store
+          coordbench compare 'raft[batch=1]' raft    compare two variants
+          coordbench doctor                          check this machine for noise
+          coordbench gate gate.yaml                  check a change for regressions
 
         Results go to standard output, everything else to standard error.
 
         Exit codes: 0 done and correct; 3 a --fail-if condition holds, a comparison
         regressed or a gate failed; 4 a checker found a violation; 5 unknown or not
-        valid; 64 usage, scenario or gate file; 65 damaged data; 69 something needed is
-        missing; 70 a bug of coordbench; 73 can't create; 74 can't write; 130
-        interrupted, with what was measured saved.
+        valid; 64 invalid usage, scenario or gate file; 65 damaged data; 69 a required
+        resource is unavailable; 70 a bug in coordbench; 73 can't create a file; 74
+        can't write; 130 interrupted, with partial results saved.
 
         USAGE: coordbench <subcommand>
 
@@ -152,29 +155,30 @@ enum Snapshots {
         SUBCOMMANDS:
           list                    Shows what can be measured.
           run                     Runs trials, judges them and writes a report.
-          compare                 Compares two systems, two builds or two runs, and
-                                  says how sure it is.
-          gate                    Judges whether a change may be let in, by a gate file.
-          baseline                Keeps the figures that later ones are held against.
+          compare                 Compares two systems, two builds or two runs, with
+                                  confidence intervals.
+          gate                    Runs the checks in a gate file to decide whether a
+                                  change may be merged.
+          baseline                Manages the baseline that later results are compared
+                                  with.
           history                 Shows a metric over runs, and where it changed.
-          report                  Renders the report of a results folder again, from
-                                  its records alone.
+          report                  Regenerates the report of a results folder from its
+                                  records.
           floor                   Measures this machine's lower bounds: loopback round
                                   trip, disk sync, timer, thread switch.
-          serve                   Runs a cluster to play with, until Ctrl-C.
+          serve                   Runs a cluster for interactive use, until Ctrl-C.
           node                    Runs one node of a cluster as a process of its own.
-          simulate                Runs a system in virtual time under faults, one run a
-                                  seed, and checks every step.
+          simulate                Runs a system in virtual time under faults, one run
+                                  per seed, and checks every step.
           torture                 Tries to make coordbench's own servers lose data,
                                   answer wrongly or crash.
-          check                   Judges a recorded history: is it what such a store
-                                  may do?
+          check                   Checks a recorded history against a consistency model.
           place                   Shows which node has each key, by any placement
                                   algorithm.
           calibrate               Measures how often a paired gate is wrong on this
                                   machine.
-          doctor                  Looks at this machine for what would spoil a
-                                  measurement.
+          doctor                  Checks this machine for conditions that distort
+                                  measurements.
 
           See 'coordbench help <subcommand>' for detailed help.
 

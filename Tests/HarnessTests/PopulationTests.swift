@@ -38,9 +38,9 @@ struct PopulationTests {
     @Test(
         "that can't be are refused with the reason",
         arguments: [
-            ("population: ['many mix get']", "begins with a number of clients"),
-            ("population: ['4']", "what they do: mix"), ("population: ['4 mix']", "'mix' has no value"),
-            ("population: ['4 mox get']", "there is no 'mox'"), ("population: ['4 mix get mix put']", "there twice"),
+            ("population: ['many mix get']", "must begin with a number of clients"),
+            ("population: ['4']", "mix is missing"), ("population: ['4 mix']", "'mix' has no value"),
+            ("population: ['4 mox get']", "there is no 'mox'"), ("population: ['4 mix get mix put']", "appears twice"),
             ("population: ['4096 mix get', '1 mix put']", "4097 clients together"),
             ("population: ['4 mix fetch']", "no operation 'fetch' here"),
             ("population: '4 mix get', rate: 5k", "make a closed loop"),

@@ -169,6 +169,6 @@ struct ValidityTests {
         let rejected = try judged { $0.operations[0].latency.record(.max) }
         #expect(rejected.notes.contains { $0.hasPrefix("rejected samples: 1 ") } && !rejected.isValid)
         let cut = try judged { $0.isInterrupted = true }
-        #expect(cut.notes == ["interrupted: the trial was broken off"] && !cut.isValid)
+        #expect(cut.notes == ["interrupted: the trial was interrupted"] && !cut.isValid)
     }
 }

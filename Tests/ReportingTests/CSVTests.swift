@@ -3,7 +3,7 @@ import Harness
 import Reporting
 import Testing
 
-/// Reads RFC 4180 text back, to test against: records of cells.
+/// Parses RFC 4180 text into rows of cells.
 private func parsed(_ text: String) -> [[String]] {
     var rows: [[String]] = []
     var row: [String] = []
@@ -36,7 +36,7 @@ private func parsed(_ text: String) -> [[String]] {
         return table.dropFirst().map { Dictionary(uniqueKeysWithValues: zip(table[0], $0)) }
     }
 
-    @Test("one row a trial and kind, then one of all kinds, as wide as the header") func shape() {
+    @Test("there is a row per trial and kind plus an aggregate row, each as wide as the header") func shape() {
         let table = parsed(CSVReport.text(of: Fixtures.results.records))
         #expect(table[0] == Metric.all.map(\.name))
         #expect(table.allSatisfy { $0.count == table[0].count })
@@ -44,7 +44,7 @@ private func parsed(_ text: String) -> [[String]] {
         #expect(operation == ["get", "put", "all", "put", "all", "acquire", "all", "lookup", "all", "put", "all"])
     }
 
-    @Test("the columns that others rely upon are there") func columns() {
+    @Test("the stable columns are present") func columns() {
         let promised = """
             system family runtime nodes durability arrival clients in_flight offered_per_s throughput_per_s errors \
             latency_p50_ns latency_p99_ns latency_p999_ns latency_max_ns service_p50_ns floor_multiple_p50 fairness_jain \
@@ -77,7 +77,7 @@ private func parsed(_ text: String) -> [[String]] {
         }
     }
 
-    @Test("a kind's row has its own latencies and floor and leaves out what belongs to the trial") func kinds() throws {
+    @Test("a kind's row has its own latencies and floor, but no trial-wide figures") func kinds() throws {
         let rows = rows([Fixtures.raft])
         #expect(rows[0]["floor_ns"] == "20000")
         // Four delays of 10 µs and a sync among three at 116 µs.

@@ -17,7 +17,7 @@ struct CommitAnswersTests {
         return record
     }
 
-    /// A trial in which every local transfer took one time, and every one between two participants another.
+    /// A trial with one constant latency for local transfers and another for distributed ones.
     private static func steady(_ name: String, local: UInt64, transfer: UInt64) -> TrialRecord {
         var record = trial(name)
         record.operations = [("local", local), ("transfer", transfer)].map { kind, nanoseconds in
@@ -32,7 +32,7 @@ struct CommitAnswersTests {
     }
 
     /// A trial whose coordinator was killed at a point and came back 1.5 s later.
-    private static func struck(_ name: String, at point: String, blocked: UInt64, milliseconds: UInt64) throws
+    private static func crashed(_ name: String, at point: String, blocked: UInt64, milliseconds: UInt64) throws
         -> TrialRecord
     {
         let faults = ["300ms kill 0 at \(point)", "1800ms restart 0"]
@@ -47,7 +47,7 @@ struct CommitAnswersTests {
         return record
     }
 
-    @Test("say what it costs to commit together, and how long accounts are locked")
+    @Test("report the cost of atomicity and how long accounts are locked")
     func price() {
         let sentences = CommitAnswers.sentences(for: [
             Self.steady("2pc", local: 500_000, transfer: 1_000_000),
@@ -61,13 +61,13 @@ struct CommitAnswersTests {
             ])
     }
 
-    @Test("tell a protocol that blocks from one that goes on without its coordinator")
+    @Test("distinguish blocking from non-blocking protocols")
     func blocking() throws {
         let trials = [
-            try Self.struck("2pc[vote-timeout=200]", at: "prepare-sent", blocked: 3, milliseconds: 1_400),
-            try Self.struck("2pc[vote-timeout=200]", at: "votes-in", blocked: 20, milliseconds: 1_500),
-            try Self.struck("3pc[vote-timeout=200]", at: "votes-in", blocked: 1, milliseconds: 500),
-            try Self.struck("paxos-commit[vote-timeout=200]", at: "votes-in", blocked: 0, milliseconds: 0),
+            try Self.crashed("2pc[vote-timeout=200]", at: "prepare-sent", blocked: 3, milliseconds: 1_400),
+            try Self.crashed("2pc[vote-timeout=200]", at: "votes-in", blocked: 20, milliseconds: 1_500),
+            try Self.crashed("3pc[vote-timeout=200]", at: "votes-in", blocked: 1, milliseconds: 500),
+            try Self.crashed("paxos-commit[vote-timeout=200]", at: "votes-in", blocked: 0, milliseconds: 0),
         ]
         #expect(
             CommitAnswers.sentences(for: trials) == [
@@ -85,9 +85,9 @@ struct CommitAnswersTests {
         #expect(FaultAnswers.sentences(for: trials).isEmpty, "the table has said it")
     }
 
-    @Test("say where a coordinator never came to the point at which it was to be killed")
+    @Test("report a crash point that the coordinator never reached")
     func notReached() throws {
-        var trial = try Self.struck("2pc", at: "delegated", blocked: 0, milliseconds: 0)
+        var trial = try Self.crashed("2pc", at: "delegated", blocked: 0, milliseconds: 0)
         trial.faults[1].failure = "node 0 still runs"
         let crashes = CoordinatorCrash.all(of: [trial])
         #expect(CoordinatorCrash.table(of: crashes).rows[0][2].text == "not reached")

@@ -69,12 +69,12 @@ struct ComparisonReportTests {
         notes: ["kernel: 6.1 before, 6.6 now"], verdict: .regressed,
         sentence: "regressed: 1 of 5 metrics worse in B by more than 2 %")
 
-    @Test("comparison.md is as read")
+    @Test("comparison.md matches its golden file")
     func markdown() throws {
         try Golden.expect(ComparisonReport.markdown(of: Self.outcome), "comparison.md")
     }
 
-    @Test("the text on a terminal is as read")
+    @Test("the text on a terminal matches its golden file")
     func terminal() throws {
         try Golden.expect(ComparisonReport.text(of: Self.outcome, in: TextStyle(width: 100)), "comparison.txt")
     }
@@ -83,7 +83,7 @@ struct ComparisonReportTests {
         ComparisonReport.document(of: outcome).pictures.first?.svg
     }
 
-    @Test("comparison.svg is as read, is XML, and keeps texts apart from marks")
+    @Test("comparison.svg matches its golden file, is valid XML and escapes text")
     func drawing() throws {
         let text = try #require(Self.drawing(Self.outcome))
         try Golden.expect(text, "comparison.svg")
@@ -92,7 +92,7 @@ struct ComparisonReportTests {
         #expect(!text.contains("<script") && !text.contains("<new>"))
     }
 
-    @Test("the drawing of bounds beyond all reason is XML, too")
+    @Test("the chart is valid XML even with extreme bounds")
     func extremes() throws {
         var outcome = Self.outcome
         outcome.cells = []
@@ -115,7 +115,7 @@ struct ComparisonReportTests {
     }
 
     @Test(
-        "shares are written with the digits that they deserve",
+        "percentages are rounded according to their size",
         arguments: [
             (0.0, "0 %"), (0.0031, "0.31 %"), (0.00996, "1 %"), (0.041, "4.1 %"), (0.384, "38 %"), (4.2, "420 %"),
             (1e300, "far more than 100 %"),
@@ -124,7 +124,7 @@ struct ComparisonReportTests {
         #expect(ShiftWords.percent(share) == text)
     }
 
-    @Test("bounds say which way each lies")
+    @Test("bounds state their direction")
     func bounds() {
         func text(_ low: Double, _ high: Double) -> String {
             ShiftWords.bounds(ConfidenceInterval(lower: low, upper: high, level: 0.9))

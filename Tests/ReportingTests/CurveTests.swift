@@ -60,7 +60,7 @@ struct CurveTests {
         }
     }
 
-    @Test("of a search lie over the offered rate, and join only trials that met the objective")
+    @Test("of a search plot against the offered rate, and join only passing trials")
     func offered() throws {
         let outcome = try #require(SaturationOutcome.all(in: Self.search).first)
         guard case .plot(let plot) = SaturationCurves.chart(of: outcome, index: 0).drawing else {
@@ -76,12 +76,12 @@ struct CurveTests {
         #expect(failed.map { $0.points.map(\.x) } == [missed, missed])
     }
 
-    @Test("of a search that was broken off say so")
+    @Test("of a search that was interrupted say so")
     func brokenOff() throws {
         let outcome = try #require(SaturationOutcome.all(in: Array(Self.search.prefix(3))).first)
         #expect(
             SaturationCurves.sentence(of: outcome)
-                == "The highest rate that meets 'p99 < 3ms' is at least 4.00 k/s. The search was broken off before it was done."
+                == "The highest rate that meets 'p99 < 3ms' is at least 4.00 k/s. The search was interrupted."
         )
     }
 
@@ -109,7 +109,7 @@ struct CurveTests {
         let picture = try #require(Self.latencyPicture([record, closed]))
         #expect(Self.isWellFormed(picture))
         for name in [
-            "at equal distances", "from the send only", "a stall of 400 ms", "closed loop",
+            "at regular intervals", "from the send only", "a stall of 400 ms", "closed loop",
         ] {
             #expect(picture.contains(name), "\(name)")
         }
@@ -118,7 +118,7 @@ struct CurveTests {
         #expect(StallModel(record) == nil)
     }
 
-    @Test("escape what a person wrote")
+    @Test("escape user-supplied text")
     func escaping() throws {
         var record = Self.search[0]
         record.plan.search = nil
@@ -128,7 +128,7 @@ struct CurveTests {
         #expect(Self.isWellFormed(picture))
     }
 
-    @Test("are written into the results folder, and in the command that repeats a trial are its arrivals")
+    @Test("are written to the results folder, and the command that repeats a trial includes its arrivals")
     func written() throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("curves-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }

@@ -40,7 +40,7 @@ enum Fixtures {
         }
     }
 
-    /// Latencies around `center`, each interval with as many as the last, and what they add up to.
+    /// A histogram and timeline of latencies around `center`, with the same count in every interval.
     static func latencies(
         center: UInt64, perInterval: Int, intervals: Int, seed: UInt64
     ) -> (histogram: LatencyHistogram, timeline: Timeline) {
@@ -204,7 +204,7 @@ enum Fixtures {
         return record
     }
 
-    /// A trial that was struck by a partition.
+    /// A trial with a network partition.
     static var partitioned: TrialRecord {
         var record = unreplicated
         record.plan.number = 5

@@ -63,27 +63,27 @@ struct GateReportTests {
                 ])
         ])
 
-    @Test("for people is as read") func human() throws {
+    @Test("for people matches its golden file") func human() throws {
         try Golden.expect(try Self.report.text(.human), "gate.txt")
     }
 
-    @Test("for a pull request is as read") func markdown() throws {
+    @Test("for a pull request matches its golden file") func markdown() throws {
         try Golden.expect(try Self.report.text(.markdown), "gate.md")
     }
 
-    @Test("for CI servers is as read") func junit() throws {
+    @Test("for CI servers matches its golden file") func junit() throws {
         try Golden.expect(JUnitReport.text(of: Self.report), "junit.xml")
     }
 
     @Test("says in a sentence how it ended")
     func sentences() {
-        #expect(Self.report.sentence == "merge <main>: a promise is broken: 'under \"load\" & faults'.")
+        #expect(Self.report.sentence == "merge <main>: a guarantee is violated: 'under \"load\" & faults'.")
         #expect(Self.passed.sentence == "small: passed; the one condition of 1 check holds.")
         #expect(GateReport(gate: "empty", checks: []).outcome == .inconclusive)
         #expect(Self.report.outcome == .violated)
     }
 
-    @Test("in JUnit's form is XML whose counts are those of its cases")
+    @Test("in JUnit format is valid XML whose totals match its cases")
     func xml() throws {
         let reader = JUnitReader()
         let parser = XMLParser(data: Data(JUnitReport.text(of: Self.report).utf8))
@@ -112,7 +112,7 @@ struct GateReportTests {
         #expect(try JSONDecoder().decode(GateReport.self, from: Data(text.utf8)).sentence == Self.report.sentence)
     }
 
-    @Test("is written in all its forms, the same bytes for the same gate")
+    @Test("is written deterministically in every format")
     func files() throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("coordbench-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: folder) }
@@ -126,7 +126,7 @@ struct GateReportTests {
     }
 }
 
-/// Reads JUnit's XML as far as the usual schemas let it be written.
+/// Parses JUnit XML, recording anything that the common schemas don't allow.
 private final class JUnitReader: NSObject, XMLParserDelegate {
     struct Suite {
         var name = ""

@@ -5,21 +5,21 @@ import Harness
 import Reporting
 import Testing
 
-/// The reports of the fixtures against files that people have read. `COORDBENCH_UPDATE_GOLDEN=1` writes them anew.
+/// Compares the fixtures' reports with golden files.
 @Suite struct GoldenTests {
-    @Test("report.md is as read") func markdown() throws {
+    @Test("report.md matches its golden file") func markdown() throws {
         try Golden.expect(try Report.render(Fixtures.results, format: .markdown), "report.md")
     }
 
-    @Test("report.html is as seen in a browser") func page() throws {
+    @Test("report.html matches its golden file") func page() throws {
         try Golden.expect(try Report.render(Fixtures.results, format: .html), "report.html")
     }
 
-    @Test("results.csv is as read") func csv() throws {
+    @Test("results.csv matches its golden file") func csv() throws {
         try Golden.expect(CSVReport.text(of: Fixtures.results.records), "results.csv")
     }
 
-    @Test("a run's end on a terminal is as read", arguments: [40, 80, 120]) func terminal(width: Int) throws {
+    @Test("the terminal summary matches its golden file", arguments: [40, 80, 120]) func terminal(width: Int) throws {
         let text = Report.summary(of: Fixtures.results, in: TextStyle(width: width))
         try Golden.expect(text, "terminal-\(width).txt")
     }
@@ -33,7 +33,7 @@ import Testing
     }
 }
 
-/// Files that people have read. `COORDBENCH_UPDATE_GOLDEN=1` writes them anew.
+/// Reviewed reference files, which `COORDBENCH_UPDATE_GOLDEN=1` regenerates.
 enum Golden {
     static func expect(_ text: String, _ name: String) throws {
         let path = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Golden/\(name)").path

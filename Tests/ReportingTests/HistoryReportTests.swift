@@ -14,12 +14,12 @@ import Testing
 struct HistoryReportTests {
     private static let records = Fixtures.results.records.filter { $0.verdict.isCorrect && $0.validity.isValid }
 
-    /// The fixtures' trials in so many runs; from the ninth on, Raft completes a third less.
+    /// The fixtures' trials repeated over `runs` runs; from the ninth, Raft completes a third less.
     private static func history(runs: Int) throws -> ResultsHistory {
         let results = (0..<runs).map { run in
             var records = Self.records
             for index in records.indices {
-                // What a throughput needs no timeline for, and takes long to add up.
+                // Throughput doesn't need the timeline, which is slow to aggregate.
                 records[index].timeline = nil
                 let wobble = UInt64(run * 37 % 11) * 20
                 for kind in records[index].operations.indices {
@@ -36,7 +36,7 @@ struct HistoryReportTests {
         return ResultsHistory(of: results, metric: try #require(Metric.named("throughput")))
     }
 
-    @Test("for people and for a page is as read") func texts() throws {
+    @Test("matches its golden files in text and Markdown") func texts() throws {
         let history = try Self.history(runs: 16)
         try Golden.expect(try HistoryReport.text(of: history, format: .human), "history.txt")
         try Golden.expect(try HistoryReport.text(of: history, format: .markdown), "history.md")
@@ -56,7 +56,7 @@ struct HistoryReportTests {
         try Golden.expect(text, "history.svg")
     }
 
-    @Test("of nothing, and of one run, can be drawn and printed, too") func small() throws {
+    @Test("renders with no runs and with a single run") func small() throws {
         for runs in [0, 1] {
             let history = try Self.history(runs: runs)
             for format in HistoryFormat.allCases {

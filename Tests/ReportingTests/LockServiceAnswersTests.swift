@@ -10,7 +10,7 @@ import Workload
 
 @Suite("The answers about lock services")
 struct LockServiceAnswersTests {
-    /// A trial of a second, in which every operation took equally long.
+    /// A one-second trial with constant latency.
     private func trial(
         _ name: String, nodes: Int, clients: Int, grants: UInt64, nanoseconds: UInt64 = 100_000,
         extras: [String: Double] = [:]
@@ -49,13 +49,13 @@ struct LockServiceAnswersTests {
                     + "raft-lock, in a single measurement.",
                 "A client that waits has the lock 100 µs after its release with lock-server, and 400 µs after it with "
                     + "raft-lock (medians).",
-                "A client without rivals gets a lock and gives it back in 100 µs with lock-server and 800 µs with raft-lock "
-                    + "(medians, synced).",
+                "An uncontended client acquires and releases a lock in 100 µs with lock-server and 800 µs with "
+                    + "raft-lock (medians, synced).",
             ])
         #expect(LockServiceAnswers.sentences(for: [trial("raft-lock", nodes: 3, clients: 64, grants: 9)]).isEmpty)
     }
 
-    @Test("say what became of stale writes")
+    @Test("report refused and accepted stale writes")
     func staleWrites() {
         func sentence(refused: Double, accepted: Double) -> String? {
             let extras = ["lock_overlaps": 7, "stale_writes_refused": refused, "stale_writes_accepted": accepted]
@@ -63,11 +63,11 @@ struct LockServiceAnswersTests {
                 trial("raft-lock", nodes: 3, clients: 4, grants: 100, extras: extras)
             ]).first
         }
-        let met = "Users that went on after their lease met the next holder 7 times, which no lock can prevent."
+        let met = "Users that outlived their lease overlapped with the next holder 7 times, which no lock can prevent."
         #expect(sentence(refused: 0, accepted: 0) == met)
         #expect(
             sentence(refused: 5, accepted: 0)
-                == met + " Fencing tokens kept the data whole: all 5 stale writes were refused.")
+                == met + " Fencing tokens protected the data: all 5 stale writes were refused.")
         #expect(sentence(refused: 3, accepted: 2) == met + " 2 of 5 stale writes were accepted.")
     }
 

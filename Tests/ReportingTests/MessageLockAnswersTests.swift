@@ -10,7 +10,7 @@ import Workload
 
 @Suite("The answers about locks by messages")
 struct MessageLockAnswersTests {
-    /// A trial of a second.
+    /// A one-second trial.
     private func trial(
         _ name: String, grants: UInt64, clients: Int = 16, messages: UInt64? = nil, handOver: Double? = nil,
         verdict: Verdict = .correct, change: (inout PlannedTrial) -> Void = { _ in }
@@ -54,7 +54,7 @@ struct MessageLockAnswersTests {
             ])
     }
 
-    @Test("show no difference where repetitions overlap, and say nothing of a lock by itself")
+    @Test("show no difference if repetitions overlap, and are empty for a single lock")
     func repetitions() {
         let alike = [4, 5, 6].flatMap { rate in
             [trial("lamport", grants: rate * 1_000), trial("maekawa", grants: rate * 1_000 + 500)]
@@ -67,7 +67,7 @@ struct MessageLockAnswersTests {
         #expect(MessageLockAnswers.sentences(for: [trial("lamport", grants: 1_000), Fixtures.raft]).isEmpty)
     }
 
-    @Test("say which locks a crash ends")
+    @Test("report which locks stop working after a crash")
     func crashes() throws {
         let kill = try TimedFault(parsing: "1s kill 3")
         func struck(_ name: String, served: Double) -> TrialRecord {

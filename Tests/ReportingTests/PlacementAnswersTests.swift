@@ -3,7 +3,7 @@ import Testing
 
 @testable import Reporting
 
-@Suite("What placement trials say")
+@Suite("The answers about placement")
 struct PlacementAnswersTests {
     /// A trial on 100 nodes, of which the newcomer must get 1/101.
     private func record(
@@ -58,7 +58,7 @@ struct PlacementAnswersTests {
         #expect(table.rows[0][1] == "the last only" && table.rows[2][2] == "yes" && table.rows[3][4] == "no")
     }
 
-    @Test("say nothing where nothing was measured, and no more than older records carry")
+    @Test("are empty without placement trials, and for older records that lack the figures")
     func missing() {
         #expect(PlacementAnswers.sentences(for: []).isEmpty)
         #expect(PlacementAnswers.sentences(for: [Fixtures.raft]).isEmpty)

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Reporting
 
-/// What a reader must be able to see in a run's report.
+/// Tests the information that a run's report must show.
 @Suite("A run's report")
 struct ReadingTests {
     private static func results(_ records: [TrialRecord], problems: [RecordError] = []) -> LoadedResults {
@@ -39,14 +39,14 @@ struct ReadingTests {
         #expect((synced + sizes + keys).allSatisfy { $0.contains("/s") }, "throughput stays")
     }
 
-    @Test("tells above a table what its rows have in common")
+    @Test("lists shared settings above the table")
     func caption() throws {
         let text = Report.summary(
             of: Self.results(Self.pair { $0.plan.durability = .memory }), in: TextStyle(width: 300))
         #expect(text.contains("3 nodes, 16 clients, 16 operations at a time each, closed loop, 50 % get, 50 % put"))
     }
 
-    @Test("makes one row of repetitions, with the median and how far they lie apart")
+    @Test("merges repetitions into one row with their median and range")
     func repetitions() throws {
         let records = (1...3).map { repetition in
             var record = Fixtures.raft
@@ -74,7 +74,7 @@ struct ReadingTests {
         #expect(course.contains("▁▁▁▁▁▁▁▁"), "\(course)")
     }
 
-    @Test("says what a fault cost those who used the system")
+    @Test("describes a fault's impact on clients")
     func faults() throws {
         let sentences = FaultAnswers.sentences(for: [Fixtures.partitioned])
         #expect(
@@ -84,7 +84,7 @@ struct ReadingTests {
             ])
     }
 
-    @Test("begins with what was wrong")
+    @Test("begins with the violations")
     func violations() {
         let sentences = Answers.sentences(for: Fixtures.results)
         #expect(sentences.first?.tone == .bad)
@@ -101,7 +101,7 @@ struct ReadingTests {
         #expect(text.contains("redis 7.0.15") && !text.contains("raft["), "\(text)")
     }
 
-    @Test("of no trial, or with damaged and newer files, says so in every form", arguments: ReportFormat.allCases)
+    @Test("mentions missing trials and damaged or newer files in every format", arguments: ReportFormat.allCases)
     func problems(format: ReportFormat) throws {
         let newer = RecordError.newerSchema(
             path: "trials/1.json", found: "coordbench.trial/9", newest: "coordbench.trial/1")
@@ -109,7 +109,7 @@ struct ReadingTests {
             let results = Self.results(records, problems: [newer, .truncated(path: "trials/2.json")])
             let text = try Report.render(results, format: format)
             if format == .csv { continue }
-            #expect(text.contains("use the newer coordbench") && text.contains("ends in the middle"))
+            #expect(text.contains("use the newer coordbench") && text.contains("is truncated"))
         }
         let text = Report.summary(of: Self.results([]), in: TextStyle(width: 40))
         #expect(text.contains("No trial was measured."))
@@ -129,7 +129,7 @@ struct ReadingTests {
     }
 }
 
-/// What every report owes to a terminal.
+/// Tests the terminal output of every report.
 @Suite("On a terminal")
 struct TerminalTests {
     private static var comparison: ComparisonOutcome { ComparisonReportTests.outcome }
@@ -158,7 +158,7 @@ struct TerminalTests {
         #expect(!texts[0].contains("?") && !texts[1].contains("?"))
     }
 
-    @Test("colours come only where asked for, and change no text")
+    @Test("colours appear only on request, and don't change the text")
     func colours() throws {
         let plain = try Self.texts(TextStyle())
         #expect(plain.allSatisfy { !$0.contains("\u{1B}") })

@@ -37,7 +37,7 @@ import Testing
             decoding: try AtomicFile.read("\(path)/counterexamples/\(try #require(drawings.first))"), as: UTF8.self)
         #expect(drawing.hasPrefix("<svg"))
         #expect(try Report.render(folder: path, format: .markdown).contains("(counterexamples/"))
-        // A run that takes this one's place leaves none of its drawings.
+        // Replacing the run removes its drawings.
         _ = try ResultsFolder.create(at: path, run: run, replacing: true)
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(path)/counterexamples") == [])
     }
@@ -56,7 +56,7 @@ import Testing
         #expect(try record.encoded() == Fixtures.unreplicated.encoded())
     }
 
-    @Test("histogram logs hold a line a kind that decodes to the same counts") func histogramLog() throws {
+    @Test("histogram logs have one line per kind, which decodes to the same counts") func histogramLog() throws {
         let files = HistogramExport.files(of: Fixtures.raft)
         let lines = files[0].text.split(separator: "\n").filter { $0.hasPrefix("Tag=") }
         #expect(lines.map { $0.prefix { $0 != "," } } == ["Tag=get", "Tag=put", "Tag=put.service"])
@@ -115,7 +115,7 @@ import Testing
         #expect(ShellText.text(of: ["a", "it's"]) == "a 'it'\\''s'")
     }
 
-    @Test("what a person wrote can't break a table") func escaping() throws {
+    @Test("user-supplied text can't break a table") func escaping() throws {
         var record = Fixtures.mcs
         record.plan.variant = "mcs|<b>"
         var results = Fixtures.results

@@ -10,7 +10,7 @@ import Workload
 
 @Suite("The answers about locks among threads")
 struct ThreadLockAnswersTests {
-    /// A trial of a second, in which each thread acquired so often.
+    /// A one-second trial with the given number of acquisitions per thread.
     private func trial(
         _ name: String, _ acquisitions: [UInt64], overtakes: Double = 9, group: String = "", isViolated: Bool = false
     ) throws -> TrialRecord {
@@ -53,12 +53,12 @@ struct ThreadLockAnswersTests {
                     + "the throughput: 4.00 M/s against 5.00 M/s of ttas, whose least served thread got 0.80 of an equal share.",
                 "With 8 threads the fairest lock is mcs, which served every request in the order of arrival. That costs 90 % of "
                     + "the throughput: 400 k/s against 4.00 M/s of ttas, whose least served thread got 0.40 of an equal share.",
-                "Warning: 8 threads are more than the 2 processors of this machine. There the figures show how well a lock bears "
-                    + "that its holder, or the next in line, isn't running; with more processors they differ.",
+                "Warning: 8 threads are more than the 2 processors of this machine. These figures show how well a "
+                    + "lock tolerates preemption of its holder or the next waiter; they differ with more processors.",
             ])
     }
 
-    @Test("show no difference where repetitions overlap, and tell loads apart by their groups")
+    @Test("show no difference if repetitions overlap, and tell loads apart by their groups")
     func repetitions() throws {
         let trials = try ["hot", "cold"].flatMap { group in
             try [4, 5, 6].flatMap { rate in
@@ -76,7 +76,7 @@ struct ThreadLockAnswersTests {
         #expect(sentences.contains { $0.hasPrefix("cold: With 2 threads") })
     }
 
-    @Test("are none without two locks to compare")
+    @Test("are empty without two locks to compare")
     func nothing() throws {
         #expect(ThreadLockAnswers.sentences(for: []).isEmpty)
         #expect(ThreadLockAnswers.sentences(for: [try trial("tas", [5, 5]), Fixtures.jump]).isEmpty)

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Reporting
 
-/// Files of standard forms, read back by readers that others have written. `Tests/run` installs them.
+/// Reads the standard file formats back with third-party parsers, which `Tests/run` installs.
 @Suite("Other programs' readers", .enabled(if: Witness.isInstalled, "Tests/run installs the readers"))
 struct WitnessTests {
     @Test("HdrHistogram's own reader finds every kind with its count and percentiles")
@@ -32,7 +32,7 @@ struct WitnessTests {
         }
     }
 
-    @Test("a CSV reader finds all cells, whatever a person wrote")
+    @Test("a CSV reader finds all cells, even with special characters")
     func csv() async throws {
         var record = Fixtures.jump
         record.plan.group = "a \"b\", c\r\nd"
@@ -89,7 +89,7 @@ private enum Witness {
 
     static var isInstalled: Bool { FileManager.default.isExecutableFile(atPath: python) }
 
-    /// What a script prints that is given the file's path, and further arguments.
+    /// Runs a script with the file's path and further arguments, and returns its output.
     static func read(_ text: String, _ script: String, _ arguments: String...) async throws -> Data {
         let folder = try TemporaryFolder()
         let (input, output, errors) = ("\(folder.path)/input", "\(folder.path)/output", "\(folder.path)/errors")

@@ -3,15 +3,16 @@ import Measurement
 import Records
 import Statistics
 
-/// Figures that later ones are held against: medians of a run with their spread and the machine they come from, and exact
-/// figures of the simulator, which come from no machine.
+/// The reference figures that later results are compared with.
+///
+/// A baseline holds the medians of a run, with their spread and host, and host-independent figures from the simulator.
 package struct Baseline: Sendable, Equatable {
     package static let currentSchema = "coordbench.baseline/1"
     package static let fileName = "baseline.csv"
-    /// Where a baseline is unless another folder is named.
+    /// The default folder.
     package static let usualFolder = "results/baseline"
 
-    /// One figure, by what tells it from others.
+    /// The identity of a figure.
     package struct Key: Sendable, Hashable, Comparable {
         /// Whether it comes from the simulator.
         package var isExact: Bool
@@ -32,17 +33,17 @@ package struct Baseline: Sendable, Equatable {
     package struct Figure: Sendable, Hashable {
         /// The exact value, or the median of the repetitions, in the metric's unit.
         package var value: Metric.Value
-        /// The least of the repetitions; nil for an exact one.
+        /// The minimum over the repetitions; nil for an exact figure.
         package var lowest: Double?
-        /// The greatest of the repetitions; nil for an exact one.
+        /// The maximum over the repetitions; nil for an exact figure.
         package var highest: Double?
         /// How many repetitions there were; nil for an exact one.
         package var repetitions: Int?
     }
 
-    /// The machine that the measured figures come from; nil without any.
+    /// The host of the measured figures, or nil if there are none.
     package var host: HostFacts?
-    /// The toolchain that the exact figures were built by; nil where none depends on it.
+    /// The toolchain that produced the exact figures, or nil if none depends on it.
     package var toolchain: Toolchain?
     package var figures: [Key: Figure]
 
@@ -52,16 +53,16 @@ package struct Baseline: Sendable, Equatable {
         self.figures = figures
     }
 
-    /// The metrics that are kept of every cell unless others are named.
+    /// The metrics stored for every cell by default.
     package static let usualMetrics = [
         "throughput_per_s", "latency_p50_ns", "latency_p99_ns", "floor_multiple_p50", "server_cpu_us_per_op",
         "server_allocations_per_op", "messages_per_op", "bytes_per_op", "syncs_per_op", "lookup_ns",
         "balance_max_over_mean", "keys_moved_fraction", "fairness_jain",
     ]
 
-    /// Takes the measured figures of a run in, in place of those of the same cells; those of another machine go.
+    /// Stores a run's figures, replacing those of the same cells and removing those of a different host.
     ///
-    /// - Returns: trials that were left out since they are not correct or not valid, a sentence each.
+    /// - Returns: a message for each trial that was skipped as incorrect or invalid.
     package mutating func take(_ records: [TrialRecord], host newHost: HostFacts?, metrics: [Metric]) -> [String] {
         var leftOut: [String] = []
         var sound: [TrialRecord] = []
@@ -95,8 +96,9 @@ package struct Baseline: Sendable, Equatable {
         return leftOut
     }
 
-    /// Takes exact figures of some metrics in, in place of the same ones of the same systems; where they depend on the
-    /// toolchain, those of another one go.
+    /// Stores the exact figures of `metrics`, replacing those of the same systems.
+    ///
+    /// If a metric depends on the toolchain, all such figures from a different toolchain are removed.
     package mutating func take(
         _ subjects: [ExactFigures], metrics: Set<String>, toolchain current: Toolchain = .current
     ) {
@@ -129,7 +131,7 @@ package struct Baseline: Sendable, Equatable {
     }
 }
 
-/// How far two machines are apart, as far as figures of one can be held against the other's.
+/// The differences between two hosts, which decide whether their figures are comparable.
 package struct HostDistance: Sendable {
     package let differences: [HostFacts.Difference]
 
@@ -139,7 +141,7 @@ package struct HostDistance: Sendable {
 
     /// Facts that decide how fast a program runs.
     static let hard = ["processor", "processors", "governor", "build"]
-    /// Facts that a multiple of the machine's floor can't make up for.
+    /// Facts that normalising by the machine's floor can't compensate for.
     static let structural = ["processors", "build"]
 
     /// Host facts that forbid comparing a metric.
@@ -152,6 +154,6 @@ package struct HostDistance: Sendable {
         return differences.filter { forbidden.contains($0.fact) }
     }
 
-    /// Whether plain figures may be compared.
+    /// Whether figures are comparable without normalisation.
     package func isNear(synced: Bool) -> Bool { obstacles(synced: synced, isNormalised: false).isEmpty }
 }

@@ -4,12 +4,12 @@ import Records
 /// One figure of a baseline that an update changes.
 package struct BaselineChange: Sendable, Hashable {
     package var key: Baseline.Key
-    /// Nil where the figure is new.
+    /// Nil if the figure is new.
     package var before: Baseline.Figure?
-    /// Nil where the figure is gone.
+    /// Nil if the figure is gone.
     package var now: Baseline.Figure?
 
-    /// The relative change of a number; nil from zero or where one is missing.
+    /// The relative change, or nil if the old value is zero or either number is missing.
     package var relative: Double? {
         guard case .number(let before)? = before?.value, case .number(let now)? = now?.value, before != 0 else {
             return nil

@@ -12,21 +12,20 @@ package enum BaselineError: Error, Hashable, Sendable, CustomStringConvertible {
         case .missing(let path):
             "there is no baseline \(path): make one with 'coordbench baseline update' and commit it"
         case .damaged(let path, let line, let reason):
-            "\(path):\(line): \(reason); restore the file from the repository, or remove it and make it anew with "
+            "\(path):\(line): \(reason); restore the file from the repository, or remove it and recreate it with "
                 + "'coordbench baseline update'"
         case .otherSchema(let path, let found):
-            "\(path) is of schema '\(found)', this program reads '\(Baseline.currentSchema)': make it anew with "
+            "\(path) has schema '\(found)', this program reads '\(Baseline.currentSchema)': recreate it with "
                 + "'coordbench baseline update'"
         }
     }
 }
 
-/// A baseline as a file of comma-separated values (RFC 4180), a line each figure, sorted, so that a change of it is read in
-/// a diff.
+/// The file format: sorted CSV (RFC 4180) with one figure per line, so that changes are easy to review in a diff.
 extension Baseline {
     static let columns = ["section", "subject", "operation", "metric", "value", "lowest", "highest", "repetitions"]
 
-    /// The file's text; the same for the same baseline.
+    /// The file's contents, which are deterministic.
     package var text: String {
         var rows = [Self.columns, ["schema", "", "", "", Self.currentSchema, "", "", ""]]
         if let host {
@@ -46,7 +45,7 @@ extension Baseline {
         return rows.map { $0.map(CSVLine.quoted).joined(separator: ",") + "\n" }.joined()
     }
 
-    /// Exact numbers are written so that they read back as they were, measured ones with six digits.
+    /// Formats exact numbers losslessly, and measured ones with six digits.
     private static func text(of value: Metric.Value, isExact: Bool) -> String {
         guard isExact, case .number(let number) = value, number != number.rounded() else {
             return MetricText.text(of: value)
@@ -61,14 +60,14 @@ extension Baseline {
         self.init()
         var facts: [String: String] = [:]
         var built: [String: String] = [:]
-        // A checkout may have ended the lines as Windows does, which is one Character.
+        // A checkout may have converted line endings to CR LF, which is a single Character.
         var lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }.map(String.init)
         guard lines.last == "" else {
             throw .damaged(path: path, line: lines.count, reason: "the last line is cut off")
         }
         lines.removeLast()
         guard lines.first == Self.columns.joined(separator: ",") else {
-            throw .damaged(path: path, line: 1, reason: "it doesn't begin as a baseline does")
+            throw .damaged(path: path, line: 1, reason: "the baseline header is missing")
         }
         var hasSchema = false
         for (index, line) in lines.enumerated().dropFirst() {
@@ -85,7 +84,7 @@ extension Baseline {
             case "exact", "measured":
                 let (key, figure) = try Self.entry(cells, damaged)
                 guard figures.updateValue(figure, forKey: key) == nil else {
-                    throw damaged("\(key.metric) of \(key.subject) is there twice")
+                    throw damaged("\(key.metric) of \(key.subject) appears twice")
                 }
             default: throw damaged("no section '\(cells[0])'")
             }
@@ -93,13 +92,13 @@ extension Baseline {
         guard hasSchema else { throw .damaged(path: path, line: 2, reason: "it names no schema") }
         if !facts.isEmpty {
             guard let host = Self.host(facts) else {
-                throw .damaged(path: path, line: 3, reason: "the facts of the machine are not whole")
+                throw .damaged(path: path, line: 3, reason: "the facts of the machine are incomplete")
             }
             self.host = host
         }
         if !built.isEmpty {
             guard let toolchain = Toolchain(facts: built) else {
-                throw .damaged(path: path, line: 3, reason: "the facts of the toolchain are not whole")
+                throw .damaged(path: path, line: 3, reason: "the facts of the toolchain are incomplete")
             }
             self.toolchain = toolchain
         }
@@ -114,14 +113,16 @@ extension Baseline {
         }
         let key = Key(isExact: cells[0] == "exact", subject: cells[1], operation: cells[2], metric: metric.name)
         func number(_ text: String, _ column: String) throws(BaselineError) -> Double {
-            guard let number = Double(text), number.isFinite else { throw damaged("\(column) '\(text)' is no number") }
+            guard let number = Double(text), number.isFinite else {
+                throw damaged("\(column) '\(text)' is not a number")
+            }
             return number
         }
         if metric.unit == .text { return (key, Figure(value: .text(cells[4]))) }
         let value = Metric.Value.number(try number(cells[4], "the value"))
         if key.isExact { return (key, Figure(value: value)) }
         guard let repetitions = Int(cells[7]), repetitions > 0 else {
-            throw damaged("repetitions '\(cells[7])' is no number from 1")
+            throw damaged("repetitions '\(cells[7])' is not a positive integer")
         }
         let (low, high) = (try number(cells[5], "the lowest"), try number(cells[6], "the highest"))
         guard case .number(let middle) = value, low <= middle, middle <= high else {
@@ -132,7 +133,7 @@ extension Baseline {
 
     /// Reads the baseline of a folder.
     ///
-    /// - Throws: ``BaselineError``, or `RecordError` where the file can't be read.
+    /// - Throws: ``BaselineError``, or `RecordError` if the file can't be read.
     package static func load(folder: String) throws -> Baseline {
         let path = "\(folder)/\(fileName)"
         guard AtomicFile.exists(path) else { throw BaselineError.missing(path: path) }
@@ -142,7 +143,7 @@ extension Baseline {
         return try Baseline(parsing: text, path: path)
     }
 
-    /// Writes the baseline into a folder, which is made where it isn't there.
+    /// Writes the baseline into a folder, creating the folder if necessary.
     package func write(folder: String) throws(RecordError) {
         try AtomicFile.makeFolder(folder)
         try AtomicFile.write(text, to: "\(folder)/\(Self.fileName)")
@@ -183,7 +184,7 @@ enum CSVLine {
         return plain.contains(",") || plain.contains("\"") ? "\"\(plain.replacing("\"", with: "\"\""))\"" : plain
     }
 
-    /// The cells of a line; nil where a quote is not closed or text follows one.
+    /// The cells of a line; nil if a quote is not closed or text follows one.
     static func cells(_ line: String) -> [String]? {
         var cells: [String] = []
         var cell = ""

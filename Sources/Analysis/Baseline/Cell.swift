@@ -3,7 +3,7 @@ import ProtocolKit
 import Records
 
 /// The subject and load of a trial, as text that stays the same from run to run and from version to version.
-/// Repetitions have the same cell. Usual values are left out.
+/// Repetitions have the same cell. Default values are left out.
 ///
 ///     raft[batch=64], 3 nodes, synced, 16 × 1 closed, put=1, 5 s
 package struct Cell: Sendable, Hashable, Comparable, CustomStringConvertible {
@@ -22,7 +22,7 @@ package struct CellTrials: Sendable {
     package let cell: Cell
     /// Its trials, in the order in which they ran.
     package let records: [TrialRecord]
-    /// Each trial's rows, which are costly to make and serve for all metrics.
+    /// Each trial's rows, cached because they are expensive to compute.
     private let rows: [[MetricRow]]
 
     init(cell: Cell, records: [TrialRecord]) {
@@ -31,8 +31,7 @@ package struct CellTrials: Sendable {
         rows = records.map(MetricRow.rows)
     }
 
-    /// The trials of a run by cell, in the order in which the cells first ran; those that only warmed the machine up are
-    /// left out.
+    /// Groups trials by cell in order of first appearance, skipping warm-up trials.
     package static func of(_ records: [TrialRecord]) -> [CellTrials] {
         var order: [Cell] = []
         var members: [Cell: [TrialRecord]] = [:]
@@ -44,7 +43,7 @@ package struct CellTrials: Sendable {
         return order.map { CellTrials(cell: $0, records: members[$0] ?? []) }
     }
 
-    /// The kinds of operation, then all together; only all together where there is but one kind.
+    /// The operation kinds followed by their aggregate, or only the aggregate if there is one kind.
     package var operations: [String] {
         var kinds: [String] = []
         for record in records {

@@ -2,20 +2,20 @@ import Harness
 import Records
 import Statistics
 
-/// A cell's figures, sorted out, before its metrics are judged.
+/// A cell's values, grouped by side and metric for judging.
 struct SortedCell {
     var title: String
     let metrics: [ComparedMetric]
-    /// For each metric the values of A's trials; where paired, in the order of the blocks.
+    /// The values of A's trials for each metric, in block order if the comparison is paired.
     let a: [[Double?]]
     let b: [[Double?]]
-    /// The control's; empty where nothing is paired.
+    /// The control's values; empty in an unpaired comparison.
     let control: [[Double?]]
     let soundness: TrialSoundness
 }
 
 extension SortedCell {
-    /// A cell of these trials, with the metrics asked for, or the usual ones that any of the trials has measured.
+    /// Collects the requested metrics, or else the default metrics that both sides measured.
     init(
         title: String, a: [TrialRecord], b: [TrialRecord], control: [TrialRecord] = [], soundness: TrialSoundness,
         _ options: ComparisonOptions
@@ -23,7 +23,7 @@ extension SortedCell {
         let rows = (a: a.map(MetricRow.rows), b: b.map(MetricRow.rows), control: control.map(MetricRow.rows))
         var metrics = options.metrics
         if metrics.isEmpty, let plan = (a + b).first?.plan {
-            // Servers that run elsewhere don't tell as much as ours.
+            // External servers report fewer metrics than ours.
             metrics = ComparedMetric.usual(for: plan).filter { metric in
                 [rows.a, rows.b].allSatisfy { $0.contains { metric.value(in: $0) != nil } }
             }
@@ -36,7 +36,7 @@ extension SortedCell {
             soundness: soundness)
     }
 
-    /// How many trials the side has that has fewer.
+    /// The number of trials on the smaller side.
     var samples: Int { min(a.first?.count ?? 0, b.first?.count ?? 0) }
 }
 
@@ -92,7 +92,7 @@ struct FamilyJudgement {
             shift.reason = ShiftWords.sentence(shift, margin: options.margin)
             if index < control.count, control[index].verdict == .inconclusive, shift.verdict != .inconclusive {
                 shift.verdict = .inconclusive
-                shift.reason += "; but the control can't be told: \(control[index].reason)"
+                shift.reason += "; but the control is inconclusive: \(control[index].reason)"
             } else if let differing {
                 shift.verdict = .inconclusive
                 shift.reason += "; but A's control differs from A in \(differing.metric)"
@@ -116,10 +116,10 @@ enum CellWords {
     static func sentence(_ cell: CellComparison, isPaired: Bool) -> String {
         let samples = (isPaired ? "pair" : "trial") + (cell.samples == 1 ? "" : "s") + (isPaired ? "" : " a side")
         let over = "over \(cell.samples) \(samples)"
-        if !cell.problems.isEmpty { return "nothing can be said: \(cell.problems.joined(separator: "; "))" }
-        guard !cell.shifts.isEmpty else { return "nothing can be said: no metric was measured" }
+        if !cell.problems.isEmpty { return "no conclusion: \(cell.problems.joined(separator: "; "))" }
+        guard !cell.shifts.isEmpty else { return "no conclusion: no metric was measured" }
         if let differing = cell.control.first(where: \.verdict.isDifference) {
-            return "nothing can be said: A differs from itself \(over): \(differing.reason)"
+            return "no conclusion: A differs from itself \(over): \(differing.reason)"
         }
         let told = cell.shifts.filter { $0.verdict != .noChangeShown }
         var sentences: [String] = []
@@ -129,7 +129,7 @@ enum CellWords {
             let seen = same.map { shift in
                 shift.metric
                     + (shift.minimumDetectable.map {
-                        " (the smallest that would have been seen: \(ShiftWords.percent($0)))"
+                        " (smallest detectable change: \(ShiftWords.percent($0)))"
                     } ?? "")
             }
             sentences.append("no change shown in \(seen.joined(separator: ", "))")
@@ -174,12 +174,12 @@ extension ComparisonOutcome {
         }
         let beyond = "by more than \(ShiftWords.percent(margin))"
         switch verdict {
-        case .violated: return "violated: a trial broke what its system promises, so times don't matter"
-        case .inconclusive: return "inconclusive: \(count(.inconclusive)) can't be told; this is not a pass"
+        case .violated: return "violated: a trial broke its system's guarantees, so timings don't matter"
+        case .inconclusive: return "inconclusive: \(count(.inconclusive)) undecided; this is not a pass"
         case .regressed: return "regressed: \(count(.regressed)) worse in B \(beyond)"
-        case .changed: return "changed: \(count(.changed)) other in B \(beyond), none worse"
+        case .changed: return "changed: \(count(.changed)) different in B \(beyond), none worse"
         case .improved: return "improved: \(count(.improved)) better in B \(beyond), none worse"
-        case .noChangeShown: return "no change shown: no metric differs \(beyond) as far as can be told"
+        case .noChangeShown: return "no change shown: no metric was shown to differ \(beyond)"
         }
     }
 }

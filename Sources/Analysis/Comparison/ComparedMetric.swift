@@ -13,9 +13,9 @@ package struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
         self.operation = operation
     }
 
-    /// Reads a metric as thresholds name it: by its name or alias, after a kind of operation and a dot.
+    /// Parses a metric's name or alias, optionally prefixed with an operation kind and a dot.
     ///
-    /// - Throws: ``ComparisonError`` where there is none, naming what was probably meant, or it is no figure.
+    /// - Throws: ``ComparisonError`` if the metric is unknown or is not a numeric result.
     package init(parsing text: String) throws(ComparisonError) {
         let dot = text.lastIndex(of: ".")
         let name = dot.map { String(text[text.index(after: $0)...]) } ?? text
@@ -29,25 +29,26 @@ package struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
         self.init(metric, operation: kind == OperationRecord.all ? nil : kind)
     }
 
-    /// The name in the registry, after the kind where it is of one.
+    /// The name in the registry, prefixed with the operation kind if there is one.
     package var description: String { (operation.map { "\($0)." } ?? "") + metric.name }
 
-    /// Two are the same if their names are.
+    /// Compares by name.
     package static func == (left: ComparedMetric, right: ComparedMetric) -> Bool {
         left.description == right.description
     }
 
     package func hash(into hasher: inout Hasher) { hasher.combine(description) }
 
-    /// The value in a trial's rows; nil where it was not measured.
+    /// The value in a trial's rows; nil if it was not measured.
     func value(in rows: [MetricRow]) -> Double? {
         guard let operation else { return rows.last.flatMap { metric.number(in: $0) } }
         return rows.first { $0.operation.kind == operation }.flatMap { metric.number(in: $0) }
     }
 
-    /// The metrics for a comparison that names none: throughput of a closed loop, median and p99 of an open one, the
-    /// servers' cost of an operation, and fairness; for a function, the time of a lookup. Those that no trial has
-    /// measured are left out later.
+    /// Returns the default metrics for a trial.
+    ///
+    /// These are throughput for a closed loop, median and p99 latency for an open loop, or lookup time for a function,
+    /// plus server CPU time and fairness. Metrics that weren't measured are dropped later.
     package static func usual(for plan: PlannedTrial) -> [ComparedMetric] {
         let load: [String]
         switch (plan.subject, plan.arrival) {

@@ -6,30 +6,33 @@ import Records
 ///     let result = Comparison.paired(records, options: ComparisonOptions())
 ///     print(result.verdict, result.sentence)
 ///
-/// A shift is judged by the bounds that hold for all metrics and cells together: B `regressed` where even the bound nearer
-/// to A lies beyond the margin on the worse side. Each bound fails with a chance of at most level / (metrics × cells)
-/// (Bonferroni), so any false `regressed` has at most the level's, and so has any false `improved`.
+/// Shifts are judged by confidence bounds that hold simultaneously for all metrics and cells. B has `regressed` if the
+/// whole interval lies beyond the margin on the worse side. Each bound has an error probability of at most level /
+/// (metrics × cells) (Bonferroni). The probability of any false `regressed` is therefore at most the level, and
+/// likewise for `improved`.
 package enum Comparison {
     /// Compares the arms of a paired design within their blocks.
     ///
-    /// The estimate is Hodges and Lehmann's of the logarithms' differences within pairs, its bounds those of Wilcoxon's
-    /// signed-rank test. Only A is the reference: the control is judged by the same test, and where it differs from A by
-    /// more than the margin nothing is said of B. Means of A and the control as the reference would have less noise, but
-    /// where noise is skewed they make skewed differences, and the test's level no longer holds: of exponential noise, 30
-    /// pairs give 3 % false alarms at a level of 1 %, 60 pairs 4 %.
+    /// Uses the Hodges–Lehmann estimate of the paired log differences, with bounds from Wilcoxon's signed-rank test.
+    /// The control is tested against A in the same way. If it differs by more than the margin, the result is
+    /// inconclusive.
     ///
-    /// Records without a place in a design, and those that warmed the machine up, are judged for correctness only.
+    /// Only A is the reference. The mean of A and the control would be less noisy, but skewed noise then gives skewed
+    /// differences and the test exceeds its level: with exponential noise at a level of 1 %, false alarms are 3 % for
+    /// 30 pairs and 4 % for 60.
+    ///
+    /// Unpaired records and warm-up trials are only checked for correctness.
     package static func paired(_ records: [TrialRecord], options: ComparisonOptions = .init()) -> ComparisonOutcome {
         PairedAnalysis(records, options).result
     }
 
-    /// Compares two runs, cell by cell of equal settings.
+    /// Compares two runs, matching cells with equal settings.
     ///
-    /// By Mann and Whitney's test and the shift that goes with it: needs repetitions, and knows nothing of drift between
-    /// the runs, so it is weaker than pairs and may see a machine that changed. Cells that only one side has are left out;
-    /// where there is one variant on each side and they differ, they are compared with each other.
+    /// Uses the Mann–Whitney test and its shift estimate, which need repetitions. This is less sensitive than pairing,
+    /// and drift of the machine between the runs can look like a change. Unmatched cells are skipped. If each run has a
+    /// single variant, the two are compared even if they differ.
     ///
-    /// - Throws: ``ComparisonError`` where there is nothing in common, or hosts differ.
+    /// - Throws: ``ComparisonError`` if there is nothing in common, or hosts differ.
     package static func unpaired(
         _ a: LoadedResults, _ b: LoadedResults, options: ComparisonOptions = .init()
     ) throws(ComparisonError) -> ComparisonOutcome {

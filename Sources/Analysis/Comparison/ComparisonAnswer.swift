@@ -12,18 +12,19 @@ extension ComparisonOutcome {
             shift.verdict != .inconclusive
         else {
             return
-                "Nothing can be said of \(a) and \(b): \(cell.problems.first ?? cell.shifts.first?.reason ?? "no metric")."
+                "No conclusion about \(a) and \(b): \(cell.problems.first ?? cell.shifts.first?.reason ?? "no metric")."
         }
         let name = Self.names[shift.metric] ?? shift.metric
         guard shift.verdict != .noChangeShown else {
-            let seen = shift.minimumDetectable.map { "; one of \(ShiftWords.percent($0)) would have been seen" } ?? ""
+            let seen =
+                shift.minimumDetectable.map { "; one of \(ShiftWords.percent($0)) would have been detected" } ?? ""
             return "No difference in \(name) between \(a) and \(b) was shown\(seen)."
         }
         guard estimate > 1 || estimate < -0.5 else {
             return
                 "The \(name) of \(b) is \(ShiftWords.difference(estimate)) than that of \(a) (\(ShiftWords.bounds(bounds)))."
         }
-        // Far apart, people think in multiples.
+        // Large differences are easier to read as ratios.
         let (more, less) = estimate > 0 ? (b, a) : (a, b)
         let ratios = [estimate, bounds.lower, bounds.upper].map { estimate > 0 ? 1 + $0 : 1 / (1 + $0) }
         let range = ratios.dropFirst().sorted().map(Self.multiple).joined(separator: " to ")

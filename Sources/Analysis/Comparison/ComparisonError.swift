@@ -2,17 +2,17 @@ import Measurement
 
 package enum ComparisonError: Error, Hashable, Sendable, CustomStringConvertible {
     case unknownMetric(String, nearest: String?)
-    /// The metric is a setting or a word.
+    /// The metric is a setting or a text.
     case notAFigure(String)
     case margin(Double)
     case level(Double)
     case sameFolder(String)
     case notPaired(String)
-    /// The folders have no combination of settings in common; the first setting of the load that differs, where one does.
+    /// The folders have no cell in common; `difference` is the first load setting that differs, if any.
     case noCommonCells(String, String, difference: String? = nil)
     /// The hosts differ too much; each difference in words.
     case otherHost([String])
-    /// It is not known where the results are from.
+    /// The results don't record their host.
     case unknownHost(String)
 
     package var description: String {
@@ -20,9 +20,11 @@ package enum ComparisonError: Error, Hashable, Sendable, CustomStringConvertible
         case .unknownMetric(let name, let nearest):
             "no metric '\(name)'" + (nearest.map { "; did you mean \($0)?" } ?? "")
                 + " (Documentation/metrics.md lists them)"
-        case .notAFigure(let name): "\(name) is not a figure that could be compared; take one such as throughput or p99"
-        case .margin(let margin): "a margin of \(margin); 0 % to below 100 % is possible, for example 2%"
-        case .level(let level): "a level of \(level); above 0 % and below 50 % is possible, for example 1%"
+        case .notAFigure(let name): "\(name) is not a figure that can be compared; use one such as throughput or p99"
+        case .margin(let margin):
+            "a margin of \(margin) is out of range; it must be at least 0 % and below 100 %, for example 2%"
+        case .level(let level):
+            "a level of \(level) is out of range; it must be above 0 % and below 50 %, for example 1%"
         case .sameFolder(let path):
             "\(path) can't be compared with itself; name two folders, or a system twice to see the noise of this machine"
         case .notPaired(let path):
@@ -32,9 +34,9 @@ package enum ComparisonError: Error, Hashable, Sendable, CustomStringConvertible
                 + (difference.map { "--\($0)" } ?? "flags")
         case .otherHost(let differences):
             "the results are from hosts that differ (\(differences.joined(separator: "; "))), so times can't be compared; "
-                + "run both on one, or take --across-hosts for ratios without a verdict"
+                + "run both on one host, or use --across-hosts for ratios without a verdict"
         case .unknownHost(let path):
-            "\(path) doesn't say on which host it was measured, so its times can't be compared; take --across-hosts for "
+            "\(path) doesn't say on which host it was measured, so its times can't be compared; use --across-hosts for "
                 + "ratios without a verdict"
         }
     }

@@ -5,11 +5,11 @@ import Records
 package enum ComparisonVerdict: String, Sendable, Codable, CaseIterable {
     /// A checker found a violation in a trial of either side.
     case violated
-    /// Nothing can be said of the whole: the control differs, trials are missing or not valid, or a metric can't be told.
+    /// The control differs from A, trials are missing or invalid, or a metric is inconclusive.
     case inconclusive
-    /// A metric is worse by more than the margin, beyond doubt.
+    /// A metric is significantly worse, by more than the margin.
     case regressed
-    /// A metric that is neither better nor worse differs by more than the margin, and none is worse.
+    /// A metric with no preferred direction differs by more than the margin, and none is worse.
     case changed
     /// A metric is better by more than the margin, and none is worse.
     case improved
@@ -20,21 +20,21 @@ package enum ComparisonVerdict: String, Sendable, Codable, CaseIterable {
 /// A and B under one combination of settings.
 package struct CellComparison: Sendable, Codable, Hashable {
     package var title: String
-    /// Pairs, or the trials of the side that has fewer where nothing is paired.
+    /// The number of pairs, or of trials on the smaller side of an unpaired comparison.
     package var samples: Int
     /// How B differs from A, metric by metric.
     package var shifts: [MetricShift]
-    /// How the control, which is A again, differs from A; empty where nothing is paired.
+    /// How the control, which is A again, differs from A; empty if nothing is paired.
     package var control: [MetricShift]
-    /// Why nothing can be said of the cell: trials that are missing, not valid or violated; empty where it is sound.
+    /// The reasons why the cell is inconclusive: missing, invalid or violated trials.
     package var problems: [String] = []
-    /// Reasons against a pass although the differences can be told, such as correctness that wasn't judged.
+    /// Reasons that prevent a pass but leave the estimates usable, such as unchecked correctness.
     package var doubts: [String] = []
     /// The finding in a sentence or two.
     package var sentence: String
 }
 
-/// The result of a comparison, as `comparison.json` has it: a pure function of trial records.
+/// The result of a comparison, as stored in `comparison.json`.
 package struct ComparisonOutcome: RecordFile, Hashable {
     package static let currentSchema = "coordbench.comparison/1"
 
@@ -43,7 +43,7 @@ package struct ComparisonOutcome: RecordFile, Hashable {
     package var b: String
     /// Whether A and B took turns in blocks, or are two runs.
     package var isPaired: Bool
-    /// Relative differences up to this are of no interest.
+    /// Relative differences up to this size are ignored.
     package var margin: Double
     /// The chance of any false `regressed` in the whole comparison.
     package var level: Double

@@ -2,7 +2,7 @@ import Harness
 import ProtocolKit
 import Records
 
-/// Sorts the records of a paired design into cells and blocks and has them judged.
+/// Groups the records of a paired design into cells and blocks, and judges them.
 struct PairedAnalysis {
     private typealias Arm = PairedPlace.Arm
 
@@ -35,7 +35,7 @@ struct PairedAnalysis {
         if let first = missing.first {
             let lacks = Arm.allCases.filter { blocks[first]?[$0] == nil }.map(\.rawValue)
             soundness.problems.append(
-                "\(missing.count) of \(last) blocks are not whole: block \(first) lacks "
+                "\(missing.count) of \(last) blocks are incomplete: block \(first) lacks "
                     + lacks.joined(separator: " and "))
         }
         for side in Arm.allCases {
@@ -51,19 +51,19 @@ struct PairedAnalysis {
     ) -> [String] {
         var notes: [String] = []
         if options.allowsDebugBuild, records.contains(where: { $0.host?.isOptimizedBuild == false }) {
-            notes.append("measured by a debug build, which says nothing of an optimised one")
+            notes.append("measured by a debug build, so the results don't apply to a release build")
         }
         if disturbed > 0 {
             let measured = records.count { $0.plan.pairing?.isWarmUp == false }
             notes.append(
-                "the machine was disturbed during \(disturbed) of \(measured) trials, which fell on all sides alike")
+                "the machine was disturbed during \(disturbed) of \(measured) trials, which affected all sides equally")
         }
         return notes
     }
 }
 
 enum CellTitle {
-    /// Both trials in a line, what they have in common once.
+    /// Describes both trials in one line, without repeating shared settings.
     static func text(a: PlannedTrial?, b: PlannedTrial?) -> String {
         guard let a, let b else { return (a ?? b)?.line ?? "no trials" }
         if a.line == b.line { return a.line }

@@ -3,14 +3,14 @@ import Records
 import Statistics
 
 extension PairedDesign {
-    /// A design that can't give an answer, whatever the trials show. That is known before anything is measured.
+    /// Describes a design with too few blocks to reach significance, whatever the trials show.
     package struct Shortage: Sendable, CustomStringConvertible {
         package let reason: String
         package let blocks: Int
         package let nanoseconds: UInt64
 
         package var description: String {
-            "\(reason), and take about \(Quantity.describe(nanoseconds: nanoseconds))"
+            "\(reason), which take about \(Quantity.describe(nanoseconds: nanoseconds))"
         }
     }
 
@@ -20,12 +20,12 @@ extension PairedDesign {
         }
     }
 
-    /// How many blocks can be evidence at all.
+    /// The minimum number of blocks that can reach significance.
     package func neededBlocks(for options: ComparisonOptions) -> Int {
         RankTestPower.fewestPairs(alpha: options.level / Double(max(1, metricCount(for: options))))
     }
 
-    /// Why so many pairs can't be evidence; nil where they can.
+    /// Returns the shortage of blocks, or nil if there are enough.
     package func shortage(for options: ComparisonOptions) -> Shortage? {
         let needed = neededBlocks(for: options)
         guard estimatedBlocks < needed else { return nil }

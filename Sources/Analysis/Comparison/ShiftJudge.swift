@@ -3,7 +3,7 @@ import Harness
 import Records
 import Statistics
 
-/// Judges how one metric differs between two sides, each bound at a level that leaves the whole family its own.
+/// Judges the shift in one metric between two sides, with bounds corrected for multiple comparisons.
 struct ShiftJudge: Sendable {
     let options: ComparisonOptions
     /// How many metrics and cells are judged together.
@@ -15,10 +15,10 @@ struct ShiftJudge: Sendable {
         var pValue: Double?
     }
 
-    /// The chance that each bound may fail with.
+    /// The error probability allowed for each bound.
     private var tail: Double { options.level / Double(count) }
 
-    /// Judges pairs, in order; a value that is missing or not positive has no ratio, and then nothing can be said.
+    /// Judges paired values. The result is inconclusive if any value is missing or not positive.
     func paired(_ metric: ComparedMetric, a: [Double?], b: [Double?]) -> Judged {
         precondition(a.count == b.count, "pairs have two values each")
         guard let (a, b) = measured(metric, a, b) else { return unmeasured(metric, a, b) }
@@ -37,10 +37,10 @@ struct ShiftJudge: Sendable {
         return Judged(shift: shift, pValue: pValue)
     }
 
-    /// Says that pairs are fewer than can be evidence.
+    /// The message for too few pairs to reach significance.
     static func tooFew(pairs: Int, needed: Int, metrics: Int) -> String {
-        "\(pairs) \(pairs == 1 ? "pair" : "pairs") can't be evidence over \(metrics) "
-            + "\(metrics == 1 ? "metric" : "metrics") at this level; at least \(needed) can"
+        "\(pairs) \(pairs == 1 ? "pair" : "pairs") can't give a verdict on \(metrics) "
+            + "\(metrics == 1 ? "metric" : "metrics") at this level; at least \(needed) are needed"
     }
 
     func unpaired(_ metric: ComparedMetric, a: [Double?], b: [Double?]) -> Judged {
@@ -58,7 +58,7 @@ struct ShiftJudge: Sendable {
         conclude(
             &shift, metric, estimate.shift, estimate.interval, detectable,
             tooFew:
-                "\(a.count) trials against \(b.count) can't be evidence over \(count) metrics at this level; run with "
+                "\(a.count) trials against \(b.count) can't give a verdict on \(count) metrics at this level; run with "
                 + "--repetitions \(max(10, needed))")
         return Judged(shift: shift, pValue: pValue)
     }
@@ -69,7 +69,7 @@ struct ShiftJudge: Sendable {
             a: median(a), b: median(b), verdict: .inconclusive, reason: "")
     }
 
-    /// Both sides' values where every one is there and has a logarithm.
+    /// Returns both sides' values if all are present, positive and finite.
     private func measured(_ metric: ComparedMetric, _ a: [Double?], _ b: [Double?]) -> ([Double], [Double])? {
         let (first, second) = (a.compactMap { $0 }, b.compactMap { $0 })
         let isWhole = first.count == a.count && second.count == b.count && !first.isEmpty && !second.isEmpty
@@ -86,7 +86,7 @@ struct ShiftJudge: Sendable {
         } else if missing > 0 {
             shift.reason = "\(metric) is missing in \(missing) of \(a.count + b.count) trials"
         } else {
-            shift.reason = "\(metric) is 0 in \(zeros) of \(a.count + b.count) trials, which no ratio can be made with"
+            shift.reason = "\(metric) is 0 in \(zeros) of \(a.count + b.count) trials, so no ratio can be computed"
         }
         return Judged(shift: shift)
     }
@@ -112,7 +112,7 @@ struct ShiftJudge: Sendable {
             case (true, _, .higher), (_, true, .lower): .improved
             default: .regressed
             }
-        // Where single pairs lie far off, the bounds are wider than the noise of the others lets expect.
+        // Outliers can make the bounds wider than the robust noise estimate suggests.
         guard shift.verdict == .noChangeShown, let interval = shift.interval else { return }
         let notExcluded = direction == .higher ? -interval.lower : interval.upper
         shift.minimumDetectable = shift.minimumDetectable.map { max($0, notExcluded) }

@@ -4,7 +4,7 @@ import Records
 import Statistics
 
 package enum ShiftWords {
-    /// A share as people write it: `0.31 %`, `4.1 %`, `38 %`.
+    /// Formats a fraction as a percentage: `0.31 %`, `4.1 %`, `38 %`.
     package static func percent(_ share: Double) -> String {
         let value = abs(share) * 100
         guard value < 1e12 else { return "far more than 100 %" }
@@ -13,7 +13,7 @@ package enum ShiftWords {
         return (rounded == rounded.rounded() ? "\(Int(rounded))" : "\(rounded)") + " %"
     }
 
-    /// A share with its sign: `+4.1 %`, `−0.31 %`.
+    /// Formats a fraction as a signed percentage: `+4.1 %`, `−0.31 %`.
     package static func signed(_ share: Double) -> String {
         let text = percent(share)
         return text == "0 %" ? text : (share < 0 ? "−" : "+") + text
@@ -40,7 +40,9 @@ package enum ShiftWords {
         guard shift.verdict == .noChangeShown else { return "\(words), beyond the margin of \(percent(margin))" }
         let seen = shift.minimumDetectable.map { smallest in
             let isFall = Metric.named(shift.metric)?.direction == .higher
-            return "; a \(isFall ? "drop" : "rise") of \(percent(smallest)) would have been seen in four runs of five"
+            return
+                "; a \(isFall ? "drop" : "rise") of \(percent(smallest)) would have been detected "
+                + "in four runs out of five"
         }
         return "\(words): no change beyond the margin of \(percent(margin)) shown\(seen ?? "")"
     }

@@ -8,9 +8,9 @@ struct TrialMark {
     var isViolated: Bool
     var isCorrect: Bool
     var isJudged: Bool
-    /// Why it is not valid; empty where it is.
+    /// The reasons why the trial is invalid, if any.
     var reasons: [Validity.Reason]
-    /// Whether it was measured in turns with those that it is compared with.
+    /// Whether the trial took turns with the others in its block.
     var isInTurns: Bool
 }
 
@@ -23,39 +23,40 @@ extension TrialMark {
     }
 }
 
-/// Whether a cell's trials can carry a comparison.
+/// Whether a cell's trials are fit for comparison.
 struct TrialSoundness {
-    /// Why they can't.
+    /// The reasons why the trials can't be compared.
     var problems: [String] = []
-    /// Reasons against a pass although the differences can be told.
+    /// Reasons that prevent a pass but leave the estimates usable.
     var doubts: [String] = []
     /// Trials on a disturbed machine whose disturbance affected all sides equally.
     var sharedDisturbances = 0
-    /// Whether a trial broke a promise.
+    /// Whether a checker found a violation in any trial.
     var isViolated = false
 
-    /// The share of a side's trials that may be marked as disturbed. They stay in: leaving them out would be a choice
-    /// by the outcome, and rank tests tolerate a few.
+    /// The maximum fraction of a side's trials that may be disturbed.
+    ///
+    /// Disturbed trials are kept: dropping them would cause selection bias, and rank tests tolerate a few.
     static let mostDisturbed = 0.1
 
     /// Marks that a short trial on a busy machine may have. Every other mark means that figures are wrong.
     private static let disturbances: Set<Validity.Reason> = [.notSteady, .noisyHost, .generatorLimited, .errors]
 
-    /// Disturbances of the whole machine. Where sides take turns, they affect all of them equally within a fraction of
-    /// a second. The rest is in the noise of the pairs, by which everything is judged.
+    /// Machine-wide disturbances, which affect all sides about equally when they take short turns. Any remaining effect
+    /// shows up as noise in the pairs.
     private static let ofTheMachine: Set<Validity.Reason> = [.notSteady, .noisyHost]
 
     mutating func examine(_ records: [TrialRecord], of side: String, _ options: ComparisonOptions) {
         examine(records.map(TrialMark.init), of: side, options)
     }
 
-    /// Examines a side's trials. A build without optimisation is no reason where that is allowed.
+    /// Examines one side's trials, ignoring the debug-build mark if the options allow it.
     mutating func examine(_ marks: [TrialMark], of side: String, _ options: ComparisonOptions) {
         let violated = marks.filter(\.isViolated)
         if let first = violated.first {
             isViolated = true
             problems.append(
-                "\(Self.count(violated.count, of: marks.count)) of \(side) violated what it promises, the first trial "
+                "\(Self.count(violated.count, of: marks.count)) of \(side) violated its guarantees, first in trial "
                     + "\(first.number)")
         }
         let unknown = marks.filter { !$0.isViolated && !$0.isCorrect }
@@ -67,7 +68,7 @@ struct TrialSoundness {
         for mark in marks {
             let reasons = mark.reasons.filter { $0 != .debugBuild || !options.allowsDebugBuild }
             if let wrong = reasons.first(where: { !Self.disturbances.contains($0) }) {
-                // One trial of a kind is enough to say.
+                // Report each reason only once.
                 guard !problems.contains(where: { $0.hasPrefix("trial ") && $0.hasSuffix(wrong.rawValue) }) else {
                     continue
                 }

@@ -3,7 +3,7 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// Sorts the records of two runs into cells of equal settings and has them judged.
+/// Groups the records of two runs into cells with equal settings, and judges them.
 struct UnpairedAnalysis {
     let result: ComparisonOutcome
 
@@ -28,7 +28,9 @@ struct UnpairedAnalysis {
         result = ComparisonOutcome(
             a: a.path, b: b.path, isPaired: false, options: options,
             cells: FamilyJudgement(options: options, isPaired: false, cells: cells).judged(),
-            notes: hosts.notes + ["two runs one after the other: what changed on the machine between them shows too"],
+            notes: hosts.notes + [
+                "two runs one after the other: changes on the machine between them affect the result"
+            ],
             isViolated: pairs.contains { ($0 + $1).contains { $0.verdict.isViolated } })
     }
 
@@ -67,12 +69,12 @@ struct UnpairedAnalysis {
         return cells
     }
 
-    /// The settings of a trial without what tells repetitions apart.
+    /// The settings of a trial, without the fields that differ between repetitions.
     private static func key(of plan: PlannedTrial) -> PlannedTrial {
         var key = plan
         (key.number, key.repetition, key.group, key.seed, key.workload.seed) = (0, 0, "", 0, 0)
         key.connect = []
-        // Two builds take turns under one variant.
+        // Keep the arm, because the sides of a build comparison have the same variant.
         key.pairing = plan.pairing.map { PairedPlace(arm: $0.arm, label: "", block: 1, cell: 1) }
         return key
     }

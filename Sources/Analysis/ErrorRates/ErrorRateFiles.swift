@@ -1,10 +1,10 @@
 import Records
 
-/// The files of a measurement of error rates.
+/// The files in a calibration folder.
 package enum ErrorRateFiles {
     static func subjectPath(in folder: String) -> String { "\(folder)/subject.json" }
 
-    /// The subject of the folder; nil where it is still empty.
+    /// The subject of the folder; nil if it is still empty.
     package static func subject(in folder: String) throws -> ErrorRateSubject? {
         let path = subjectPath(in: folder)
         return AtomicFile.exists(path) ? try ErrorRateSubject.load(from: path) : nil
@@ -16,7 +16,7 @@ package enum ErrorRateFiles {
         try TrialPool(parsing: String(decoding: try AtomicFile.read(path), as: UTF8.self), path: path)
     }
 
-    /// The real gate runs of a folder; none where there are none yet.
+    /// Loads the folder's log of real gate runs, which is empty if there is no file.
     package static func gates(in folder: String) throws -> GateLog {
         let path = "\(folder)/gates.tsv"
         guard AtomicFile.exists(path) else { return GateLog() }

@@ -6,13 +6,13 @@ import ProtocolKit
 import Records
 import Statistics
 
-/// The subject of a measurement of error rates: the same for everything in its folder.
+/// The configuration shared by all data in a calibration folder.
 package struct ErrorRateSubject: RecordFile {
     package static let currentSchema = "coordbench.error-rates/2"
     package var schema = ErrorRateSubject.currentSchema
-    /// The trial that is taken again and again.
+    /// The trial to repeat.
     package var plan: PlannedTrial
-    /// How long a turn of it is about, nanoseconds.
+    /// The approximate length of a turn.
     package var turnNanoseconds: UInt64
     package var host: HostFacts
     package var slowdowns: PlantedSlowdowns
@@ -20,22 +20,22 @@ package struct ErrorRateSubject: RecordFile {
     package var metrics: [String]
 }
 
-/// Told of the progress of a measurement of error rates.
+/// An observer of a calibration's progress.
 package protocol ErrorRateProgress: PairedProgress {
     func began(stage: String)
-    /// A block of the pool is saved: so many there are, and so much time is left.
+    /// Reports the number of saved blocks and the remaining time.
     func recorded(blocks: Int, leftNanoseconds: UInt64)
 }
 
 /// Records a pool of short trials and real gate runs, to see how often a paired gate is wrong on this machine.
 ///
-/// All goes to a folder, and a measurement that is there already is continued: `subject.json` (the subject), `pool.tsv`
-/// (see ``TrialPool``) and `gates.tsv` (see ``GateLog``).
+/// Results are added to any already in the folder: `subject.json` (the subject), `pool.tsv` (see ``TrialPool``) and
+/// `gates.tsv` (see ``GateLog``).
 package struct ErrorRateRun {
-    /// The trial that is taken again and again.
+    /// The trial to repeat.
     package var plan: PlannedTrial
     package var options: ComparisonOptions
-    /// The systems that the plan's name stands for.
+    /// The catalogue in which the plan's system is looked up.
     package var catalogue: SystemCatalogue
     package var folder: String
     package var executable: String
@@ -58,7 +58,7 @@ package struct ErrorRateRun {
     var poolPath: String { "\(folder)/pool.tsv" }
     var dataFolder: String { "\(folder)/data" }
 
-    /// Records blocks until the time is over or a stop is asked for.
+    /// Records blocks until the time is over or a stop is requested.
     ///
     /// - Throws: ``ErrorRateError``, `RecordError`, or what a trial throws.
     package func record(
@@ -83,7 +83,7 @@ package struct ErrorRateRun {
         var number = 0
         while !interruption.isRequested {
             let spent = MonotonicClock.now() - start
-            // One block at least, besides the one that warms up.
+            // Record at least one block after the warm-up block.
             guard spent < nanoseconds || number < 2 else { break }
             progress.recorded(blocks: pool.blocks.count, leftNanoseconds: nanoseconds - min(spent, nanoseconds))
             var block = TrialPool.Block(session: session, started: WallTime.now().description, trials: [:])
@@ -98,7 +98,7 @@ package struct ErrorRateRun {
                 guard let record, !record.isInterrupted else { return }
                 block.trials[arm] = pool.row(of: record)
             }
-            // The first warms up.
+            // The first block is a warm-up.
             if number > 0 {
                 pool.blocks.append(block)
                 try AtomicFile.append(TrialPool.lines(of: block, number: pool.blocks.count), to: poolPath)
@@ -116,7 +116,7 @@ package struct ErrorRateRun {
             allocations: allocations, dataFolder: dataFolder, executable: executable, interruption: interruption)
     }
 
-    /// A copy of the program for each arm, as a gate has them.
+    /// Copies the executable for each arm, as a gate does.
     private func copies() throws -> [String] {
         try TrialPool.Arm.allCases.indices.map { place in
             try AtomicFile.makeFolder("\(dataFolder)/\(place)")
@@ -127,7 +127,7 @@ package struct ErrorRateRun {
 
     static func nodeArguments(_ delay: PlantedDelay?) -> [String] { delay.map { ["--planted-delay", "\($0)"] } ?? [] }
 
-    /// The trial with each of these programs and delays, in turns.
+    /// Runs the trial with each program and delay, taking turns.
     private func inTurns(
         _ environment: TrialEnvironment, _ number: Int, _ programs: [(path: String, delay: PlantedDelay?)]
     ) throws -> [TrialRecord?] {
@@ -146,9 +146,9 @@ package struct ErrorRateRun {
         return try turns.run(members, interruption: environment.interruption)
     }
 
-    // MARK: What it is of
+    // MARK: Subject
 
-    /// The subject of the folder, which is made where it is new; nil where a stop was asked for.
+    /// Loads or creates the folder's subject, or returns nil if interrupted.
     func subject(
         _ environment: TrialEnvironment, _ progress: some ErrorRateProgress
     ) throws -> ErrorRateSubject? {
@@ -161,7 +161,7 @@ package struct ErrorRateRun {
             }
             return found
         }
-        progress.began(stage: "finding the delays that make 5 % and 10 %")
+        progress.began(stage: "finding the delays for slowdowns of 5 % and 10 %")
         guard let slowdowns = try calibrated(environment) else { return nil }
         let subject = ErrorRateSubject(
             plan: plan, turnNanoseconds: turnNanoseconds, host: environment.host, slowdowns: slowdowns,
@@ -171,17 +171,19 @@ package struct ErrorRateRun {
     }
 
     package struct Effort: Sendable, Hashable {
-        /// Blocks for the last estimate, each of as many trials as the pool's; a third as many for those before.
+        /// The number of blocks for the final estimate; earlier estimates use a third as many.
         package var blocks = 12
-        /// How often the delays are estimated, each time with the one that the last estimate gave.
+        /// The number of estimates, each starting from the previous result.
         package var estimates = 2
         package static let usual = Effort()
-        /// Enough to see that it works.
+        /// The minimal effort, for smoke tests.
         package static let glance = Effort(blocks: 2, estimates: 1)
     }
 
-    /// Blocks of three trials without and three with a delay, which grows until its effect shows: a quick estimate,
-    /// refined once. As many clusters take turns as in the pool, which measures the real effect of the delays later.
+    /// Estimates the delays by increasing a trial delay until its effect is measurable, then refining it.
+    ///
+    /// Each block has three trials with the delay and three without, so as many clusters take turns as in the pool. The
+    /// pool later measures the actual effect.
     private func calibrated(_ environment: TrialEnvironment) throws -> PlantedSlowdowns? {
         var tried = PlantedSlowdowns.firstTry
         var number = 0
@@ -197,7 +199,7 @@ package struct ErrorRateRun {
                 throw ErrorRateError.noFigures
             }
             let atOnce = plan.clients * plan.inFlight
-            guard ratio < Self.telling,
+            guard ratio < Self.measurableRatio,
                 let next = PlantedSlowdowns(tried: tried, ratio: ratio, atOnce: atOnce, p99: p99)
             else {
                 tried = min(tried * 8, 500_000_000)
@@ -212,9 +214,9 @@ package struct ErrorRateRun {
 
     /// The effect of a delay on throughput, block by block.
     private struct DelayEffect {
-        /// Logarithms of the throughput with the delay over that without.
+        /// The log ratios of throughput with and without the delay.
         var logarithms: [Double] = []
-        /// The 99th percentiles of latency without it.
+        /// The p99 latencies without the delay.
         var percentiles: [Double] = []
 
         var ratio: Double? { mean(logarithms).map(exp) }
@@ -245,9 +247,9 @@ package struct ErrorRateRun {
         return true
     }
 
-    /// The most delays that are tried, and the share of the throughput that one must leave at most to tell anything.
+    /// The maximum number of delays to try, and the throughput ratio below which an effect counts as measurable.
     private static let mostTries = 8
-    private static let telling = 0.95
+    private static let measurableRatio = 0.95
 
     private static func figures(of record: TrialRecord) -> (throughput: Double, p99: Double) {
         let row = MetricRow.whole(record)
@@ -258,11 +260,11 @@ package struct ErrorRateRun {
 }
 
 package enum ErrorRateError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The folder is of another machine or build.
+    /// The folder was recorded on another machine or build.
     case otherHost(String, [String])
-    /// The folder is of another load.
+    /// The folder was recorded with another load.
     case otherSubject(String)
-    /// The trials measure nothing that delays could be found by.
+    /// The trials produced no figures from which to estimate the delays.
     case noFigures
     case noEffect
     /// Only clusters of processes can be slowed down.
@@ -272,15 +274,16 @@ package enum ErrorRateError: Error, Hashable, Sendable, CustomStringConvertible 
     package var description: String {
         switch self {
         case .otherHost(let folder, let differences):
-            "\(folder) was begun on another machine or build (\(differences.joined(separator: "; "))); name another --output"
+            "\(folder) was recorded on another machine or build (\(differences.joined(separator: "; "))); "
+                + "name another --output"
         case .otherSubject(let folder):
-            "\(folder) was begun with another load or other metrics; give the same flags, or name another --output"
-        case .noFigures: "the trials complete nothing; try the load with 'coordbench run' first"
+            "\(folder) was recorded with another load or other metrics; give the same flags, or name another --output"
+        case .noFigures: "the trials completed no operations; try the load with 'coordbench run' first"
         case .noEffect:
             "a delay in the server doesn't change the throughput, which the load itself limits; offer more with --clients"
                 + " and --in-flight, in a closed loop"
         case .notACluster(let system):
-            "\(system) has no nodes in processes of their own that could be slowed down; name a replicated system"
+            "\(system) has no node processes to slow down; name a replicated system"
         case .nothing(let folder): "\(folder) holds no trials yet; record some with --record 10m"
         }
     }

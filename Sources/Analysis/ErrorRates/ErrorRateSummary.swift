@@ -2,7 +2,7 @@ import Harness
 import Records
 import Statistics
 
-/// The results of a folder of error rates: how often a gate of some length is wrong on this machine.
+/// The result of a calibration: the error rates of gates of several lengths on this machine.
 package struct ErrorRateSummary: Sendable {
     /// A planted delay, and its effect on a metric over the whole pool.
     package struct Effect: Sendable, Hashable {
@@ -13,11 +13,11 @@ package struct ErrorRateSummary: Sendable {
     package struct Length: Sendable, Hashable {
         package var seconds: Double
         package var blocks: Int
-        /// Drawn runs on identical code.
+        /// Resampled runs on identical code.
         package var identical: GateRehearsal.Tally
-        /// Drawn runs on each slowed program, from stretches anywhere, which share trials.
+        /// Resampled runs on each slowed program, from ranges of blocks that may overlap.
         package var slowed: [TrialPool.Arm: GateRehearsal.Tally]
-        /// One run on each from stretches without a common block.
+        /// Runs on each slowed program, one per disjoint range of blocks.
         package var apart: [TrialPool.Arm: GateRehearsal.Tally]
     }
 
@@ -29,7 +29,7 @@ package struct ErrorRateSummary: Sendable {
     package var span: (first: String, last: String)
     /// Seconds that a gate's block of three trials takes.
     package var blockSeconds: Double
-    /// The true differences, as far as the whole pool tells.
+    /// The true effects, as estimated from the whole pool.
     package var effects: [Effect]
     package var lengths: [Length]
     package var gates: GateLog
@@ -61,7 +61,7 @@ package struct ErrorRateSummary: Sendable {
             return Effect(candidate: candidate, shifts: result.cells.flatMap(\.shifts))
         }
         lengths = seconds.compactMap { length in
-            // The machine's floor and a block that warms up come first.
+            // Allow time for measuring the machine's floor and for the warm-up block.
             let count = Int((length - 2) / blockSeconds) - 1
             guard count > 0 else { return nil }
             let rehearsal = GateRehearsal(pool: pool, blocks: count, options: options)
@@ -76,7 +76,7 @@ package struct ErrorRateSummary: Sendable {
         }
     }
 
-    /// The median time from a block to the next of its session, for three of its six trials.
+    /// The median duration of a pool block, scaled from its six trials to a gate's three.
     private static func secondsOfThree(_ pool: TrialPool) -> Double {
         let gaps = zip(pool.blocks, pool.blocks.dropFirst()).compactMap { block, next -> Double? in
             guard block.session == next.session, let start = WallTime(parsing: block.started),

@@ -3,10 +3,10 @@ import LoopbackRuntime
 import ProtocolKit
 import Records
 
-/// The results of real gate runs, a row a run.
+/// The results of real gate runs, one row per run.
 package struct GateLog: Sendable, Hashable {
     package struct Run: Sendable, Hashable {
-        /// The program under test: as it is (`same-1`), or slowed.
+        /// The program under test: unchanged (`same-1`) or slowed.
         package var candidate: TrialPool.Arm
         package var started: String
         package var blocks: Int
@@ -43,7 +43,7 @@ package struct GateLog: Sendable, Hashable {
                 let verdict = ComparisonVerdict(rawValue: String(cells[4]))
             else {
                 if !text.hasSuffix("\n"), place == text.split(separator: "\n").count - 1 { break }
-                throw TrialPoolError(path: path, line: place + 1, reason: "it is no gate run")
+                throw TrialPoolError(path: path, line: place + 1, reason: "the line is not a gate run")
             }
             runs.append(
                 Run(
@@ -52,7 +52,7 @@ package struct GateLog: Sendable, Hashable {
         }
     }
 
-    /// How the runs with a candidate came out.
+    /// Counts the verdicts of a candidate's runs.
     package func tally(of candidate: TrialPool.Arm) -> GateRehearsal.Tally {
         var tally = GateRehearsal.Tally()
         for run in runs where run.candidate == candidate { tally.count(run.verdict) }
@@ -65,10 +65,10 @@ extension ErrorRateRun {
 
     var gatesPath: String { "\(folder)/gates.tsv" }
 
-    /// Runs real paired gates in turn, the program against itself and against each slowdown, until there are so many of
-    /// each or a stop is asked for.
+    /// Runs real paired gates against the unchanged program and each slowdown, until each has `count` runs or the user
+    /// interrupts.
     ///
-    /// B's nodes are told to add the delay; all else is what `coordbench gate` does with two builds.
+    /// B's nodes add the delay. Otherwise a run is the same as `coordbench gate` with two builds.
     package func gates(
         each count: Int, nanoseconds: UInt64, interruption: Interruption, progress: some ErrorRateProgress
     ) throws {

@@ -3,12 +3,12 @@ import Records
 import Statistics
 import Workload
 
-/// Gate runs drawn from a pool: contiguous stretches of it, so that drift stays in, judged by what judges real ones.
+/// Resamples gate runs from a pool and judges them like real ones, using contiguous blocks to preserve drift.
 ///
-/// A run on identical code takes the three trials that are the same for A, its control and B, in an order drawn for every
-/// block: the trials are alike and their places in the block were drawn, so that any naming of them is a fair draw, and
-/// the runs of one stretch are independent given its noise. A run on slower code takes two of the three and the slowed
-/// one; runs of one stretch then share the slowed trials, so that only stretches without a common block are independent.
+/// A run on identical code randomly assigns each block's three unchanged trials to A, the control and B. The trials are
+/// exchangeable, so runs over one range of blocks are independent given its noise. A run on slower code uses two
+/// unchanged trials and the slowed one. Such runs share the slowed trials, so they are independent only if their ranges
+/// are disjoint.
 package struct GateRehearsal: Sendable {
     package var pool: TrialPool
     package var blocks: Int
@@ -32,7 +32,7 @@ package struct GateRehearsal: Sendable {
 
         package mutating func count(_ verdict: ComparisonVerdict) { counts[verdict, default: 0] += 1 }
 
-        /// The share that came to a verdict, with the exact interval of a count (Clopper and Pearson 1934).
+        /// The fraction of runs with a verdict, and its exact binomial interval (Clopper and Pearson 1934).
         package func share(_ verdict: ComparisonVerdict, level: Double = 0.95) -> (share: Double, ConfidenceInterval)? {
             guard runs > 0 else { return nil }
             return (
@@ -42,7 +42,7 @@ package struct GateRehearsal: Sendable {
         }
     }
 
-    /// The places at which a stretch of uninterrupted blocks begins.
+    /// The start indices of all ranges of `blocks` blocks within one session.
     package var starts: [Int] {
         guard pool.blocks.count >= blocks else { return [] }
         return (0...(pool.blocks.count - blocks)).filter {
@@ -50,7 +50,7 @@ package struct GateRehearsal: Sendable {
         }
     }
 
-    /// Starts of stretches that have no block in common.
+    /// The start indices of non-overlapping ranges.
     package var disjointStarts: [Int] {
         var end = 0
         return starts.filter { start in
@@ -60,9 +60,9 @@ package struct GateRehearsal: Sendable {
         }
     }
 
-    /// Draws runs from stretches anywhere.
+    /// Draws runs from randomly chosen ranges.
     ///
-    /// - Parameter candidate: what B is; nil for identical code.
+    /// - Parameter candidate: the arm used as B, or nil for identical code.
     package func rehearse(_ candidate: TrialPool.Arm?, runs: Int, seed: UInt64) -> Tally {
         let starts = starts
         var tally = Tally()
@@ -74,7 +74,7 @@ package struct GateRehearsal: Sendable {
         return tally
     }
 
-    /// One run from each of the stretches that have no block in common.
+    /// Draws one run from each non-overlapping range.
     package func rehearseApart(_ candidate: TrialPool.Arm?, seed: UInt64) -> Tally {
         var tally = Tally()
         var generator = SeededGenerator(seed: seed)
@@ -82,7 +82,7 @@ package struct GateRehearsal: Sendable {
         return tally
     }
 
-    /// A run of all blocks, whatever their session: the pool's own figures for a candidate.
+    /// Compares a candidate over all blocks of the pool, across sessions.
     package func whole(_ candidate: TrialPool.Arm, seed: UInt64) -> ComparisonOutcome {
         var generator = SeededGenerator(seed: seed)
         return GateRehearsal(pool: pool, blocks: pool.blocks.count, options: options).run(

@@ -2,18 +2,18 @@ import Harness
 import LoopbackRuntime
 import Statistics
 
-/// The delays that are planted to see whether a gate sees them.
+/// The delays that are planted to test whether a gate detects them.
 package struct PlantedSlowdowns: Sendable, Codable, Hashable {
-    /// Nanoseconds of processor time for every request that take about 5 % of the throughput.
+    /// The CPU time per request, in nanoseconds, that costs about 5 % of the throughput.
     package var slower5: UInt64
-    /// Those that take about 10 %.
+    /// The CPU time per request that costs about 10 %.
     package var slower10: UInt64
-    /// Nanoseconds of a rare pause.
+    /// The length of the occasional pause, in nanoseconds.
     package var pause: UInt64
-    /// After how many requests it comes.
+    /// The number of requests between pauses.
     package var pauseEvery: UInt64
 
-    /// The delay of an arm; nil for the program as it is.
+    /// The delay of an arm, or nil for the unchanged program.
     package func delay(of arm: TrialPool.Arm) -> PlantedDelay? {
         switch arm {
         case .same1, .same2, .same3: nil
@@ -25,18 +25,17 @@ package struct PlantedSlowdowns: Sendable, Codable, Hashable {
 
     package static let firstTry: UInt64 = 2_000
 
-    /// The delays by what trials with a known one did.
+    /// Extrapolates the delays from the measured effect of a known delay.
     ///
-    /// The time for an operation, one over the throughput, grows in proportion to the delay: the nodes and the load share
-    /// the processors. The pause comes once for so many requests that 2 % of them meet it, and takes half as long as the
-    /// slowest percent did.
+    /// The time per operation (1 / throughput) grows linearly with the delay, because the nodes and the generator share
+    /// the processors. The pause affects 2 % of requests and lasts half the p99 latency.
     ///
     /// - Parameters:
     ///   - tried: the delay tried, nanoseconds.
     ///   - ratio: throughput with it over throughput without.
     ///   - atOnce: operations under way at once.
     ///   - p99: the 99th percentile of latency without delay, nanoseconds.
-    /// - Returns: nil where the delay tried had no effect that could be told.
+    /// - Returns: nil if the delay had no measurable effect.
     package init?(tried: UInt64, ratio: Double, atOnce: Int, p99: Double) {
         guard ratio > 0, ratio < 0.99, p99.isFinite, p99 > 0 else { return nil }
         let perNanosecond = (1 / ratio - 1) / Double(tried)

@@ -1,13 +1,13 @@
 import Harness
 import Records
 
-/// Short trials of one program, as it is and with slowdowns of known size, taken in blocks spread over hours: what gate
-/// runs are drawn from to see how often a gate is wrong.
+/// Short trials from which gate runs are resampled to estimate a gate's error rates.
 ///
-/// As text it is a table of tab-separated values, a row a trial, that grows by appending.
+/// The trials run one program, unchanged and with known slowdowns, in blocks spread over hours. The file is an
+/// append-only table of tab-separated values with one row per trial.
 package struct TrialPool: Sendable, Hashable {
     package enum Arm: String, Sendable, Hashable, CaseIterable {
-        /// The program as it is, three times, so that gate runs on identical code can be drawn.
+        /// The unchanged program, which runs three times so that gates on identical code can be resampled.
         case same1 = "same-1"
         case same2 = "same-2"
         case same3 = "same-3"
@@ -15,21 +15,21 @@ package struct TrialPool: Sendable, Hashable {
         case slower5 = "slower-5"
         /// With about 10 %.
         case slower10 = "slower-10"
-        /// With rare pauses that only the slowest operations meet.
+        /// With rare pauses that affect only tail latency.
         case tail = "tail"
 
         package static let same: [Arm] = [.same1, .same2, .same3]
     }
 
     package struct Trial: Sendable, Hashable {
-        /// Its metrics' values, in the pool's order; nil where one was not measured.
+        /// Its metrics' values, in the pool's order; nil if one was not measured.
         package var values: [Double?]
         package var verdict: String
-        /// Why it is not valid; empty where it is.
+        /// The reasons why the trial is invalid, if any.
         package var reasons: [Validity.Reason]
     }
 
-    /// Neighbours in time, one trial of every arm.
+    /// One trial of every arm, measured together.
     package struct Block: Sendable, Hashable {
         /// Which uninterrupted recording it belongs to, from 1.
         package var session: Int
@@ -38,7 +38,7 @@ package struct TrialPool: Sendable, Hashable {
     }
 
     package var metrics: [ComparedMetric]
-    /// The blocks in the order of time; only whole ones.
+    /// The complete blocks, in chronological order.
     package var blocks: [Block] = []
 
     package func row(of record: TrialRecord) -> Trial {
@@ -64,7 +64,7 @@ extension TrialPool {
 
     package var header: String { (Self.fixed + metrics.map(\.description)).joined(separator: "\t") + "\n" }
 
-    /// The lines of a block with a number.
+    /// Formats a block as rows of the table.
     package static func lines(of block: Block, number: Int) -> String {
         Arm.allCases.compactMap { arm in
             block.trials[arm].map { trial in
@@ -77,9 +77,9 @@ extension TrialPool {
         }.joined()
     }
 
-    /// Reads a table. A last block that is not whole, as after a crash, is left out.
+    /// Parses a table, dropping an incomplete last block such as a crash leaves.
     ///
-    /// - Throws: ``TrialPoolError``, or ``ComparisonError`` for a metric that there is not.
+    /// - Throws: ``TrialPoolError``, or ``ComparisonError`` for an unknown metric.
     package init(parsing text: String, path: String) throws {
         var lines = text.split(separator: "\n", omittingEmptySubsequences: false)
         if lines.last == "" { lines.removeLast() }
@@ -106,13 +106,13 @@ extension TrialPool {
             }
             let reasons = try cells[5].split(separator: "+").map { word in
                 guard let reason = Validity.Reason(rawValue: String(word)) else {
-                    throw wrong("'\(word)' is no reason")
+                    throw wrong("'\(word)' is not a known reason")
                 }
                 return reason
             }
             let values = try cells[Self.fixed.count...].map { cell -> Double? in
                 if cell.isEmpty { return nil }
-                guard let value = Double(cell) else { throw wrong("'\(cell)' is no number") }
+                guard let value = Double(cell) else { throw wrong("'\(cell)' is not a number") }
                 return value
             }
             if last?.number != cells[1] || last?.block.session != session {

@@ -3,14 +3,14 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// The simulator's figures of one system on so many nodes: the same on every machine and in every run.
+/// The simulator's figures for one system and cluster size, which are identical on every machine and in every run.
 package struct ExactFigures: Sendable {
     package struct Figure: Sendable, Hashable {
         package var operation: String
         package var metric: String
-        /// Its value; nil where the operation was not seen or can't be followed.
+        /// The value, or nil if the operation was not observed or can't be traced.
         package var value: Metric.Value?
-        /// The figure in the system's paper; nil where it states none.
+        /// The figure in the system's paper; nil if it states none.
         package var paper: Metric.Value?
         /// Whether every operation seen cost the same.
         package var isUniform = true
@@ -21,7 +21,7 @@ package struct ExactFigures: Sendable {
     package var variant: String
     package var nodes: Int
     package var figures: [Figure]
-    /// A remark where something is wrong: the first seed that failed, and how.
+    /// The first failing seed and its outcome, if any.
     package var remark: String?
 
     init(variant: String, nodes: Int, figures: [Figure] = [], remark: String? = nil) {
@@ -35,8 +35,8 @@ package struct ExactFigures: Sendable {
     /// Runs the simulations of a check.
     ///
     /// - Parameter allocatedBytes: reads the allocator; without it, allocations of steps aren't known.
-    /// - Throws: ``GateInterrupted`` after a request to stop, `OptionError` or `CatalogueError` for a system or options
-    ///   that don't exist; a gate file's were checked.
+    /// - Throws: ``GateInterrupted`` if interrupted, or `OptionError` or `CatalogueError` for an unknown system or
+    ///   option. Checks read from a gate file are already validated.
     package static func simulate(
         _ check: ExactCheck, catalogue: SystemCatalogue, allocatedBytes: AllocatedBytes? = nil,
         interruption: Interruption? = nil

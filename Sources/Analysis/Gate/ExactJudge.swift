@@ -7,10 +7,10 @@ struct ExactJudge {
     let baseline: BaselineSource
     var toolchain = Toolchain.current
 
-    /// A finding for each condition and each subject; a condition without a kind of operation looks at every kind.
+    /// Returns a finding per condition and subject. A condition without an operation kind applies to every kind.
     ///
-    /// Costs are audited on several numbers of nodes and seeds simulated on one, so that not every subject has every
-    /// figure; one that no subject of a system has is missing.
+    /// Audits and seeded simulations may use different cluster sizes, so not every subject has every figure. A figure
+    /// counts as missing only if none of a system's subjects has it.
     func findings(_ check: ExactCheck, _ subjects: [ExactFigures]) -> [GateFinding] {
         check.systems.map(\.value.description).flatMap { variant in
             let own = subjects.filter { $0.variant == variant }
@@ -64,7 +64,7 @@ struct ExactJudge {
         }
         guard let bound = condition.bound(from: reference), let holds = condition.holds(for: seen, against: bound)
         else {
-            finding.reason = "\(what) is \(value), which '\(condition.text)' can't be held against"
+            finding.reason = "\(what) is \(value), which '\(condition.text)' can't be evaluated for"
             return finding
         }
         finding.bound = ValueText.of(bound)
@@ -96,17 +96,17 @@ struct ExactJudge {
             guard let figure = baseline.figure(metric, operation: operation, of: subject, isExact: true) else {
                 return .failure(
                     Obstacle(
-                        "the baseline has none for \(subject): 'coordbench baseline update --gate FILE' takes it in"))
+                        "the baseline has none for \(subject): 'coordbench baseline update --gate FILE' adds it"))
             }
             if metric.isOfToolchain, let built = baseline.toolchain, built != toolchain {
                 let differences = toolchain.difference(from: built).map(\.description).joined(separator: ", ")
                 return .failure(
                     Obstacle(
-                        "the baseline's comes from another toolchain (\(differences)): 'coordbench baseline update "
-                            + "--gate FILE' counts anew"))
+                        "the baseline figure comes from another toolchain (\(differences)): 'coordbench baseline "
+                            + "update --gate FILE' recomputes it"))
             }
             if factor != 1, figure.value == .number(0) {
-                return .failure(Obstacle("the baseline is 0, of which no multiple says anything"))
+                return .failure(Obstacle("the baseline is 0, so a multiple of it is meaningless"))
             }
             return .success(figure.value)
         }

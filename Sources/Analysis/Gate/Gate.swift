@@ -2,7 +2,7 @@ import Harness
 import ProtocolKit
 import Records
 
-/// The conditions for letting a change in: a name and a list of checks, as a gate file has them.
+/// The contents of a gate file: the checks that a change must pass.
 package struct Gate: Sendable {
     package var name: String
     /// Its purpose, in a line or two.
@@ -17,18 +17,17 @@ package struct GateCheck: Sendable {
         case exact
         /// Two builds on one machine in one run, in interleaved pairs.
         case paired
-        /// A run now beside a stored baseline or plain bounds.
+        /// A new run compared with a stored baseline or fixed bounds.
         case stored
     }
 
     package enum Subject: Sendable {
         case exact(ExactCheck)
-        /// A run now beside a stored baseline or plain bounds.
         case stored(StoredCheck)
         case paired(PairedCheck)
     }
 
-    /// Its name, different from the other checks'.
+    /// The name, which is unique within the gate.
     package var name: String
     package var place: ScenarioPlace
     package var subject: Subject
@@ -44,7 +43,7 @@ package struct GateCheck: Sendable {
 
 package struct ExactCheck: Sendable {
     package var systems: [Placed<Variant>]
-    /// Numbers of nodes; empty for those that the audit takes (3, 5 and 7 where they fit).
+    /// The cluster sizes; empty for the audit's defaults (3, 5 and 7, if supported).
     package var nodes: [Placed<Int>]
     /// Seeds to simulate under faults; nil for none.
     package var seeds: ClosedRange<UInt64>?
@@ -55,7 +54,7 @@ package struct ExactCheck: Sendable {
     package static let usualOperations = 200
     package static let mostSeeds: UInt64 = 100_000
 
-    /// The metrics that are held against a baseline.
+    /// The metrics that are compared with a baseline.
     package var baselineMetrics: Set<String> {
         Set(
             conditions.compactMap { condition in
@@ -72,30 +71,30 @@ package struct ExactCheck: Sendable {
     ]
 }
 
-/// Conditions on a run now, beside a stored baseline or plain bounds.
+/// Conditions that compare a new run with a stored baseline or fixed bounds.
 package struct StoredCheck: Sendable {
-    /// The scenario to run; nil where all results that are there already are judged.
+    /// The scenario to run, or nil to judge all trials in existing results.
     package var scenario: Scenario?
     /// The conditions for each cell of the scenario.
     package var conditions: [Threshold]
 
-    /// Repetitions that a comparison with a baseline needs on both sides: one slow trial must not be an alarm.
+    /// The minimum repetitions on each side of a baseline comparison, so that one slow trial can't fail the gate.
     package static let fewestRepetitions = 3
 
     package var needsBaseline: Bool { conditions.contains { $0.bound.isReference } }
 }
 
-/// Metrics of which none may get worse from one build to another by more than a margin.
+/// Metrics that must not regress by more than a margin between two builds.
 package struct PairedCheck: Sendable {
     /// The load that both builds are put under.
     package var scenario: Scenario
     package var metrics: [Metric]
-    /// The relative change that doesn't matter, 0.02 for 2 %.
+    /// The tolerated relative change: 0.02 for 2 %.
     package var margin = 0.02
-    /// How long the comparison goes on, builds not counted. Five minutes unless the file says otherwise.
+    /// The length of the comparison, excluding builds; five minutes by default.
     package var length = PairedDesign.Length.time(nanoseconds: 300_000_000_000)
-    /// The relative change that must be seen if it is there: where only a larger one would be, nothing can be said. Nil
-    /// where any will do.
+    /// The smallest relative change that the comparison must be able to detect, if any. A less sensitive comparison is
+    /// inconclusive.
     package var resolution: Double?
 
     /// The metrics that are compared unless the file names others.

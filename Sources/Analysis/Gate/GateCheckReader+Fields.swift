@@ -3,16 +3,16 @@ import Records
 import Yams
 
 extension GateCheckReader {
-    /// A share between 0 and 1; nil where the key is not there.
+    /// Reads a fraction between 0 and 1, or nil if the key is absent.
     func share(_ key: String) throws(ScenarioError) -> Double? {
         guard let text = try single(key) else { return nil }
         guard let share = Self.share(text.value), share > 0, share < 1 else {
-            throw ScenarioError("\(key) can't be '\(text.value)': a share such as 2% or 0.02", at: text.place)
+            throw ScenarioError("\(key) can't be '\(text.value)': a fraction such as 2% or 0.02", at: text.place)
         }
         return share
     }
 
-    /// How long a comparison goes on: a time or a number of blocks; nil where neither is said.
+    /// Reads a comparison's time budget or number of blocks, or nil if neither is given.
     func length() throws(ScenarioError) -> PairedDesign.Length? {
         let blocks = try single("blocks")
         if let text = try single("budget") {
@@ -27,7 +27,7 @@ extension GateCheckReader {
         guard let blocks else { return nil }
         guard let count = Quantity.count(blocks.value), (1...PairedDesign.mostBlocks).contains(count) else {
             throw ScenarioError(
-                "blocks can't be '\(blocks.value)': 1 to \(PairedDesign.mostBlocks), of which 30 are usual",
+                "blocks can't be '\(blocks.value)': 1 to \(PairedDesign.mostBlocks), typically 30",
                 at: blocks.place)
         }
         return .blocks(count)
@@ -40,7 +40,7 @@ extension GateCheckReader {
             last - first < ExactCheck.mostSeeds
         else {
             throw ScenarioError(
-                "seeds can't be '\(text.value)': a number or a range of at most \(ExactCheck.mostSeeds), as 1..20",
+                "seeds can't be '\(text.value)': a number or a range of at most \(ExactCheck.mostSeeds), such as 1..20",
                 at: text.place)
         }
         return first...last
@@ -49,22 +49,22 @@ extension GateCheckReader {
     func operations() throws(ScenarioError) -> Int? {
         guard let text = try single("operations") else { return nil }
         guard let count = Quantity.count(text.value), (1...100_000).contains(count) else {
-            throw ScenarioError("operations can't be '\(text.value)': 1 to 100000 of each seed", at: text.place)
+            throw ScenarioError("operations can't be '\(text.value)': 1 to 100000 per seed", at: text.place)
         }
         return count
     }
 
     func missing(_ key: String, _ what: String) -> ScenarioError {
-        ScenarioError("\(key): is missing; it is \(what)", at: place)
+        ScenarioError("\(key): is missing; expected \(what)", at: place)
     }
 
-    /// A plain value or a list of such; empty where the key is not there.
+    /// Reads a scalar or a list of scalars; empty if the key is absent.
     func strings(_ name: String) throws(ScenarioError) -> [Placed<String>] {
         guard let (key, node) = pairs.first(where: { $0.key.value == name }) else { return [] }
         var values: [Placed<String>] = []
         for item in node.sequence.map(Array.init) ?? [node] {
             guard let text = item.scalar?.string, !text.isEmpty else {
-                throw ScenarioError("\(name) must be a plain value or a list of such", at: key.place)
+                throw ScenarioError("\(name) must be a plain value or a list of plain values", at: key.place)
             }
             values.append(Placed(text, at: file.yaml.place(item)))
         }

@@ -37,7 +37,7 @@ struct GateCheckReader {
     func kind() throws(ScenarioError) -> GateCheck.Kind {
         let names = GateCheck.Kind.allCases.map(\.rawValue)
         guard let text = try single("kind") else {
-            throw ScenarioError("kind: is missing; it is \(names.joined(separator: ", "))", at: place)
+            throw ScenarioError("kind: is missing; expected one of \(names.joined(separator: ", "))", at: place)
         }
         guard let kind = GateCheck.Kind(rawValue: text.value) else {
             throw ScenarioError(
@@ -51,7 +51,7 @@ struct GateCheckReader {
 
     func exact() throws(ScenarioError) -> ExactCheck {
         let systems = try systems()
-        guard !systems.isEmpty else { throw missing("systems", "the systems to simulate, as [raft, 2pc], or all") }
+        guard !systems.isEmpty else { throw missing("systems", "the systems to simulate, such as [raft, 2pc], or all") }
         var nodes: [Placed<Int>] = []
         for text in try strings("nodes") {
             guard let count = Quantity.count(text.value), (1...1000).contains(count) else {
@@ -67,8 +67,8 @@ struct GateCheckReader {
         for (condition, place) in zip(conditions, try strings("require").map(\.place)) {
             guard condition.metric.isOfToolchain, condition.bound == .baseline(factor: 1, offset: 0) else { continue }
             throw ScenarioError(
-                "\(condition.metric.name) needs a band: it changes a little with the order of what is simulated, as in "
-                    + "\(condition.metric.name) <= baseline + 64", at: place)
+                "\(condition.metric.name) needs a tolerance, because it varies slightly with the order of "
+                    + "simulations; for example \(condition.metric.name) <= baseline + 64", at: place)
         }
         return ExactCheck(
             systems: systems, nodes: nodes, seeds: seeds,
@@ -80,7 +80,7 @@ struct GateCheckReader {
             scenario: try scenario(),
             conditions: try conditions { metric, place throws(ScenarioError) in
                 guard !Metric.simulated.contains(where: { $0.name == metric.name }) else {
-                    throw ScenarioError("\(metric.name) comes from the simulator: kind: exact has it", at: place)
+                    throw ScenarioError("\(metric.name) comes from the simulator; use kind: exact", at: place)
                 }
             })
         for (threshold, place) in zip(check.conditions, try strings("require").map(\.place)) {
@@ -92,7 +92,8 @@ struct GateCheckReader {
         for matrix in check.scenario?.matrices ?? []
         where check.needsBaseline && matrix.repetitions.value < fewest {
             throw ScenarioError(
-                "a comparison with a baseline needs repetitions: \(fewest) or more, or one slow trial is an alarm",
+                "a comparison with a baseline needs repetitions: \(fewest) or more, so that one slow trial can't "
+                    + "fail it",
                 at: matrix.repetitions.place == .builtIn ? matrix.place : matrix.repetitions.place)
         }
         return check
@@ -108,7 +109,8 @@ struct GateCheckReader {
             guard let metric = figures.first(where: { $0.name == text.value || $0.aliases.contains(text.value) }) else {
                 let names = figures.flatMap { [$0.name] + $0.aliases }
                 throw ScenarioError(
-                    "no metric '\(text.value)' that is better one way\(NearestName.question(for: text.value, among: names))"
+                    "no metric '\(text.value)' for which higher or lower is "
+                        + "better\(NearestName.question(for: text.value, among: names))"
                         + " Documentation/metrics.md lists them", at: text.place)
             }
             metrics.append(metric)
@@ -152,7 +154,7 @@ struct GateCheckReader {
         return scenario
     }
 
-    /// The named systems; `all` for every one that has nodes, also future ones.
+    /// Reads the named systems, expanding `all` to every cluster system in the catalogue.
     func systems() throws(ScenarioError) -> [Placed<Variant>] {
         let texts = try strings("systems")
         if texts.count == 1, texts[0].value == "all" {
@@ -204,12 +206,13 @@ struct GateCheckReader {
     func checkExact(_ metric: Metric, _ place: ScenarioPlace, hasSeeds: Bool) throws(ScenarioError) {
         if ExactCheck.seedMetrics.contains(metric.name) {
             guard !hasSeeds else { return }
-            throw ScenarioError("\(metric.name) needs seeds: to simulate, as seeds: 1..20", at: place)
+            throw ScenarioError("\(metric.name) needs seeds: to simulate, such as seeds: 1..20", at: place)
         }
         guard !ExactCheck.costMetrics.contains(metric.name) else { return }
         let valid = (ExactCheck.costMetrics + ExactCheck.seedMetrics).joined(separator: ", ")
         throw ScenarioError(
-            "\(metric.name) isn't exact: kind: stored or paired is for what is measured; exact are \(valid)", at: place)
+            "\(metric.name) isn't exact: use kind: stored or paired for measurements; the exact metrics are \(valid)",
+            at: place)
     }
 
     func conditions(
@@ -224,7 +227,7 @@ struct GateCheckReader {
             }
             try check(conditions[conditions.count - 1].metric, text.place)
         }
-        guard !conditions.isEmpty else { throw missing("require", "what must hold, as [latency_p99 < 5ms]") }
+        guard !conditions.isEmpty else { throw missing("require", "a list of conditions, such as [latency_p99 < 5ms]") }
         return conditions
     }
 }

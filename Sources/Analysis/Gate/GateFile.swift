@@ -21,7 +21,7 @@ import Yams
 ///         margin: 2%
 ///         budget: 5m
 ///
-/// Paths are those from the file's own folder.
+/// Paths are relative to the gate file's folder.
 package struct GateFile {
     package static let mostChecks = 200
 
@@ -39,7 +39,7 @@ package struct GateFile {
 
     /// Reads a file from disk.
     ///
-    /// - Throws: `ScenarioError` where it can't be read or is wrong, with line and column.
+    /// - Throws: `ScenarioError` if it can't be read or is wrong, with line and column.
     package static func read(_ path: String, catalogue: SystemCatalogue) throws(ScenarioError) -> Gate {
         try parse(try ScenarioFile.text(of: path), path: path, catalogue: catalogue)
     }
@@ -61,7 +61,7 @@ package struct GateFile {
         let top = try yaml.mapping(root, what: "a gate file")
         for (key, _) in top where !Self.topKeys.contains(key.value) { throw yaml.unknown(key, valid: Self.topKeys) }
         guard let list = top.first(where: { $0.key.value == "checks" })?.node else {
-            throw ScenarioError("checks: is missing; it is a list of what must hold", at: yaml.place(root))
+            throw ScenarioError("checks: is missing; expected a list of checks", at: yaml.place(root))
         }
         guard let entries = list.sequence else {
             throw ScenarioError("checks must be a list, each entry beginning with '- '", at: yaml.place(list))

@@ -4,10 +4,10 @@ import Measurement
 /// How a check, a condition or a whole gate ended.
 package enum GateOutcome: String, Sendable, Codable, CaseIterable, Comparable {
     case passed
-    /// Nothing can be said: data is missing, not valid, or from too different a machine. Not a pass.
+    /// Data is missing, invalid or from too different a machine. This is not a pass.
     case inconclusive
     case failed
-    /// A checker found a broken promise.
+    /// A checker found a violation.
     case violated
 
     private var rank: Int {
@@ -29,7 +29,7 @@ package struct GateFinding: Sendable, Codable, Hashable {
     /// The condition as it was written; for a paired check the metric and the margin.
     package var condition: String
     package var outcome: GateOutcome
-    /// The value found, as text in the metric's unit; nil where there is none.
+    /// The value found, as text in the metric's unit; nil if there is none.
     package var value: String?
     /// The bound, as text.
     package var bound: String?
@@ -79,7 +79,7 @@ package struct GateReport: Sendable, Codable {
     package private(set) var outcome: GateOutcome
     package let checks: [CheckReport]
 
-    /// A report of its parts; a gate without checks is inconclusive.
+    /// Creates a report. A gate without checks is inconclusive.
     package init(gate: String, summary: String = "", checks: [CheckReport]) {
         self.gate = gate
         self.summary = summary
@@ -99,9 +99,9 @@ package struct GateReport: Sendable, Codable {
             return "\(gate): passed; \(all) of \(checks.count) \(checks.count == 1 ? "check" : "checks") "
                 + "\(conditions == 1 ? "holds" : "hold")."
         case .inconclusive:
-            return "\(gate): inconclusive, which is not a pass: nothing can be said of \(list(.inconclusive))."
+            return "\(gate): inconclusive, which is not a pass: no verdict for \(list(.inconclusive))."
         case .failed: return "\(gate): failed: \(list(.failed))."
-        case .violated: return "\(gate): a promise is broken: \(list(.violated))."
+        case .violated: return "\(gate): a guarantee is violated: \(list(.violated))."
         }
     }
 }

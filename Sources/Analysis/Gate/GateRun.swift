@@ -4,13 +4,14 @@ import Records
 
 package enum BaselineSource: Sendable {
     case loaded(Baseline)
-    /// There is none that can be used; why, in a sentence.
+    /// No usable baseline exists, for the given reason.
     case unusable(String)
 
-    /// Reads the baseline of a folder. One that isn't there or is of another form is unusable, which a check says where it
-    /// needs one.
+    /// Reads a folder's baseline.
     ///
-    /// - Throws: ``BaselineError/damaged(path:line:reason:)``, or `RecordError` where the file can't be read.
+    /// A missing file or another schema gives `unusable`, which is reported only by checks that need a baseline.
+    ///
+    /// - Throws: ``BaselineError/damaged(path:line:reason:)``, or `RecordError` if the file can't be read.
     package static func read(folder: String) throws -> BaselineSource {
         do {
             return .loaded(try Baseline.load(folder: folder))
@@ -21,13 +22,12 @@ package enum BaselineSource: Sendable {
     }
 }
 
-/// Compares two builds for a check, by its name.
+/// Compares two builds for the named check.
 package typealias PairedComparison = (_ check: String, PairedCheck) throws -> ComparisonOutcome
 
 /// A gate was asked to stop before it had its answer.
 package struct GateInterrupted: Error, CustomStringConvertible {
-    /// That it was, and that nothing follows from it.
-    package let description = "stopped before all checks were made: the gate has no answer"
+    package let description = "stopped before all checks had run: the gate has no verdict"
 }
 
 /// Judges a gate's checks one after the other.
@@ -35,12 +35,12 @@ package struct GateRun {
     package struct Instruments {
         package var catalogue: SystemCatalogue
         package var baseline: BaselineSource
-        /// Measures a scenario, or finds results that are there; nil for all results that are there.
+        /// Measures a scenario or loads existing results; a nil scenario means all existing results.
         package var measure: (_ check: String, Scenario?) throws -> LoadedResults
-        /// Reads the allocator; without it what steps allocate is not known.
+        /// Reads the allocator's counter; without it, step allocations are unknown.
         package var allocatedBytes: AllocatedBytes?
         package var interruption: Interruption?
-        /// Limits of a trial for a quick look.
+        /// The limits of a trial in quick mode.
         package var quick: QuickLimits?
         package var compare: PairedComparison
 

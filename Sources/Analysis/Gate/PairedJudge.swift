@@ -1,11 +1,9 @@
 import Harness
 import Records
 
-/// Judges the result of a paired comparison. Only a shown change for the worse fails, and only a sound comparison
-/// passes.
+/// Judges a paired comparison: only a significant regression fails, and only a sound comparison passes.
 enum PairedJudge {
-    /// A finding for each metric of each cell; what stands in a cell's way is inconclusive, and so is a metric that nothing
-    /// was said of.
+    /// Returns a finding per metric and cell. A cell's problems and missing metrics give inconclusive findings.
     static func findings(_ check: PairedCheck, _ outcome: ComparisonOutcome) -> [GateFinding] {
         var findings = outcome.cells.flatMap { self.findings(check, $0) }
         func add(_ kind: GateOutcome) {
@@ -14,7 +12,7 @@ enum PairedJudge {
                     subject: "\(outcome.a) and \(outcome.b)", condition: "the comparison can be relied upon",
                     outcome: kind, reason: outcome.sentence))
         }
-        // The comparison as a whole can't be better than its parts.
+        // The findings must not be better than the comparison's overall verdict.
         let worst = findings.map(\.outcome).max() ?? .passed
         if outcome.verdict == .violated { add(.violated) }
         if outcome.verdict == .regressed, worst < .failed { add(.failed) }
@@ -47,7 +45,7 @@ enum PairedJudge {
                         shift.minimumDetectable ?? .infinity > resolution
                     {
                         finding.outcome = .inconclusive
-                        finding.reason += "; a change of \(MetricText.number(resolution * 100)) % must be seen"
+                        finding.reason += "; a change of \(MetricText.number(resolution * 100)) % must be detectable"
                     }
                     return finding
                 }

@@ -3,10 +3,10 @@ import Measurement
 import Records
 import Statistics
 
-/// Judges a run's cells by plain bounds and a stored baseline.
+/// Judges a run's cells against fixed bounds and a stored baseline.
 ///
-/// The median of a cell's repetitions counts. The cell is inconclusive if any repetition lacks the figure, is not valid
-/// or has an unknown verdict. A broken promise is a violation, whatever the conditions say.
+/// Conditions apply to the median of a cell's repetitions. The cell is inconclusive if any repetition lacks the figure,
+/// is invalid or has an unknown verdict. A violation is always reported, regardless of the conditions.
 struct StoredJudge {
     let baseline: BaselineSource
     let host: HostFacts?
@@ -78,7 +78,7 @@ struct StoredJudge {
         case .failure(let obstacle): finding.reason = "\(what), but \(obstacle.words)"
         case .success(let bound):
             finding.bound = ValueText.of(bound)
-            // Every repetition must have the word that is asked for.
+            // A condition on a text must hold in every repetition.
             let judged: [Metric.Value] = metric.unit == .text ? values : [value]
             let isLowerBound = trials.records.contains { Self.isLowerBound(condition, in: $0) }
             let held = judged.map { value -> Bool? in
@@ -89,7 +89,7 @@ struct StoredJudge {
                 }
             }
             guard !held.contains(nil) else {
-                finding.reason = "\(what), which '\(condition.text)' can't be held against"
+                finding.reason = "\(what), which '\(condition.text)' can't be evaluated for"
                 return finding
             }
             finding.outcome = held.allSatisfy { $0 == true } ? .passed : .failed
@@ -101,8 +101,9 @@ struct StoredJudge {
         return finding
     }
 
-    /// Whether all that is wrong with the trials can only have made a latency longer than it would have been, and the
-    /// condition is a bound from above: of an open loop whose generator woke late, or whose machine others used.
+    /// Whether the condition is an upper bound on latency and the trials' defects can only have increased it.
+    ///
+    /// This applies to an open loop with a late generator or a noisy host.
     private static func canOnlyWorsen(_ condition: Threshold, in trials: CellTrials) -> Bool {
         let lengthening: Set<Validity.Reason> = [.generatorLimited, .noisyHost]
         return condition.metric.name.hasPrefix("latency_") && condition.metric.direction == .lower
@@ -113,10 +114,10 @@ struct StoredJudge {
             }
     }
 
-    /// A latency that passed although something made it longer has passed; one that failed may have failed for that.
+    /// Accounts for inflated latency: a pass stands, but a failure becomes inconclusive.
     private static func weigh(_ objection: String, _ finding: inout GateFinding) {
         if finding.outcome == .passed {
-            finding.reason += ", and would be no longer without this: \(objection)"
+            finding.reason += ", even though this can only have increased it: \(objection)"
         } else {
             finding.outcome = .inconclusive
             finding.reason += ", but \(objection)"
@@ -141,7 +142,7 @@ struct StoredJudge {
         }
     }
 
-    /// The median of numbers; of words the one that isn't as the others, so that it shows.
+    /// Returns the median of numbers, or for texts the first value that signals a problem.
     private static func middle(_ values: [Metric.Value]) -> Metric.Value? {
         let numbers = values.compactMap { if case .number(let number) = $0 { number } else { nil as Double? } }
         if let median = median(numbers) { return .number(median) }
@@ -149,11 +150,11 @@ struct StoredJudge {
         return (words.first { $0 != "correct" && $0 != "true" } ?? words.first).map { .text($0) }
     }
 
-    /// Why nothing can be said of a cell's figures; nil where they may be relied upon.
+    /// The reason why a cell's figures are unreliable, if any.
     private static func objection(to trials: CellTrials) -> String? {
         for record in trials.records {
             let which = "repetition \(record.plan.repetition)"
-            if record.isInterrupted { return "\(which) was broken off" }
+            if record.isInterrupted { return "\(which) was interrupted" }
             if !record.validity.isValid {
                 return "\(which) is not valid: \(record.validity.notes.joined(separator: "; "))"
             }
@@ -181,7 +182,7 @@ struct StoredJudge {
         else {
             return .failure(
                 Obstacle(
-                    "the baseline has no \(condition.leftSide) of this cell: 'coordbench baseline update' takes it in"))
+                    "the baseline has no \(condition.leftSide) of this cell: 'coordbench baseline update' adds it"))
         }
         if let obstacle = obstacle(baseline, condition.metric, trials) { return .failure(obstacle) }
         guard let repetitions = figure.repetitions, repetitions >= fewest else {
@@ -189,7 +190,7 @@ struct StoredJudge {
                 Obstacle("the baseline rests on \(figure.repetitions ?? 0) of at least \(fewest) repetitions"))
         }
         guard figure.value != .number(0) else {
-            return .failure(Obstacle("the baseline is 0, against which nothing can be measured"))
+            return .failure(Obstacle("the baseline is 0, so a relative bound is meaningless"))
         }
         guard let bound = condition.bound(from: figure.value) else {
             return .failure(Obstacle("the baseline has '\(ValueText.of(figure.value))'"))

@@ -4,7 +4,7 @@ import Records
 import Statistics
 import Workload
 
-/// One metric over runs in the order of time, with the points at which it changed: a series for each cell.
+/// A time series of one metric for each cell, with its change points.
 package struct ResultsHistory: Sendable {
     package struct Point: Sendable, Codable, Hashable {
         package var run: String
@@ -12,17 +12,17 @@ package struct ResultsHistory: Sendable {
         /// The median over the cell's valid repetitions, in the metric's unit.
         package var value: Double
         package var repetitions: Int
-        /// Differences between this machine and that of the series' run before.
+        /// The host's differences from the previous run in the series.
         package var hostChanges: [String]
     }
 
     package struct Change: Sendable, Codable, Hashable {
-        /// The place of the first point after it.
+        /// The index of the first point after the change.
         package var index: Int
         package var run: String
         /// The medians before and after, up to the neighbouring changes.
         package var before: Double, after: Double
-        /// The share of random orders that split at least as well.
+        /// The fraction of random permutations that split at least as well.
         package var pValue: Double
         package var sentence: String
     }
@@ -31,12 +31,12 @@ package struct ResultsHistory: Sendable {
     package struct Series: Sendable, Codable {
         package var cell: String
         package var points: [Point]
-        /// Its changes, in order; empty where there are too few points, too.
+        /// The changes in order; also empty if there are too few points.
         package var changes: [Change]
         /// Whether there are enough points for a change to be found.
         package var isJudged: Bool
 
-        /// The relative difference between the last two points; nil without two, or from zero.
+        /// The relative change between the last two points; nil if there are fewer or the earlier one is zero.
         package var lastStep: Double? {
             guard points.count >= 2, points[points.count - 2].value != 0 else { return nil }
             return points[points.count - 1].value / points[points.count - 2].value - 1
@@ -46,20 +46,19 @@ package struct ResultsHistory: Sendable {
     package let metric: Metric
     /// The kind of operation; nil for all together.
     package let operation: String?
-    /// How unlikely a change must be by chance alone, for each series.
+    /// The significance level for each series.
     package let alpha: Double
     package let runs: Int
     package let series: [Series]
     /// Trials that were left out, as they are not correct or not valid.
     package let leftOut: Int
 
-    /// A series needs a few numbers on each side of a change.
+    /// The minimum number of points on each side of a change.
     static let fewestOnASide = 3
 
-    /// How many points a series needs at least, so that the best possible split is rarer among all orders than `alpha`.
+    /// The minimum length of a series for which a perfect split is significant at `alpha`.
     package static func fewestPoints(alpha: Double) -> Int {
-        // A sharp change between two stretches of m and n points is found again in two of the (m + n)! / (m! · n!) ways to
-        // choose, where both are as long as the other.
+        // For segments of m = n points, two of the (m + n)! / (m! · n!) arrangements give a perfect split.
         var count = 2 * fewestOnASide
         while count < 1_000 {
             var ways = 1.0
@@ -70,7 +69,7 @@ package struct ResultsHistory: Sendable {
         return count
     }
 
-    /// The history of a metric over some runs; they are put in the order of time.
+    /// Builds the history of a metric, sorting the runs by start time.
     package init(of results: [LoadedResults], metric: Metric, operation: String? = nil, alpha: Double = 0.01) {
         self.metric = metric
         self.operation = operation
@@ -111,7 +110,7 @@ package struct ResultsHistory: Sendable {
         guard points.count >= fewestPoints(alpha: alpha) else {
             return Series(cell: cell, points: points, changes: [], isJudged: false)
         }
-        // A generator of its own for each series: what is found in one doesn't depend on the others.
+        // Use a fresh generator for each series, so that its result doesn't depend on the others.
         var generator = SeededGenerator(seed: 0x4849_5354)
         let found = ChangePoints.find(
             in: points.map(\.value), alpha: alpha, fewest: fewestOnASide, generator: &generator)
@@ -134,7 +133,7 @@ package struct ResultsHistory: Sendable {
         let worth = metric.direction == .neither ? "" : isBetter ? ", for the better" : ", for the worse"
         let host =
             point.hostChanges.isEmpty
-            ? "" : "; the machine is another one since then (\(point.hostChanges.joined(separator: "; ")))"
+            ? "" : "; the machine changed at that point (\(point.hostChanges.joined(separator: "; ")))"
         return "\(name) of \(cell) \(went) \(by) at \(point.run) (\(point.started))\(worth): "
             + "\(MetricText.number(change.before)) before, \(MetricText.number(change.after)) since\(host)"
     }
@@ -165,7 +164,7 @@ package struct ResultsHistory: Sendable {
         if judged < series.count {
             words.append(
                 "\(series.count - judged) of \(series.count) series \(series.count - judged == 1 ? "has" : "have") fewer "
-                    + "than the \(needed) runs that a change needs to be told from chance at "
+                    + "than the \(needed) runs needed to detect a change at a level of "
                     + "\(Self.percent(alpha)): shown, not judged.")
         }
         return words.joined(separator: " ")

@@ -2,7 +2,7 @@ import Foundation
 import Harness
 import Records
 
-/// Writes how a run goes as JSON, an object a line. The units stand in the names, as in the CSV's columns.
+/// Writes a run's progress as JSON lines, with units in the key names as in the CSV columns.
 final class EventLines: LiveView {
     func show(_ moment: LiveMoment) {
         var event = LiveEvent("progress", moment.trial, of: moment.trials)
@@ -44,7 +44,7 @@ final class EventLines: LiveView {
     private static func seconds(_ nanoseconds: UInt64) -> Double { Double(nanoseconds / 1_000_000) / 1_000 }
 }
 
-/// Something that happened, as a line of JSON. What isn't known is left out.
+/// A progress event, encoded as one line of JSON without its nil fields.
 struct LiveEvent: Codable {
     /// `progress`, `trial_ended`, `run_ended`, or `note` for a message to people.
     var event: String
@@ -87,7 +87,6 @@ struct LiveEvent: Codable {
         load = trial.subject == .function ? nil : trial.loadText
     }
 
-    /// The line.
     var line: String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

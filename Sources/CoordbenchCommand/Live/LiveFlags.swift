@@ -1,24 +1,24 @@
 import ArgumentParser
 
-/// How a command tells what happens while it runs, as flags.
+/// Flags that control live progress output.
 struct LiveFlags: ParsableArguments {
     @Option(
         help: """
-            How to tell on standard error what happens meanwhile: line (one that is renewed), lines (one a trial), json (for \
-            programs) or off. Without it, line on a terminal and lines elsewhere.
+            How to show progress on standard error: line (updated in place), lines (one per trial), json or off. The \
+            default is line on a terminal and lines elsewhere.
             """)
     var live: LiveForm?
 
     @Option(
         help: """
-            Serve the same figures at http://127.0.0.1:PORT/metrics, as Prometheus, Grafana, Nagios and Zabbix read them; 0 \
-            takes a free port.
+            Serve the same figures at http://127.0.0.1:PORT/metrics, for Prometheus, Grafana, Nagios or Zabbix; 0 \
+            picks a free port.
             """)
     var metricsPort: UInt16?
 
-    /// Those that want to be told.
+    /// Creates the views that the flags ask for.
     ///
-    /// - Throws: `RuntimeError` where the port can't be listened on.
+    /// - Throws: `RuntimeError` if the port can't be listened on.
     func views() throws -> [any LiveView] {
         var views: [any LiveView] = []
         switch live ?? .usual {
@@ -38,10 +38,10 @@ struct LiveFlags: ParsableArguments {
     }
 }
 
-/// The ways to tell what happens while a command runs.
+/// The formats of live progress output.
 enum LiveForm: String, ExpressibleByArgument, CaseIterable {
     case line, lines, json, off
 
-    /// What suits standard error.
+    /// The default format, which depends on whether standard error is a terminal.
     static var usual: LiveForm { Terminal.showsProgress ? .line : .lines }
 }

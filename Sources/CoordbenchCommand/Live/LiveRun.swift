@@ -4,9 +4,9 @@ import Measurement
 import Records
 import Synchronization
 
-/// Tells views how a plan goes: when a trial begins and ends, and twice a second meanwhile.
+/// Reports a plan's progress to views when a trial begins or ends, and twice a second in between.
 final class LiveRun: PlanProgress {
-    /// What the trial under way is read from.
+    /// The source of the current trial's progress.
     let trial = LiveTrial()
     private let views: [any LiveView]
     private let queue = DispatchQueue(label: "coordbench.live")
@@ -17,14 +17,14 @@ final class LiveRun: PlanProgress {
         var began: UInt64 = 0
         var trialBegan: UInt64 = 0
         var moment: LiveMoment?
-        /// What the trials so far took, and what they were expected to take.
+        /// The actual and the estimated duration of the finished trials.
         var taken: UInt64 = 0
         var expected: UInt64 = 0
-        /// What the trials to come are expected to take, the one under way included.
+        /// The estimated duration of the remaining trials, including the current one.
         var left: UInt64?
     }
 
-    /// How often views are told.
+    /// The interval between updates.
     private static let interval = DispatchTimeInterval.milliseconds(500)
 
     init(_ views: [any LiveView]) { self.views = views }
@@ -41,7 +41,7 @@ final class LiveRun: PlanProgress {
 
     func began(_ planned: PlannedTrial, of plan: Plan) {
         let left = plan.trials.dropFirst(planned.number - 1).reduce(0) { $0 + $1.estimatedNanoseconds }
-        // How many trials a search takes is not known before.
+        // The number of trials in a search is not known in advance.
         let isCounted = !plan.trials.contains { $0.search != nil }
         state.withLock { state in
             state.trialBegan = MonotonicClock.now()
@@ -67,7 +67,7 @@ final class LiveRun: PlanProgress {
         queue.sync { for view in views { view.ended(afterNanoseconds: taken) } }
     }
 
-    /// Reads how far the trial is, and tells the views.
+    /// Returns a closure that reads the trial's progress and updates the views.
     private func look() -> @Sendable () -> Void {
         { [self] in
             guard var moment = moment() else { return }
@@ -81,7 +81,7 @@ final class LiveRun: PlanProgress {
             guard var moment = state.moment else { return nil }
             moment.elapsedNanoseconds = MonotonicClock.now() - state.trialBegan
             guard let left = state.left else { return moment }
-            // By the pace of the trials before.
+            // Scale the estimate by the pace of the finished trials.
             let pace = state.expected == 0 ? 1 : Double(state.taken) / Double(state.expected)
             let whole = UInt64(Double(left) * min(max(pace, 0.2), 5))
             moment.leftNanoseconds = whole - min(whole, moment.elapsedNanoseconds)

@@ -2,7 +2,7 @@ import Harness
 import Records
 import Reporting
 
-/// How a run goes, in words that fit into a line.
+/// Formats a run's progress as a single line.
 enum LiveText {
     /// A part of a line; the ones of the highest rank are left out first.
     private struct Part {
@@ -10,12 +10,12 @@ enum LiveText {
         var rank: Int
     }
 
-    /// The place of a trial among all: `[3/12]`, or `[7]` in a search.
+    /// The position of a trial in the plan: `[3/12]`, or `[7]` in a search.
     private static func place(_ moment: LiveMoment) -> String {
         "[\(moment.trial.number)" + (moment.trials.map { "/\($0)" } ?? "") + "]"
     }
 
-    /// What is measured; of a search what varies.
+    /// Describes the trial, or only its variant and rate in a search.
     private static func subject(_ trial: PlannedTrial) -> String {
         guard trial.search != nil, let rate = trial.offeredPerSecond else { return trial.line }
         return "\(trial.variant) at \(HumanUnits.rate(rate))"
@@ -88,7 +88,7 @@ enum LiveText {
     private static func fitted(_ place: String, _ subject: String, _ parts: [Part], width: Int) -> String {
         var parts = parts
         func rest() -> String { parts.map(\.text).joined(separator: "  ") }
-        // The subject keeps room for most systems' names, unless what can't be left out needs it.
+        // Reserve enough room for most system names, unless the mandatory parts need it.
         let least = min(subject.count, 16)
         while place.count + 1 + least + 2 + rest().count > width,
             let last = parts.indices.filter({ parts[$0].rank > 0 }).max(by: { parts[$0].rank < parts[$1].rank })
@@ -111,7 +111,7 @@ enum LiveText {
         return tenths % 10 == 0 ? "\(tenths / 10)" : "\(tenths / 10).\(tenths % 10)"
     }
 
-    /// A time to come isn't known to the millisecond.
+    /// Rounds an estimate to whole seconds.
     private static func rounded(_ nanoseconds: UInt64) -> UInt64 {
         let second: UInt64 = 1_000_000_000
         return max(second, (nanoseconds + second / 2) / second * second)

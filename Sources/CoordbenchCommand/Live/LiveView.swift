@@ -1,26 +1,26 @@
 import Harness
 import Records
 
-/// Someone who is told how a run goes. Calls come one at a time.
+/// An observer of a run's progress, which is never called concurrently.
 protocol LiveView: AnyObject, Sendable {
-    /// A trial begins, or goes on; a few times a second.
+    /// Called when a trial begins, and a few times a second while it runs.
     func show(_ moment: LiveMoment)
     /// A trial has ended, and its record is saved.
     func ended(_ moment: LiveMoment, _ record: TrialRecord)
-    /// Nothing more comes.
+    /// The run has ended.
     func ended(afterNanoseconds: UInt64)
 }
 
-/// What there is to tell of a run at one moment.
+/// A snapshot of a run's progress.
 struct LiveMoment: Sendable {
-    /// The trial under way.
+    /// The current trial.
     var trial: PlannedTrial
-    /// How many trials there are; nil where nobody knows, as in a search.
+    /// The total number of trials, or nil if unknown, as in a search.
     var trials: Int?
-    /// How far the trial is; nil where it doesn't tell.
+    /// The trial's progress, or nil if it reports none.
     var progress: TrialProgress?
-    /// Since the trial began.
+    /// The time since the trial began.
     var elapsedNanoseconds: UInt64 = 0
-    /// Until the run ends, about; nil where nobody knows.
+    /// The estimated time until the run ends, or nil if unknown.
     var leftNanoseconds: UInt64?
 }

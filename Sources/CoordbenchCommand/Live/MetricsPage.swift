@@ -3,16 +3,14 @@ import Records
 
 /// The figures of a run under way in Prometheus's text format, version 0.0.4.
 struct MetricsPage {
-    /// What there is to tell; nil between trials.
+    /// The current progress, or nil between trials.
     var moment: LiveMoment?
-    /// How many trials have ended.
     var trialsEnded = 0
 
     private enum Kind: String {
         case gauge, counter
     }
 
-    /// The page.
     var text: String {
         var lines = Self.metric("trials_ended_total", .counter, "Trials that have ended.", [("", Double(trialsEnded))])
         guard let moment else { return lines.joined(separator: "\n") + "\n" }
@@ -25,7 +23,9 @@ struct MetricsPage {
             "trial_info", .gauge, "The trial under way, always 1.",
             [("\(labels),load=\"\(Self.escaped(trial.line))\",stage=\"\(moment.progress?.stage.rawValue ?? "")\"", 1)])
         add("trials", .gauge, "Trials of the run.", moment.trials.map { Double($0) })
-        add("left_seconds", .gauge, "Until the run ends, about.", moment.leftNanoseconds.map { Double($0) / 1e9 })
+        add(
+            "left_seconds", .gauge, "Estimated time until the run ends.",
+            moment.leftNanoseconds.map { Double($0) / 1e9 })
         guard let progress = moment.progress else { return lines.joined(separator: "\n") + "\n" }
         add("operations_total", .counter, "Operations that succeeded in the window.", Double(progress.completed))
         add("errors_total", .counter, "Operations of the window that failed.", Double(progress.errors))
@@ -39,7 +39,7 @@ struct MetricsPage {
         }
         if let fault = progress.fault {
             lines += Self.metric(
-                "fault_info", .gauge, "The last fault that struck, always 1.",
+                "fault_info", .gauge, "The last injected fault, always 1.",
                 [("\(labels),fault=\"\(Self.escaped(fault))\"", 1)])
         }
         return lines.joined(separator: "\n") + "\n"

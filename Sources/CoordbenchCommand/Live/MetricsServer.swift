@@ -5,19 +5,18 @@ import Measurement
 import Records
 import Synchronization
 
-/// Serves the figures of the trial under way over HTTP, to this machine only.
+/// Serves the figures of the current trial over HTTP, to this machine only.
 final class MetricsServer: LiveView {
-    /// Where it listens.
     let address: SocketAddress
     private let page = Mutex(MetricsPage())
-    // It may be cancelled from any thread.
+    // A dispatch source may be cancelled from any thread.
     private nonisolated(unsafe) let source: any DispatchSourceRead
 
-    /// How long a client may take to ask, and the longest request.
+    /// The timeout and the size limit for reading a request.
     private static let patienceMilliseconds: Int32 = 1_000
     private static let mostBytes = 8 << 10
 
-    /// - Throws: `RuntimeError` where the port is taken.
+    /// - Throws: `RuntimeError` if the port is taken.
     init(port: UInt16) throws(RuntimeError) {
         let listener: Int32
         (listener, address) = try Socket.listen(on: SocketAddress(host: "127.0.0.1", port: port))
@@ -54,7 +53,7 @@ final class MetricsServer: LiveView {
         }
     }
 
-    /// The first line of what a client asks; empty where it says nothing in time.
+    /// Reads the request line, which is empty if the client sends nothing in time.
     private static func request(from client: Int32) -> String {
         var bytes: [UInt8] = []
         var chunk = [UInt8](repeating: 0, count: 1024)

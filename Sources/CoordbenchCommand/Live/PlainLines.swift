@@ -2,14 +2,13 @@ import Harness
 import Records
 import Synchronization
 
-/// Writes a line for each trial that ended, and one a minute for a trial that lasts, so that a log that someone waits for
-/// isn't silent.
+/// Writes a line per finished trial, and one a minute during a long trial so that the log shows activity.
 final class PlainLines: LiveView {
     private static let silenceNanoseconds: UInt64 = 60_000_000_000
-    /// No terminal cuts these lines.
+    /// A generous width, since the output is not a terminal.
     private static let width = 160
 
-    /// How long the trial under way had gone on when it was last told of.
+    /// The current trial's elapsed time when it was last reported.
     private let told = Mutex(UInt64(0))
 
     func show(_ moment: LiveMoment) {

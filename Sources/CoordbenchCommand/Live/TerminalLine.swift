@@ -1,7 +1,7 @@
 import Harness
 import Records
 
-/// Shows a terminal how a run goes: a line for each trial that ended, and one for the trial under way that is renewed.
+/// Shows progress on a terminal: a line per finished trial, and a status line for the current one.
 final class TerminalLine: LiveView {
     func show(_ moment: LiveMoment) {
         Terminal.status(LiveText.line(of: moment, width: Terminal.width(of: .errors) - 1))

@@ -6,18 +6,18 @@ extension Metric {
         latencyPercentiles + [
             .number(
                 "latency_max_ns", .nanoseconds, .lower, .measured, aliases: ["latency_max", "max"],
-                "The longest latency, exact; a lower bound where an operation was never served."
+                "The longest latency, exact; a lower bound if an operation was never served."
             ) { row in row.operation.longestLatency.map { Double($0.nanoseconds) } },
             .number(
                 "latency_mean_ns", .nanoseconds, .lower, .measured, aliases: ["latency_mean", "mean"],
-                "The mean latency; a lower bound where an operation was never served."
+                "The mean latency; a lower bound if an operation was never served."
             ) { $0.operation.meanLatency },
         ] + bounds(0.5, "p50") + bounds(0.99, "p99") + bounds(0.999, "p999") + [
             service(50, "p50"), service(99, "p99"), service(99.9, "p999"),
             .number(
                 "floor_ns", .nanoseconds, .neither, .measured,
-                "The least that the operation must take on this machine: its message delays at half a loopback round trip"
-                    + " and, where synced, its sync delays at one sync with as many disks busy."
+                "The lower bound on the operation's latency on this machine: its message delays at half a loopback "
+                    + "round trip and, if synced, its sync delays at one sync with as many disks busy."
             ) { $0.floorNanoseconds },
             .number(
                 "floor_multiple_p50", .number, .lower, .measured,
@@ -28,13 +28,13 @@ extension Metric {
             },
             .number(
                 "wake_lateness_p99_ns", .nanoseconds, .lower, .measured,
-                "How late the open-loop generator woke, 99th percentile: its own fault."
+                "How late the open-loop generator woke, 99th percentile (caused by the generator)."
             ) { row in
                 row.ofTrial(row.record.generator.wakeLateness?.value(atPercentile: 99).map { Double($0) })
             },
             .number(
                 "back_pressure_p99_ns", .nanoseconds, .lower, .measured,
-                "How long open-loop operations waited for a free slot, 99th percentile: the system's doing."
+                "How long open-loop operations waited for a free slot, 99th percentile (caused by the system)."
             ) { row in
                 row.ofTrial(row.record.generator.backPressureWait?.value(atPercentile: 99).map { Double($0) })
             },
@@ -45,7 +45,7 @@ extension Metric {
         (99.9, "p999", "99.9th percentile"), (99.99, "p9999", "99.99th percentile"),
     ]
 
-    /// The quantile of latency that this metric is; nil for any other metric.
+    /// The latency quantile that this metric reports, or nil for other metrics.
     var latencyQuantile: Double? {
         Self.percentiles.first { name == "latency_\($0.name)_ns" }.map { $0.percentile / 100 }
     }
@@ -53,7 +53,7 @@ extension Metric {
     private static let latencyPercentiles: [Metric] = percentiles.map { percentile, name, words in
         .number(
             "latency_\(name)_ns", .nanoseconds, .lower, .measured, aliases: ["latency_\(name)", name],
-            "Latency from the intended start, \(words); a lower bound where it lies above `served_share`."
+            "Latency from the intended start, \(words); a lower bound if it lies above `served_share`."
         ) { row in row.operation.latency(atQuantile: percentile / 100).map { Double($0.nanoseconds) } }
     }
 
@@ -73,7 +73,7 @@ extension Metric {
             .number(
                 "latency_\(name)_\(end)_ns", .nanoseconds, .neither, .measured,
                 "\(word) bound of the 95 % interval of `latency_\(name)_ns`, dependence within the run accounted for;"
-                    + " empty where the sample can't carry one."
+                    + " empty if the sample is too small."
             ) { row in
                 guard case .interval(let interval) = row.operation.interval(ofQuantile: quantile) else { return nil }
                 return isLower ? interval.lower : interval.upper

@@ -1,11 +1,11 @@
 import Measurement
 
 extension Metric {
-    /// How much was done, and what went wrong.
+    /// Throughput and error counts.
     static let outcome: [Metric] = [
         .number(
             "throughput_per_s", .perSecond, .higher, .measured, aliases: ["throughput"],
-            "Operations that succeeded inside the window, a second."
+            "Operations that succeeded inside the window, per second."
         ) { row in
             guard row.record.windowNanoseconds > 0 else { return nil }
             return row.successesInWindow.map { Double($0) / (Double(row.record.windowNanoseconds) / 1e9) }
@@ -15,7 +15,7 @@ extension Metric {
         },
         .number(
             "errors", .number, .lower, .measured,
-            "Operations offered in the window that did not succeed, of every sort of error."
+            "Operations offered in the window that did not succeed, for any reason."
         ) { Double($0.operation.errorCount) },
         .number(
             "error_share", .share, .lower, .measured, "Errors over all operations that ended, with success or without."
@@ -25,30 +25,30 @@ extension Metric {
         },
         .number(
             "served_share", .share, .higher, .measured,
-            "Share of the offered operations that succeeded. The others count in the latency with the time from their"
-                + " intended start to the window's end at least; in a closed loop so do those that their users would have"
-                + " begun meanwhile. A percentile above this share is a lower bound."
+            "Share of the offered operations that succeeded. The others enter the latency with at least the time "
+                + "from their intended start to the window's end. In a closed loop, so do the operations that "
+                + "blocked users would have started. A percentile above this share is a lower bound."
         ) { row in
             row.operation.latency.isEmpty && row.operation.unserved == nil ? nil : row.operation.servedShare
         },
         .number("offered", .number, .neither, .measured, "Operations whose intended start lies in the window.") {
             $0.ofTrial(Double($0.record.arrivals.offered))
         },
-        .number("failed", .number, .lower, .measured, "Of the offered, answered with an error or cut off.") {
+        .number("failed", .number, .lower, .measured, "Offered operations answered with an error or cut off.") {
             $0.ofTrial(Double($0.record.arrivals.failed))
         },
-        .number("timed_out", .number, .lower, .measured, "Of the offered, not answered in the time given.") {
+        .number("timed_out", .number, .lower, .measured, "Offered operations not answered in the time given.") {
             $0.ofTrial(Double($0.record.arrivals.timedOut))
         },
-        .number("dropped", .number, .lower, .measured, "Of the offered, never sent for want of a slot.") {
+        .number("dropped", .number, .lower, .measured, "Offered operations never sent because no slot was free.") {
             $0.ofTrial(Double($0.record.arrivals.dropped))
         },
-        .number("in_flight_at_end", .number, .lower, .measured, "Of the offered, still under way after the drain.") {
+        .number("in_flight_at_end", .number, .lower, .measured, "Offered operations still under way after the drain.") {
             $0.ofTrial(Double($0.record.arrivals.inFlightAtEnd))
         },
         .number(
             "unaccounted", .number, .lower, .measured,
-            "Offered less all that is accounted for: other than 0 is an error of the generator."
+            "Offered operations with no recorded outcome. Any value but 0 is a bug in the generator."
         ) { $0.ofTrial(Double($0.record.arrivals.unaccounted)) },
     ]
 
@@ -56,12 +56,12 @@ extension Metric {
     static let isolation: [Metric] = [
         .number(
             "dirty_audits_share", .share, .lower, .measured,
-            "Share of the audits of a bank that found another sum than it holds, because they saw transfers half done."
+            "Share of the audits of a bank that found the wrong total, because they saw transfers half done."
         ) { $0.ofTrial($0.record.extra("dirty_audits_share")) },
         .number(
             "half_done_ns", .nanoseconds, .lower, .measured,
-            "How long a transfer is half done, on average: what an audit misses over what is moved in a nanosecond (Little's"
-                + " law)."
+            "How long a transfer is half done, on average: the amount missing from an audit divided by the amount "
+                + "moved per nanosecond (Little's law)."
         ) { $0.ofTrial($0.record.extra("half_done_ns")) },
         .number(
             "delivery_us", .microseconds, .lower, .measured,
@@ -73,7 +73,7 @@ extension Metric {
         },
     ]
 
-    /// The outcome of transactions, and how long they were in each other's way.
+    /// The abort rate and lock hold time of transactions.
     static let transactions: [Metric] = [
         .number(
             "aborted_share", .share, .lower, .measured,
@@ -97,7 +97,7 @@ extension Metric {
     static let fairness: [Metric] = [
         .number(
             "fairness_jain", .share, .higher, .measured, aliases: ["jain"],
-            "Jain's index over the clients' completed operations: 1 is even, 1/n is all to one."
+            "Jain's index over the clients' completed operations: 1 is even, 1/n means that one client got everything."
         ) { $0.ofTrial($0.record.fairness?.jainIndex) },
         .number(
             "fairness_min_share", .share, .higher, .measured,
@@ -125,7 +125,7 @@ extension Metric {
         },
         .number(
             "acquisitions_to_reacquire", .number, .neither, .measured,
-            "Median number of grants from one of a client's to its next: the number of clients when they take turns."
+            "Median number of grants between two grants to the same client: the number of clients when they take turns."
         ) { row in
             row.ofTrial(
                 row.record.waiterFairness?.medianAcquisitionsToReacquire

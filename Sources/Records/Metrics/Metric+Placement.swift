@@ -3,7 +3,7 @@ extension Metric {
         extra("lookup_ns", .nanoseconds, .measured, "Mean time of one placement lookup."),
         extra(
             "cold_lookup_ns", .nanoseconds, .measured,
-            "Time of one placement lookup, of sixteen in a row after the processor's caches were emptied."),
+            "Time of one placement lookup, averaged over sixteen in a row after the processor's caches were emptied."),
         extra("replica_lookup_ns", .nanoseconds, .measured, "Mean time to find the three nodes of a key's copies."),
         extra("build_us", .microseconds, .measured, "Time to build the placement function from the list of nodes."),
         extra("add_node_us", .microseconds, .measured, "Time to add a node to the placement function."),
@@ -12,22 +12,22 @@ extension Metric {
         extra("balance_max_over_mean", .number, .counted, "Keys on the fullest node over its fair share: 1 is even."),
         extra(
             "balance_max_over_mean_by_chance", .number, .counted,
-            "The same for as many keys that were thrown at the nodes at random."),
+            "The same if the keys were assigned to nodes at random."),
         extra(
             "balance_relative_deviation", .share, .counted, "Standard deviation of keys by node over the fair share."),
         extra(
             "balance_relative_deviation_by_chance", .share, .counted,
-            "The same for as many keys that were thrown at the nodes at random."),
+            "The same if the keys were assigned to nodes at random."),
         extra(
             "keys_moved_fraction", .share, .counted,
-            "Keys that changed their node when one joined: at least 1/(nodes + 1) must."),
+            "Keys that changed their node when one joined: the optimum is 1/(nodes + 1)."),
         extra("keys_moved_fraction_on_remove", .share, .counted, "Keys that changed their node when one was removed."),
         extra(
             "keys_moved_in_vain", .share, .counted,
-            "The most keys that one change moved between nodes which stayed and weren't changed: none need to."),
+            "The largest share of keys that one change moved between unchanged nodes: ideally 0."),
     ]
 
-    /// A figure of placement functions; less of it is better.
+    /// A placement metric for which lower is better.
     private static func extra(_ name: String, _ unit: Unit, _ nature: Nature, _ summary: String) -> Metric {
         .number(name, unit, .lower, nature, summary) { $0.ofTrial($0.record.extra(name)) }
     }

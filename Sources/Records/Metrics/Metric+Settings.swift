@@ -26,8 +26,7 @@ extension PlannedTrial {
         }
     }
 
-    /// The rate asked for, operations a second; nil for a closed loop and for a trace whose arrivals all come at once,
-    /// which have none.
+    /// The requested rate in operations per second; nil for a closed loop or a trace of simultaneous arrivals.
     package var offeredPerSecond: Double? {
         switch arrival {
         case .closed: nil
@@ -42,7 +41,7 @@ extension Metric {
     static let settings = subject + columns.compactMap(\.facts.column) + scope
 
     private static let subject: [Metric] = [
-        .number("trial", .number, .neither, .setting, "Place of the trial in the run's plan, from 1.") {
+        .number("trial", .number, .neither, .setting, "Position of the trial in the run's plan, from 1.") {
             Double($0.plan.number)
         },
         .number("repetition", .number, .neither, .setting, "Which repetition of the same settings, from 1.") {
@@ -68,19 +67,20 @@ extension Metric {
         .text("family", .setting, "`consensus`, `locks`, `placement` or `commit`.") { $0.plan.family.rawValue },
         .text(
             "runtime", .setting,
-            "`sockets` (nodes on loopback TCP), `threads`, `function` or `external` (servers that ran already)."
+            "`sockets` (nodes on loopback TCP), `threads`, `function` or `external` (servers that were already "
+                + "running)."
         ) { $0.plan.runtimeName },
     ]
 
     /// The part of the trial that the row is about.
     private static let scope: [Metric] = [
-        .number("window_s", .seconds, .neither, .setting, "Length of the measured window as it came out.") {
+        .number("window_s", .seconds, .neither, .setting, "Actual length of the measured window.") {
             Double($0.record.windowNanoseconds) / 1e9
         },
         .text("operation", .setting, "The kind of operation, or `all`.") { $0.operation.kind },
     ]
 
-    /// The settings, those first whose columns have a place that programs may rely on.
+    /// The settings in column order, starting with those whose position is stable.
     private static let columns: [TrialSetting] = {
         let first: [TrialSetting] = [
             .nodes, .isolation, .durability, .arrival, .clients, .inFlight, .rate, .mix, .keys, .keyCount, .valueSize,

@@ -1,6 +1,5 @@
 extension Metric {
-    /// Metrics of the simulator alone: equal on every machine and in every run, and gated exactly. Rows of measured
-    /// trials don't have them, so they are no columns.
+    /// Deterministic metrics that only the simulator produces, for exact gates. They are not CSV columns.
     package static let simulated: [Metric] = [
         .number(
             "message_delays", .number, .lower, .counted,
@@ -11,19 +10,20 @@ extension Metric {
         ) { _ in nil },
         .number(
             stepAllocations, .bytes, .lower, .counted,
-            "Bytes that the nodes' own steps allocate for an operation, median: of one toolchain and kind of build."
+            "Bytes that the nodes' own steps allocate for an operation, median. Depends on the toolchain and build "
+                + "configuration."
         ) { _ in nil },
         .number(
             "simulated_steps", .number, .neither, .counted, "Inputs that nodes and clients handled over all seeds."
         ) { _ in nil },
         .text(
-            "simulated_digest", .counted, "A digest of every event of all seeds; whatever behaves otherwise changes it."
+            "simulated_digest", .counted, "A digest of every event of all seeds; any change in behaviour changes it."
         ) { _ in nil },
     ]
 
     private static let stepAllocations = "step_allocated_bytes_per_op"
 
-    /// Whether it is the same only where the program was built by the same compiler in the same way.
+    /// Whether the value depends on the compiler and build configuration.
     package var isOfToolchain: Bool { name == Self.stepAllocations }
 
     /// Whether a paper states it, so that `== audit` has a meaning.

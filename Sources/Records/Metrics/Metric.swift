@@ -1,8 +1,8 @@
 import Measurement
 import ProtocolKit
 
-/// One figure or setting of a row, with all that CSV columns, thresholds, gates, reports and the documentation need to
-/// know of it. ``all`` is the one list of them.
+/// A figure or setting of a result row, with its metadata for CSV, thresholds, gates, reports and documentation.
+/// ``all`` is the registry.
 package struct Metric: Sendable {
     /// The unit of a metric, which decides the units that a threshold may use.
     package enum Unit: String, Sendable, Hashable, CaseIterable {
@@ -26,7 +26,7 @@ package struct Metric: Sendable {
     package enum Nature: String, Sendable, Hashable {
         /// Asked for in the plan.
         case setting
-        /// Counted: in the simulator equal on every machine and every run, and gated exactly.
+        /// Counted: deterministic in the simulator, and gated exactly.
         case counted
         /// Measured: differs from run to run, and is gated by paired comparison.
         case measured
@@ -43,11 +43,10 @@ package struct Metric: Sendable {
     package let name: String
     package let unit: Unit
     package let direction: Direction
-    /// Where it comes from.
     package let nature: Nature
     /// Short names that thresholds also take.
     package let aliases: [String]
-    /// The words that a text takes, where they are few; empty otherwise.
+    /// The possible values of an enumerated text metric; otherwise empty.
     package let words: [String]
     package let summary: String
     let extraction: @Sendable (MetricRow) -> Value?
@@ -70,10 +69,10 @@ package struct Metric: Sendable {
         ) { extraction($0).map(Value.text) }
     }
 
-    /// The value in a row; nil where it was not measured or does not apply.
+    /// The value in a row; nil if it was not measured or does not apply.
     package func value(in row: MetricRow) -> Value? { extraction(row) }
 
-    /// The value as a number; nil where it is missing or a text.
+    /// The value as a number; nil if it is missing or a text.
     package func number(in row: MetricRow) -> Double? {
         if case .number(let number)? = value(in: row) { number } else { nil }
     }
@@ -93,15 +92,14 @@ package struct Metric: Sendable {
 package struct MetricRow: Sendable {
     package let record: TrialRecord
     package let operation: OperationRecord
-    /// Whether figures that only the trial as a whole has stand in this row too: in the row of all kinds, and in that
-    /// of a kind which is the only one.
+    /// Whether this row includes trial-wide figures, as the aggregate row and the row of a trial's only kind do.
     package let standsForTrial: Bool
 
     package static func whole(_ record: TrialRecord) -> MetricRow {
         MetricRow(record: record, operation: record.allOperations, standsForTrial: true)
     }
 
-    /// A trial's rows: one a kind, then the one of all kinds.
+    /// A trial's rows: one per operation kind, then the aggregate.
     package static func rows(of record: TrialRecord) -> [MetricRow] {
         record.operations.map {
             MetricRow(record: record, operation: $0, standsForTrial: record.operations.count == 1)
@@ -110,12 +108,12 @@ package struct MetricRow: Sendable {
 
     package var plan: PlannedTrial { record.plan }
 
-    /// A figure that the trial as a whole has.
+    /// Returns a trial-wide figure if this row includes them.
     func ofTrial<Value>(_ value: @autoclosure () -> Value?) -> Value? {
         standsForTrial ? value() : nil
     }
 
-    /// A whole trial's count for each operation that succeeded in the window.
+    /// Divides a trial-wide count by the number of successes in the window.
     func perOperation(_ count: UInt64?) -> Double? {
         guard standsForTrial, let count, let operations = successesInWindow, operations > 0 else { return nil }
         return Double(count) / Double(operations)
@@ -123,8 +121,9 @@ package struct MetricRow: Sendable {
 
     var successesInWindow: UInt64? { operation.completedInWindow ?? operation.completed }
 
-    /// The least that an operation must take here, by the paper's delays and the machine floor, in nanoseconds; nil
-    /// where either is not known, or kinds of different cost are mixed.
+    /// The lower bound on an operation's latency, from the paper's delays and the machine floor.
+    ///
+    /// Nil if either is unknown, or if the row mixes kinds with different costs.
     package var floorNanoseconds: Double? {
         guard let floor = record.floor else { return nil }
         let kinds =
@@ -135,7 +134,7 @@ package struct MetricRow: Sendable {
             $0?.messageDelays == cost.messageDelays && $0?.syncDelays == cost.syncDelays
                 && $0?.disksBusy == cost.disksBusy
         }
-        // A record comes from a file: its numbers may be anything.
+        // Records come from files, so their numbers can't be trusted.
         guard isAlike, cost.messageDelays >= 0, cost.syncDelays >= 0 else { return nil }
         let syncs = plan.durability == .synced ? cost.syncDelays : 0
         let nanoseconds = floor.floorNanoseconds(

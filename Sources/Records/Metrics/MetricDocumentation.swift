@@ -7,10 +7,11 @@ package enum MetricDocumentation {
             "Printed by the program from its registry of metrics; a test compares the two.", "",
             "## Columns of results.csv", "",
             "One row for each trial and kind of operation, then one with all kinds together (`operation` is `all`)."
-                + " An empty cell was not measured or does not apply; it is never 0. Costs, fairness and counters are"
-                + " of the trial as a whole: they stand in the row of all kinds, and in a kind's own where it is the only"
-                + " one.", "",
-            "*Counted* figures come out equal on every machine in the simulator, and can be gated exactly there;"
+                + " An empty cell was not measured or does not apply; it is never 0. Costs, fairness and counters "
+                + "apply to the whole trial: they appear in the `all` row, and in a kind's own row if it is the "
+                + "only kind.",
+            "",
+            "*Counted* figures are identical on every machine in the simulator, and can be gated exactly there;"
                 + " *measured* ones differ from run to run.", "",
             "| column | unit | better | nature | what it is |", "|---|---|---|---|---|",
         ]
@@ -48,7 +49,7 @@ package enum MetricDocumentation {
         return [
             "", "## Thresholds", "",
             "`--fail-if 'p99 > 5ms'` takes the name of a figure, one of `<` `<=` `>` `>=` `==` `!=`, and a value;"
-                + " `put.p99` looks at one kind of operation. A figure that was not measured fails. Short names: "
+                + " `put.p99` applies to one kind of operation. A figure that was not measured fails. Short names: "
                 + aliased.joined(separator: ", ") + ".", "",
             "Gate files also take `baseline`, `baseline * 1.10`, `baseline + 5ms` and, for what a paper states, `audit`.",
             "",
@@ -60,7 +61,7 @@ package enum MetricDocumentation {
         [
             "", "## Trial records (`\(TrialRecord.currentSchema)`)", "",
             "A results folder holds `run.json` (`\(RunRecord.currentSchema)`) and a file under `trials/` for each trial,"
-                + " written whole or not at all as soon as the trial ends. Fields that were not measured are left out."
+                + " written atomically as soon as the trial ends. Fields that were not measured are left out."
                 + " Histograms are HdrHistogram V2 in base64, as that project's tools read it.", "",
             "| field | what it is |", "|---|---|",
         ] + recordFields.map { "| `\($0.field)` | \($0.summary) |" }
@@ -74,38 +75,38 @@ package enum MetricDocumentation {
         ),
         ("availability", "Between faults, on each side of a partition: tried, answered, refused, the longest silence."),
         ("completedPerClient", "Operations that each client completed, by its number."),
-        ("consistency", "Under faults: the models that the history keeps, and how old its reads were."),
+        ("consistency", "Under faults: the models that the history satisfies, and how stale its reads were."),
         ("costs", "The paper's cost of one operation of each kind: delays, messages, syncs."),
         ("counters", "Messages, bytes, log writes and syncs over the window, all nodes together."),
-        ("events", "The protocol's own events and how often they came."),
+        ("events", "The protocol's own events and how often they occurred."),
         ("extras", "Figures that only some families have."),
         ("fairness", "Indices of how evenly `completedPerClient` is spread."),
         ("faults", "The faults, with their times."),
         ("floor", "The machine floor measured in the same run."),
-        ("generator", "Wake lateness (the generator's fault) and back-pressure wait (the system's), apart."),
+        ("generator", "Wake lateness (the generator's fault) and back-pressure wait (the system's)."),
         ("generatorCost", "The resources that the load generator used."),
         ("host", "The machine and build."),
         ("hostActivity", "The activity of the whole machine over the window: idle, stolen, under pressure."),
-        ("incidents", "Servers that ended, were started anew or stood still though no fault was planned."),
-        ("isInterrupted", "Whether the trial was broken off."),
+        ("incidents", "Servers that exited, restarted or stalled without a planned fault."),
+        ("isInterrupted", "Whether the trial was interrupted."),
         (
             "operations",
             "For each kind: completed, errors by kind, sample sizes, and histograms of latency, of service time and of the"
                 + " lower bounds of operations that were never served."
         ),
-        ("plan", "All that was asked: variant, load, durability, seed."),
+        ("plan", "The requested settings: variant, load, durability, seed."),
         ("programVersion", "The version of coordbench."),
         ("promise", "The system's promise to its clients, on which the verdicts are based."),
         ("schema", "`\(TrialRecord.currentSchema)`."),
         ("server", "The resources that all servers together used."),
         ("started", "When it began, ISO 8601 in UTC."),
-        ("steadiness", "Whether throughput stayed where it was, with the test's numbers."),
+        ("steadiness", "Whether throughput was stable, with the test's numbers."),
         ("subjectVersion", "The version that an external server reports."),
         ("timeline", "Completions, errors and latencies by interval from the window's start, all kinds together."),
         ("validity", "Whether the figures may be relied upon, and why not."),
         ("verdicts", "Each judged property: verdict, basis, and the counter-example of a violation."),
         ("waiterFairness", "How fairly a lock treated its waiters."),
         ("warnings", "Anything else that a reader should know."),
-        ("windowNanoseconds", "The length of the measured window as it came out."),
+        ("windowNanoseconds", "The actual length of the measured window."),
     ]
 }

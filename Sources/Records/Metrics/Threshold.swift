@@ -1,7 +1,7 @@
 /// A condition on a metric, as people write it: `p99 > 5ms`, `throughput < 20k/s`, `put.p999 >= 10ms`,
 /// `verdict != correct`.
 ///
-/// With a kind of operation and a dot before the name it looks at that kind's row, else at the row of all kinds.
+/// A prefix such as `put.` selects the row of that operation kind. The default is the aggregate row.
 package struct Threshold: Sendable, CustomStringConvertible {
     package enum Comparison: String, Sendable, Hashable, CaseIterable {
         case atMost = "<="
@@ -21,7 +21,7 @@ package struct Threshold: Sendable, CustomStringConvertible {
         /// The figure in the system's paper; gates only.
         case audit
 
-        /// Whether it must be looked up before anything can be compared with it.
+        /// Whether the bound must be resolved from a baseline or a paper before use.
         package var isReference: Bool {
             switch self {
             case .number, .word: false
@@ -39,8 +39,9 @@ package struct Threshold: Sendable, CustomStringConvertible {
 
     package var description: String { text }
 
-    /// The bound that a looked up value makes of ``bound``; itself where nothing is looked up, nil where a text can't be
-    /// reckoned with.
+    /// Resolves ``bound`` with a reference value.
+    ///
+    /// A literal bound is returned unchanged. The result is nil if a factor or offset is applied to a text.
     package func bound(from reference: Metric.Value) -> Bound? {
         switch (bound, reference) {
         case (.number, _), (.word, _): bound
@@ -51,10 +52,10 @@ package struct Threshold: Sendable, CustomStringConvertible {
         }
     }
 
-    /// Whether the condition holds for a value; nil where the value is of the other sort or ``bound`` must be looked up.
+    /// Whether the condition holds for a value; nil if the types differ or ``bound`` is unresolved.
     package func holds(for value: Metric.Value) -> Bool? { holds(for: value, against: bound) }
 
-    /// Whether the condition holds for a value and a bound that was looked up; nil where the two are of different sorts.
+    /// Whether the condition holds for a value and a resolved bound; nil if their types differ.
     package func holds(for value: Metric.Value, against bound: Bound) -> Bool? {
         switch (value, bound) {
         case (.number(let value), .number(let bound)):
@@ -71,7 +72,7 @@ package struct Threshold: Sendable, CustomStringConvertible {
         }
     }
 
-    /// Whether the condition holds for a number of which only a lower bound is known; nil where that can't be told.
+    /// Whether the condition holds for a number known only to be at least `value`; nil if that is undecidable.
     package func holds(forAtLeast value: Double, against bound: Bound) -> Bool? {
         guard case .number(let bound) = bound else { return nil }
         return switch comparison {
@@ -91,9 +92,9 @@ package struct Threshold: Sendable, CustomStringConvertible {
         case require
     }
 
-    /// Judges a trial. A metric that is missing fails for either purpose: nothing is known, which is not a pass.
+    /// Judges a trial. A missing metric fails for either purpose.
     ///
-    /// A figure may fall among operations that were not served. Where its lower bound leaves the answer open, the trial
+    /// A figure may fall among operations that were not served. If its lower bound leaves the answer open, the trial
     /// fails: an operation that is never served takes longer than any limit.
     package func judge(_ record: TrialRecord, as purpose: Purpose) -> ThresholdResult {
         func result(_ holds: Bool?, _ words: String) -> ThresholdResult {
@@ -119,11 +120,11 @@ package struct Threshold: Sendable, CustomStringConvertible {
         guard let value = figure, let holds = holds(for: value) else {
             return result(nil, "\(metric.name) was not measured, so '\(text)' fails")
         }
-        let doubt = tooFew(row).map { ", of too few operations: it takes \($0) independent ones" } ?? ""
+        let doubt = tooFew(row).map { ", from too few operations (\($0) independent ones are needed)" } ?? ""
         return result(holds, "\(metric.name) is \(MetricText.text(of: value))\(unit)\(doubt): \(ending(holds))")
     }
 
-    /// How many independent operations a percentile takes, where there were fewer.
+    /// The number of independent samples that the percentile needs, or nil if there were enough.
     private func tooFew(_ row: MetricRow) -> Int? {
         guard let quantile = metric.latencyQuantile,
             case .tooFew(let needed) = row.operation.interval(ofQuantile: quantile)
@@ -139,7 +140,7 @@ package struct ThresholdResult: Sendable, Hashable {
     package var words: String
 }
 
-/// Numbers as CSV cells and messages carry them.
+/// Formats values for CSV cells and messages.
 package enum MetricText {
     /// A text as it is, a number without a unit.
     package static func text(of value: Metric.Value) -> String {
@@ -149,8 +150,8 @@ package enum MetricText {
         }
     }
 
-    /// Whole numbers in full; others with six significant digits, or nine decimals where that is less; never with an
-    /// exponent or for a locale.
+    /// Formats integers in full and other numbers with six significant digits and at most nine decimals, independently
+    /// of the locale.
     package static func number(_ number: Double) -> String {
         if number == number.rounded(), abs(number) < 1e15 { return "\(Int64(number))" }
         guard number.isFinite, abs(number) < 1e15 else { return "\(number)" }

@@ -5,13 +5,13 @@ package enum ThresholdError: Error, Hashable, Sendable, CustomStringConvertible 
     /// The metric is a setting, not a result.
     case notAFigure(metric: String, text: String)
     case notANumber(value: String, metric: String, text: String)
-    /// The unit doesn't fit the metric, or is missing where it must be said.
+    /// The unit doesn't fit the metric, or is required and missing.
     case wrongUnit(unit: String, metric: String, valid: [String], text: String)
-    /// The word is none that the metric takes.
+    /// The word is not a possible value of the metric.
     case wrongWord(word: String, metric: String, valid: [String], text: String)
-    /// Words are equal or not, and nothing else.
+    /// A text metric supports only `==` and `!=`.
     case notOrdered(metric: String, text: String)
-    /// A baseline or the paper, where only a number makes sense.
+    /// `baseline` or `audit` was used outside a gate file.
     case needsGate(word: String, text: String)
     /// The text after `baseline` is neither a factor nor an offset.
     case wrongReference(metric: String, text: String)
@@ -25,7 +25,7 @@ package enum ThresholdError: Error, Hashable, Sendable, CustomStringConvertible 
             "no metric '\(name)' in '\(text)'" + (nearest.map { "; did you mean \($0)?" } ?? "")
                 + " (Documentation/metrics.md lists them)"
         case .notAFigure(let metric, let text):
-            "'\(text)': \(metric) is a setting of the trial, not a figure that came out of it"
+            "'\(text)': \(metric) is a setting of the trial, not a result"
         case .notANumber(let value, let metric, let text):
             "'\(text)': '\(value)' is not a number to compare \(metric) with"
         case .wrongUnit(let unit, let metric, let valid, let text):
@@ -38,10 +38,10 @@ package enum ThresholdError: Error, Hashable, Sendable, CustomStringConvertible 
         case .notOrdered(let metric, let text):
             "'\(text)': \(metric) is a word: compare it with == or !="
         case .needsGate(let word, let text):
-            "'\(text)': '\(word)' stands only in gate files (coordbench gate); write a value"
+            "'\(text)': '\(word)' is allowed only in gate files (coordbench gate); write a value"
         case .wrongReference(let metric, let text):
-            "'\(text)': after 'baseline' stands nothing, '* factor' as in 'baseline * 1.10', or '+' or '-' and a value "
-                + "in the unit of \(metric)"
+            "'\(text)': 'baseline' may only be followed by '* factor' as in 'baseline * 1.10', or '+' or '-' and a "
+                + "value in the unit of \(metric)"
         case .notAudited(let metric, let valid, let text):
             "'\(text)': no paper states \(metric); 'audit' goes with \(valid.joined(separator: ", "))"
         }
@@ -51,7 +51,7 @@ package enum ThresholdError: Error, Hashable, Sendable, CustomStringConvertible 
 extension Threshold {
     /// Reads a condition. Spaces around the comparison may be left out.
     ///
-    /// - Parameter purpose: what it is for; only what is required may look at `baseline` and `audit`.
+    /// - Parameter purpose: the condition's use. Only `.require` allows `baseline` and `audit`.
     package init(parsing text: String, for purpose: Purpose = .failIf) throws(ThresholdError) {
         let characters = Array(text)
         guard let start = characters.firstIndex(where: { "<>=!".contains($0) }) else { throw .malformed(text: text) }
@@ -85,7 +85,7 @@ extension Threshold {
         self.init(text: text, operation: operation, metric: metric, comparison: comparison, bound: bound)
     }
 
-    /// `baseline`, `baseline * 1.1`, `baseline + 5ms` or `audit`; nil where it is none of them.
+    /// `baseline`, `baseline * 1.1`, `baseline + 5ms` or `audit`; nil if it is none of them.
     private static func reference(
         _ value: String, for metric: Metric, _ purpose: Purpose, in text: String
     ) throws(ThresholdError) -> Bound? {
@@ -156,8 +156,7 @@ extension Threshold {
 }
 
 extension Metric.Unit {
-    /// The units that a threshold may name, and how many of the metric's own unit they are; the empty one where the unit
-    /// may be left out.
+    /// The units that a threshold may use, as multiples of the metric's unit. An empty name makes the unit optional.
     var scales: [(name: String, scale: Double)] {
         switch self {
         case .number: [("", 1), ("k", 1e3), ("M", 1e6)]

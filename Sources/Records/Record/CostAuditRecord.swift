@@ -6,24 +6,24 @@ package struct CostAuditRecord: Sendable, Codable, Hashable {
     package var variant: String
     package var nodes: Int
     package var expected: OperationCost
-    /// Message delays from the client's request to its reply; nil where none was seen, or a timer lay in between.
+    /// Message delays from request to reply; nil if no operation was seen or it waited for a timer.
     package var messageDelays: Int?
-    /// Messages between nodes; nil where no operation was seen.
+    /// Messages between nodes; nil if no operation was seen.
     package var messages: Int?
     /// Syncs on the critical path, one after the other.
     package var syncDelays: Int?
     package var syncs: Int?
-    /// Bytes between nodes for each operation, frames included, on average; nil where none was seen or counted.
+    /// Bytes between nodes for each operation, frames included, on average; nil if none was seen or counted.
     package var messageBytes: Double?
-    /// Bytes to and from the client for each operation, on average; nil where none was seen or counted.
+    /// Bytes to and from the client for each operation, on average; nil if none was seen or counted.
     package var clientBytes: Double?
-    /// Bytes that the nodes' steps allocate for an operation, the median of those seen; nil where nothing counts them.
+    /// Bytes that the nodes' steps allocate for an operation, the median of those seen; nil if nothing counts them.
     package var allocatedBytes: Double?
     package var samples: Int
     /// Whether every operation seen cost exactly what the paper says.
     package var isEqual: Bool
 
-    /// An audit of its parts; it is equal where everything measured is as expected.
+    /// Creates an audit record, setting `isEqual` if all counts match the expected cost.
     package init(
         variant: String, nodes: Int, expected: OperationCost, messageDelays: Int?, messages: Int?, syncDelays: Int?,
         syncs: Int?, samples: Int
@@ -41,7 +41,7 @@ package struct CostAuditRecord: Sendable, Codable, Hashable {
             && syncDelays == expected.syncDelays && syncs == expected.syncs
     }
 
-    /// The numbers of nodes that are audited, where a system takes them.
+    /// The cluster sizes to audit, if the system supports them.
     package static let nodeCounts = [3, 5, 7]
 }
 
@@ -50,7 +50,7 @@ package enum AuditTable {
         "system", "nodes", "operation", "message delays", "messages", "sync delays", "syncs", "samples", "equal",
     ]
 
-    /// A row for each audit; kinds that cost the same are one row, and what differs from the paper shows both.
+    /// Returns the rows, merging kinds with equal costs and showing both values for a mismatch with the paper.
     package static func rows(of audits: [CostAuditRecord]) -> [[String]] {
         var rows: [[String]] = []
         var kinds: [[String]] = []

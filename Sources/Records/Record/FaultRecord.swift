@@ -3,9 +3,9 @@ import Workload
 package struct FaultRecord: Sendable, Codable, Hashable {
     /// The fault, with the nodes' numbers.
     package var fault: String
-    /// When, after the window's start, in nanoseconds.
+    /// The time of injection, relative to the window's start.
     package var afterNanoseconds: UInt64
-    /// Why it could not be done; nil when it was.
+    /// The reason why the injection failed, if it did.
     package var failure: String?
 
     package init(fault: String, afterNanoseconds: UInt64, failure: String? = nil) {
@@ -15,10 +15,10 @@ package struct FaultRecord: Sendable, Codable, Hashable {
     }
 }
 
-/// An unplanned event of a server during a trial: it ended, was started anew, or was stopped for some time.
+/// An unplanned exit, restart or stall of a server during a trial.
 package struct IncidentRecord: Sendable, Codable, Hashable {
     package var node: Int
-    /// How it ended, or that it was started anew; nil where it ran on.
+    /// A description of the exit or restart, or nil if the server kept running.
     package var end: String?
     /// How long its process was stopped from running during the window, in nanoseconds.
     package var stoppedNanoseconds: UInt64
@@ -32,19 +32,19 @@ package struct IncidentRecord: Sendable, Codable, Hashable {
 
 /// How available a system was to the clients on one side of a partition, between one fault and the next.
 package struct AvailabilityRecord: Sendable, Codable, Hashable {
-    /// Which side: `majority` or `minority`, by the number of nodes there; `all` where nothing separates clients.
+    /// Which side: `majority` or `minority`, by the number of nodes there; `all` if nothing separates clients.
     package var side: String
     /// The fault that began the period; empty before the first one.
     package var since: String
-    /// Where the period begins, after the window's start, in nanoseconds.
+    /// The start of the period, relative to the window's start.
     package var fromNanoseconds: UInt64
     package var toNanoseconds: UInt64
     package var clients: Int
-    /// Outcomes of the operations that began in the period, by kind. Kinds that never came are left out.
+    /// Outcomes of the operations that began in the period, for each kind that occurred.
     package var kinds: [KindAvailability]
     /// The longest time in the period without an answer to any client of the side, in nanoseconds.
     package var longestSilenceNanoseconds: UInt64
-    /// The share of the period's 20 ms slots in which a client of the side got an answer, 0...1; nil where the period is
+    /// The share of the period's 20 ms slots in which a client of the side got an answer, 0...1; nil if the period is
     /// shorter than that. Unlike the share of operations it doesn't depend on how fast users try again.
     package var servedShare: Double?
 
@@ -68,9 +68,9 @@ package struct KindAvailability: Sendable, Codable, Hashable {
     package var kind: String
     package var attempted: UInt64
     package var answered: UInt64
-    /// Of them, surely without effect.
+    /// Operations that definitely had no effect.
     package var refused: UInt64
-    /// Of them, perhaps with their effect.
+    /// Operations that may have taken effect.
     package var indeterminate: UInt64
 
     package init(
@@ -87,7 +87,7 @@ package struct KindAvailability: Sendable, Codable, Hashable {
     package var availability: Double? { attempted == 0 ? nil : Double(answered) / Double(attempted) }
 }
 
-// Records written before there were faults have none of these lists: they are read as empty. Nor have they a shape.
+// Older records lack these fields, so the lists default to empty and the shape to steady.
 extension KeyedDecodingContainer {
     func decode(_ type: RateShape.Type, forKey key: Key) throws -> RateShape {
         try decodeIfPresent(type, forKey: key) ?? .steady

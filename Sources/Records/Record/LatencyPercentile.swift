@@ -8,16 +8,16 @@ package struct LatencyPercentile: Sendable, Hashable {
 }
 
 extension OperationRecord {
-    /// Operations that were not served, with those that users of a closed loop would have begun meanwhile.
+    /// The number of unserved operations, including those that blocked closed-loop users would have started.
     var unservedCount: UInt64 { unserved?.totalCount ?? 0 }
 
-    /// The share of the operations in ``latency`` and ``unserved`` that were served; 1 where there is none.
+    /// The share of the operations in ``latency`` and ``unserved`` that were served; 1 if there is none.
     package var servedShare: Double {
         let all = Double(latency.totalCount) + Double(unservedCount)
         return all > 0 ? Double(latency.totalCount) / all : 1
     }
 
-    /// The latency that a share of all operations doesn't exceed; nil where there is no operation.
+    /// The latency at a quantile of all operations, or nil if there are none.
     ///
     /// An operation that is never served takes longer than every one that is. So all of ``unserved`` rank above
     /// ``latency``, and a percentile there is a lower bound.
@@ -28,7 +28,7 @@ extension OperationRecord {
         }
         let served = Double(latency.totalCount)
         let missing = Double(unserved.totalCount)
-        // As in the histogram, a hair above a whole rank must not count as the next.
+        // As in the histogram, a rounding error just above an integer rank must not select the next rank.
         let rank = quantile.nextDown * (served + missing)
         if rank <= served, let value = latency.value(atPercentile: min(100, rank / served * 100)) {
             return LatencyPercentile(nanoseconds: value, isLowerBound: false)
@@ -39,7 +39,7 @@ extension OperationRecord {
         }
     }
 
-    /// The longest latency; a lower bound where an operation was not served.
+    /// The longest latency; a lower bound if an operation was not served.
     var longestLatency: LatencyPercentile? {
         guard let missing = unserved?.max else {
             return latency.max.map { LatencyPercentile(nanoseconds: $0, isLowerBound: false) }
@@ -47,7 +47,7 @@ extension OperationRecord {
         return LatencyPercentile(nanoseconds: max(missing, latency.max ?? 0), isLowerBound: true)
     }
 
-    /// The mean latency in nanoseconds; a lower bound where an operation was not served.
+    /// The mean latency in nanoseconds; a lower bound if an operation was not served.
     var meanLatency: Double? {
         guard let unserved, let missing = unserved.mean else { return latency.mean }
         let served = Double(latency.totalCount)

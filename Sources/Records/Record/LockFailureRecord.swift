@@ -1,10 +1,10 @@
 /// The results of a lock service in one of the known failure cases, in simulations that differ by their seed only.
 package struct LockFailureRecord: Sendable, Codable, Hashable {
-    /// The cases that every lock with leases has to be asked about (Kleppmann, "How to do distributed locking", 2016).
+    /// The standard failure cases of lease-based locks (Kleppmann, "How to do distributed locking", 2016).
     package enum Case: String, Sendable, Codable, Hashable, CaseIterable {
-        /// A holder stands still for longer than its lease, and then goes on.
+        /// A holder pauses for longer than its lease and then resumes.
         case pausedHolder = "paused-holder"
-        /// Holders give their locks back only after the leases' end.
+        /// Holders release their locks after their leases have expired.
         case lateRelease = "late-release"
         /// The wall clock of one server jumps ahead.
         case clockJump = "clock-jump"
@@ -19,11 +19,11 @@ package struct LockFailureRecord: Sendable, Codable, Hashable {
     package var brokenRuns: Int
     /// Grants while another user was still in its critical section, in all runs.
     package var overlaps: Int
-    /// Stale writes that the guarded resource refused; nil where the locks have no tokens.
+    /// Stale writes that the guarded resource refused; nil if the locks have no tokens.
     package var staleWritesRefused: Int?
-    /// Stale writes that it accepted; nil where the locks have no tokens.
+    /// Stale writes that it accepted; nil if the locks have no tokens.
     package var staleWritesAccepted: Int?
-    /// The longest time from a request to its grant, in nanoseconds; nil where none was granted.
+    /// The longest time from a request to its grant, in nanoseconds; nil if none was granted.
     package var longestWaitNanoseconds: UInt64?
 
     package init(variant: String, failure: Case) {

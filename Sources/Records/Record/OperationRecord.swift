@@ -14,19 +14,20 @@ package struct OperationRecord: Sendable, Codable {
     package var kind: String
     /// Operations of the population that succeeded; ``latency`` has as many values.
     package var completed: UInt64
-    /// Successes that ended inside the window, which throughput is counted from; nil where it is the same.
+    /// Successes that ended inside the window, used for throughput; nil if equal to ``completed``.
     package var completedInWindow: UInt64?
     /// Operations of the population that did not succeed, by what went wrong, sorted by name.
     package var errors: [NamedCount]
     /// From the intended start to the answer, successes only.
     package var latency: LatencyHistogram
-    /// From the actual send to the answer, successes only; nil where nothing is sent.
+    /// From the actual send to the answer, successes only; nil if nothing is sent.
     package var service: LatencyHistogram?
-    /// Of ``latency``, the operations that were answered and not done, as a transaction that aborts; nil where there were none.
+    /// The part of ``latency`` for declined operations, such as aborted transactions; nil if there were none.
     package var declined: LatencyHistogram?
-    /// Of operations of the population that were never served: how long each took at least, from its intended start to the
-    /// end of the window or to the moment at which it was given up, where that was later. In a closed loop also those that
-    /// its users would have begun meanwhile. Nil where all were served.
+    /// Lower bounds on the latency of operations that were never served; nil if all were served.
+    ///
+    /// Each runs from the intended start to the end of the window or the time it was abandoned, whichever is later. A
+    /// closed loop also includes the operations that its blocked users would have started.
     package var unserved: LatencyHistogram?
     /// The effective sample size for percentile intervals of ``latency``, one entry a quantile.
     package var effectiveSamples: [EffectiveSample]
@@ -50,10 +51,10 @@ package struct OperationRecord: Sendable, Codable {
     /// Operations that did not succeed, whatever went wrong.
     package var errorCount: UInt64 { errors.reduce(0) { $0 &+ $1.count } }
 
-    /// The interval of the latency percentile in nanoseconds, or what is missing for one.
+    /// The confidence interval of a latency percentile in nanoseconds, or the reason why there is none.
     ///
-    /// A sample that can't carry a percentile carries no higher one either: a row never has a number for p99.9 and none
-    /// for p99.
+    /// A sample that is too small for one percentile is also too small for higher ones, so a row never has p99.9
+    /// without p99.
     package func interval(ofQuantile quantile: Double, level: Double = 0.95) -> PercentileEstimate {
         if latency(atQuantile: quantile)?.isLowerBound == true { return .unbounded }
         let needed = samplesNeeded(forQuantile: quantile, level: level)
@@ -76,18 +77,18 @@ package struct OperationRecord: Sendable, Codable {
 }
 
 package enum PercentileEstimate: Sendable, Equatable {
-    /// The true percentile lies in these bounds, nanoseconds. The upper one is infinite where it falls among operations that
-    /// were not served.
+    /// The true percentile lies in these bounds, nanoseconds. The upper one is infinite if it falls among operations
+    /// that were not served.
     case interval(ConfidenceInterval)
-    /// The sample can't carry it: so many independent samples are needed.
+    /// The sample is too small: `needed` independent samples are required.
     case tooFew(needed: Int)
-    /// The samples are many, but the window has too few intervals to tell what they are worth.
+    /// There are enough samples, but too few intervals to estimate their autocorrelation.
     case dependenceUnknown
     /// The percentile falls among operations that were not served: nothing bounds it from above.
     case unbounded
 }
 
-/// How many independent samples the dependent ones of a window are worth for one quantile.
+/// The number of independent samples equivalent to a window's correlated samples, for one quantile.
 package struct EffectiveSample: Sendable, Codable, Hashable {
     package var quantile: Double
     /// The number of independent samples, at least 1.
@@ -95,8 +96,8 @@ package struct EffectiveSample: Sendable, Codable, Hashable {
 
     package static let reportedQuantiles = [0.5, 0.9, 0.99, 0.999, 0.9999]
 
-    /// The effective sample size for each quantile, from the scatter of its exceedances over the timeline's intervals.
-    /// Quantiles for which it can't be told are left out.
+    /// Estimates each quantile's effective sample size from the variance of its exceedances across intervals. Quantiles
+    /// without an estimate are omitted.
     package static func sizes(of timeline: Timeline, quantiles: [Double] = reportedQuantiles) -> [EffectiveSample] {
         var whole = LatencyHistogram(layout: .timeline)
         for index in 0..<timeline.count { whole.add(timeline.histogram(ofInterval: index)) }

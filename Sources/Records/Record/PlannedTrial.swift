@@ -18,26 +18,26 @@ package struct PlannedTrial: Sendable, Hashable, Codable {
     }
 
     package enum Arrival: Sendable, Hashable, Codable {
-        /// Every user starts the next operation when the last has ended, after a think time in nanoseconds; its mean
-        /// where ``PlannedTrial/thinkLaw`` draws it.
+        /// Each user starts an operation a think time after the previous one ends. With ``PlannedTrial/thinkLaw``, the
+        /// value is the mean.
         case closed(thinkNanoseconds: UInt64)
-        /// Operations start at equal distances, `perSecond` in all.
+        /// Operations start at regular intervals, at a total rate of `perSecond`.
         case constant(perSecond: Double)
-        /// Operations start at random, independent times, `perSecond` in all on average.
+        /// Operations start at random, independent times, at a mean total rate of `perSecond`.
         case poisson(perSecond: Double)
-        /// So many operations start at once, at equal distances, `perSecond` in all.
+        /// Bursts of `size` operations start at regular intervals, at a total rate of `perSecond`.
         case burst(size: Int, perSecond: Double)
         /// Operations start when they did in a recorded trace.
         case trace(TraceReference)
     }
 
-    /// A recorded trace of arrivals: where it is, and what it was when the trial was planned.
+    /// The path of an arrival trace, and its properties when the trial was planned.
     package struct TraceReference: Sendable, Hashable, Codable {
         package var path: String
         package var arrivals: Int
-        /// Its mean rate as it is replayed, operations a second; 0 where all arrivals come at once.
+        /// Its mean rate as it is replayed, operations a second; 0 if all arrivals come at once.
         package var perSecond: Double
-        /// Whether that rate was asked for, in place of the recorded one.
+        /// Whether the trace is rescaled to a requested rate.
         package var isScaled: Bool
         /// `ArrivalTrace.fingerprint` of the file's contents.
         package var fingerprint: UInt64
@@ -51,7 +51,7 @@ package struct PlannedTrial: Sendable, Hashable, Codable {
         }
     }
 
-    /// Its place in the plan, from 1.
+    /// The position in the plan, from 1.
     package var number = 1
     /// Which repetition of the same settings it is, from 1.
     package var repetition = 1
@@ -68,36 +68,36 @@ package struct PlannedTrial: Sendable, Hashable, Codable {
     package var arrival = Arrival.closed(thinkNanoseconds: 0)
     /// How an open loop's rate moves over the window.
     package var shape = RateShape.steady
-    /// How a closed loop's think time is drawn; nil where it is always the same.
+    /// The distribution of a closed loop's think time, or nil if it is constant.
     package var thinkLaw: ThinkTime?
-    /// The groups that a closed loop's clients come in; nil where all are alike.
+    /// The groups that a closed loop's clients come in; nil if all are alike.
     package var population: [UserGroup]?
     /// The search that the trial is a step of; nil outside of one.
     package var search: SaturationRequest?
     /// Number of client connections, or of threads.
     package var clients = TrialDefaults.clients
-    /// Operations that each client has under way at most.
+    /// The maximum number of operations in flight per client.
     package var inFlight = TrialDefaults.inFlight
     package var workload: WorkloadOptions
     /// Time before the window, excluded from all figures, in nanoseconds.
     package var warmUpNanoseconds = TrialDefaults.warmUpNanoseconds
     package var windowNanoseconds = TrialDefaults.windowNanoseconds
-    /// End after this many operations where given, even inside the window.
+    /// The number of operations after which the trial ends early, if set.
     package var requests: Int?
     /// Time after which an operation counts as timed out, in nanoseconds.
     package var timeoutNanoseconds = TrialDefaults.timeoutNanoseconds
-    /// Whether the history is taken down and judged.
+    /// Whether the history is recorded and checked.
     package var isJudged = true
-    /// The seed of everything drawn in the trial.
+    /// The seed of all random choices in the trial.
     package var seed: UInt64 = 1
     /// Faults during the window, by time.
     package var faults: [TimedFault] = []
     /// Addresses (`host:port`) of servers that already run; empty to start a cluster.
     package var connect: [String] = []
-    /// Where it stands in a paired comparison; nil outside of one.
+    /// The position in a paired comparison, if any.
     package var pairing: PairedPlace?
 
-    /// A trial with the defaults of everything not named.
+    /// Creates a trial with defaults for all other settings.
     package init(
         variant: String, subject: Subject, family: SystemDescriptor.Family, nodes: Int, workload: WorkloadOptions
     ) {

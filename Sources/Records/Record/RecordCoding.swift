@@ -11,7 +11,7 @@ extension TrialRecord: RecordFile {}
 extension RecordFile {
     /// The record as JSON: keys sorted, indented, the same bytes for the same record.
     ///
-    /// - Throws: ``RecordError/wrongField(path:field:reason:)`` where a number is not finite.
+    /// - Throws: ``RecordError/wrongField(path:field:reason:)`` if a number is not finite.
     package func encoded() throws(RecordError) -> [UInt8] {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
@@ -22,7 +22,7 @@ extension RecordFile {
         }
     }
 
-    /// Writes the record beside its place and then moves it there, so that the file is whole or absent.
+    /// Writes the record atomically.
     package func write(to path: String) throws(RecordError) {
         try AtomicFile.write(try encoded(), to: path)
     }
@@ -89,7 +89,7 @@ enum RecordParsing {
         }
     }
 
-    /// Whether a JSON text ends before its brackets and strings do, which no other damage but cutting off does.
+    /// Whether the JSON is empty or ends inside a string or bracket, which indicates truncation.
     static func isCutOff(_ bytes: [UInt8]) -> Bool {
         var depth = 0
         var isString = false

@@ -6,20 +6,20 @@ package struct RunRecord: RecordFile {
 
     package var schema = RunRecord.currentSchema
     package var programVersion: String
-    /// The command and its arguments, which run it again.
+    /// The command line that reproduces the run.
     package var commandLine: [String]
     package var plannedTrials: Int
     package var host: HostFacts?
     package var floor: MachineFloor?
     package var started: WallTime
-    /// When it ended; nil while it is under way, and for ever after a crash.
+    /// The end time; nil while the run is in progress or if it crashed.
     package var ended: WallTime?
     package var isInterrupted = false
     /// The files of the trials that ended, relative to the folder, in order.
     package var trials: [String] = []
     /// The costs of operations of the measured systems in a simulation without faults, beside the papers'.
     package var audits: [CostAuditRecord] = []
-    /// The results of the measured lock services in the known failure cases; nil where there were none.
+    /// The results of the measured lock services in the known failure cases; nil if there were none.
     package var lockFailures: [LockFailureRecord]?
 
     package init(

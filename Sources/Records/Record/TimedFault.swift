@@ -5,18 +5,18 @@ import ProtocolKit
 /// `leader` is the node that leads when the window begins, or node 0 without a leader. `restart` without a node starts
 /// the one that was killed last.
 package struct TimedFault: Sendable, Hashable, Codable {
-    /// When it strikes, after the window's start, in nanoseconds.
+    /// The time of injection, relative to the window's start.
     package var afterNanoseconds: UInt64
     /// The fault, as ``Fault`` reads it, with `leader` for a node.
     package var text: String
 
     /// Reads a time and a fault.
     ///
-    /// - Throws: `FaultTextError` that says what is possible.
+    /// - Throws: `FaultTextError`, which lists the valid forms.
     package init(parsing text: String) throws(FaultTextError) {
         let parts = text.split(separator: " ", maxSplits: 1)
         guard parts.count == 2, let time = Quantity.duration(String(parts[0])) else {
-            // Read for its own complaint; what has no time may be no fault either.
+            // If the fault itself is invalid, report that instead of the missing time.
             _ = try Fault(parsing: Self.resolve(text, leader: NodeID(0)))
             throw FaultTextError(missingTimeIn: text)
         }
@@ -46,7 +46,7 @@ package struct TimedFault: Sendable, Hashable, Codable {
         return try fault(leader: leader, in: &sequence)
     }
 
-    /// The fault as the next of a schedule, with `leader` resolved, and the node that `restart` starts.
+    /// Parses the fault as the next in a schedule, resolving `leader` and the target of a bare `restart`.
     package func fault(leader: NodeID, in sequence: inout FaultSequence) throws(FaultTextError) -> Fault {
         try sequence.read(Self.resolve(text, leader: leader))
     }

@@ -4,15 +4,15 @@ import Measurement
 package struct ArrivalAccount: Sendable, Codable, Hashable {
     /// Operations whose intended start lies in the window.
     package var offered: UInt64 = 0
-    /// Of them, succeeded.
+    /// Offered operations that succeeded.
     package var completed: UInt64 = 0
-    /// Of them, answered with an error, or the connection was lost.
+    /// Offered operations that got an error or lost their connection.
     package var failed: UInt64 = 0
-    /// Of them, not answered in the time given.
+    /// Offered operations that weren't answered in time.
     package var timedOut: UInt64 = 0
-    /// Of them, never sent because no slot was free for too long.
+    /// Offered operations that were never sent because they waited too long for a slot.
     package var dropped: UInt64 = 0
-    /// Of them, still under way when the drain ended.
+    /// Offered operations still in flight when the drain ended.
     package var inFlightAtEnd: UInt64 = 0
 
     package init(
@@ -27,7 +27,7 @@ package struct ArrivalAccount: Sendable, Codable, Hashable {
         self.inFlightAtEnd = inFlightAtEnd
     }
 
-    /// Offered less all that is accounted for; 0 unless the generator itself is wrong.
+    /// Offered operations with no recorded outcome; 0 unless the generator has a bug.
     package var unaccounted: Int64 {
         Int64(clamping: offered) - Int64(clamping: completed &+ failed &+ timedOut &+ dropped &+ inFlightAtEnd)
     }
@@ -43,7 +43,7 @@ package struct ArrivalAccount: Sendable, Codable, Hashable {
     }
 }
 
-/// How well the generator kept its schedule: its own fault and the system's, told apart.
+/// Delays against the schedule, split into those caused by the generator and by the system.
 package struct GeneratorHealth: Sendable, Codable {
     /// How late the generator woke for an operation, its own fault; nil for a closed loop.
     package var wakeLateness: LatencyHistogram?
@@ -51,8 +51,8 @@ package struct GeneratorHealth: Sendable, Codable {
     package var backPressureWait: LatencyHistogram?
     /// The share of the window that the busiest of the generator's loops spent on a processor, 0...1.
     package var busiestLoopShare: Double?
-    /// How long the generator's process stood still during the window, in nanoseconds, as when a signal stops it; nil where
-    /// the kernel doesn't tell.
+    /// How long the generator's process was stopped during the window, as by a signal; nil if the kernel doesn't report
+    /// it.
     package var stoppedNanoseconds: UInt64?
 }
 
@@ -62,13 +62,13 @@ package struct ProcessCost: Sendable, Codable, Hashable {
     package var systemNanoseconds: UInt64?
     /// Processor time in all, nanoseconds, from the scheduler's exact clock.
     package var processorNanoseconds: UInt64?
-    /// Times a thread gave the processor up to wait.
+    /// The number of times a thread blocked.
     package var voluntarySwitches: UInt64?
-    /// Times a thread was made to give the processor up.
+    /// The number of times a thread was preempted.
     package var involuntarySwitches: UInt64?
     package var allocations: UInt64?
     package var allocatedBytes: UInt64?
-    /// The most memory a process ever had resident, bytes; the largest of several processes.
+    /// The peak resident memory; the maximum if there are several processes.
     package var peakResidentBytes: UInt64?
 
     package init() {}
@@ -83,7 +83,7 @@ package struct ProcessCost: Sendable, Codable, Hashable {
         peakResidentBytes = usage.peakResidentBytes
     }
 
-    /// Adds another process: sums, the larger of the peaks, and nothing where one of the two is not known.
+    /// Adds another process's costs, taking the larger peak. A field becomes nil if either value is unknown.
     package mutating func add(_ other: ProcessCost) {
         func sum(_ field: WritableKeyPath<ProcessCost, UInt64?>) {
             self[keyPath: field] = Self.both(self[keyPath: field], other[keyPath: field], &+)
@@ -136,19 +136,19 @@ package struct TrafficCounters: Sendable, Codable, Hashable {
 package struct Validity: Sendable, Codable, Hashable {
     /// Reasons to distrust a trial, by the word that its note begins with.
     package enum Reason: String, Sendable, Codable, CaseIterable {
-        /// The generator woke late or had no processor time left: the figures are its own.
+        /// The generator woke late or was CPU-bound, so the figures measure the generator.
         case generatorLimited = "generator-limited"
-        /// A server ended or was started anew though no fault was planned.
+        /// A server exited or restarted without a planned fault.
         case serverLost = "server lost"
         /// A server or the generator was stopped for a part of the window though no fault was planned.
         case stoodStill = "stood still"
         case notSteady = "not steady"
         case noisyHost = "noisy host"
         case debugBuild = "debug build"
-        /// Percentiles or the steadiness test have too little to go on.
+        /// There are too few samples for percentiles or the steadiness test.
         case tooFewSamples = "too few samples"
         case unbalanced = "unbalanced"
-        /// Values that no histogram could take.
+        /// Some values were outside the histogram's range.
         case rejectedSamples = "rejected samples"
         case interrupted
         case errors
@@ -156,7 +156,7 @@ package struct Validity: Sendable, Codable, Hashable {
     }
 
     package private(set) var isValid = true
-    /// Why not, and what else limits them; each begins with a ``Reason``.
+    /// Reasons for invalidity and other caveats, each prefixed with a ``Reason``.
     package private(set) var notes: [String] = []
 
     /// Marks the trial as not valid for this reason.
@@ -171,7 +171,7 @@ package struct Validity: Sendable, Codable, Hashable {
         return notes.filter { note in reasons.contains { note.hasPrefix("\($0.rawValue):") } }
     }
 
-    /// Why the trial is not valid; empty where it is. Too few samples are a reason only where there is no other.
+    /// The reasons why the trial is invalid, if any. `tooFewSamples` is listed only if there is no other.
     package var refusals: [Reason] {
         if isValid { return [] }
         let found = notes.compactMap { note in Reason.allCases.first { note.hasPrefix("\($0.rawValue):") } }
@@ -180,7 +180,7 @@ package struct Validity: Sendable, Codable, Hashable {
         return [found.isEmpty ? .unbalanced : .tooFewSamples]
     }
 
-    /// Notes a limit that leaves the trial valid.
+    /// Adds a caveat that leaves the trial valid.
     package mutating func note(_ reason: Reason, _ detail: String) {
         notes.append("\(reason.rawValue): \(detail)")
     }

@@ -7,7 +7,7 @@ import Verification
 ///
 /// Reports, gates and comparisons are pure functions of records. A value that was not measured is nil, never 0.
 package struct TrialRecord: Sendable, Codable {
-    /// The version of this form, the first thing that a reader looks at.
+    /// The schema version, which is checked first when reading.
     package static let currentSchema = "coordbench.trial/1"
 
     package var schema = TrialRecord.currentSchema
@@ -16,14 +16,14 @@ package struct TrialRecord: Sendable, Codable {
     /// When the trial began, by the wall clock.
     package var started: WallTime
     package var plan: PlannedTrial
-    /// The version that a server that runs elsewhere reports; nil for our own systems.
+    /// The version reported by an external server; nil for our own systems.
     package var subjectVersion: String?
     package var host: HostFacts?
-    /// The least that this machine takes for the steps algorithms are made of.
+    /// The machine's lower bounds for round trips, syncs and other basic steps.
     package var floor: MachineFloor?
-    /// The paper's cost of one operation of each kind; empty where it claims none.
+    /// The paper's cost of one operation of each kind; empty if it claims none.
     package var costs: [OperationCost] = []
-    /// The length of the measured window as it came out, in nanoseconds.
+    /// The actual length of the measured window.
     package var windowNanoseconds: UInt64
     /// The outcomes of all operations that were offered in the window.
     package var arrivals = ArrivalAccount()
@@ -31,12 +31,12 @@ package struct TrialRecord: Sendable, Codable {
     package var operations: [OperationRecord] = []
     /// All kinds together over time, from the window's start.
     package var timeline: Timeline?
-    /// Whether throughput stayed where it was over the window.
+    /// Whether throughput was stable over the window.
     package var steadiness: Steadiness?
     package var generator = GeneratorHealth()
     /// Completed operations by client (or thread) number; empty without competition.
     package var completedPerClient: [UInt64] = []
-    /// How evenly ``completedPerClient`` is spread; nil where there are no clients to compare.
+    /// How evenly ``completedPerClient`` is spread; nil if there are no clients to compare.
     package var fairness: Fairness?
     /// How a lock treated its waiters; nil unless locks are the subject.
     package var waiterFairness: WaiterFairness?
@@ -48,29 +48,29 @@ package struct TrialRecord: Sendable, Codable {
     package var hostActivity: HostActivity?
     /// Messages, syncs and so on over the window, all nodes together.
     package var counters = TrafficCounters()
-    /// How often the protocol's own events came: elections, redirects, retries ...; sorted by name. Of a node that was killed,
-    /// only what it has counted since its last start.
+    /// Counts of protocol events such as elections, redirects and retries, sorted by name. A killed node contributes
+    /// only the counts since its last start.
     package var events: [NamedCount] = []
-    /// The faults, in order; empty in a trial without.
+    /// The injected faults, in order.
     package var faults: [FaultRecord] = []
-    /// Unplanned events of servers; nil where there were none.
+    /// Unplanned events of servers; nil if there were none.
     package var incidents: [IncidentRecord]?
-    /// How available the system was between faults, on each side; empty in a trial without.
+    /// The availability between faults on each side; empty in a trial without faults.
     package var availability: [AvailabilityRecord] = []
     /// The consistency that clients saw, whatever was promised; nil in a trial without faults.
     package var consistency: ConsistencyEvidence?
-    /// The system's promise to its clients in a few words; nil where it isn't known.
+    /// The system's promise to its clients in a few words; nil if it isn't known.
     package var promise: String?
     package var verdicts: [JudgedProperty] = []
     package var validity = Validity()
     /// Figures that only some families have, sorted by name; ``setExtra(_:_:)`` adds them.
     package private(set) var extras: [NamedValue] = []
-    /// Whether the trial was broken off, as by Ctrl-C; what was measured until then is here.
+    /// Whether the trial was interrupted, as by Ctrl-C, so that the record holds partial results.
     package var isInterrupted = false
     /// Anything else that a reader should know, a sentence each.
     package var warnings: [String] = []
 
-    /// A record of a trial of which nothing has been measured yet.
+    /// Creates a record without measurements.
     package init(plan: PlannedTrial, programVersion: String, started: WallTime, windowNanoseconds: UInt64) {
         self.plan = plan
         self.programVersion = programVersion
@@ -78,12 +78,12 @@ package struct TrialRecord: Sendable, Codable {
         self.windowNanoseconds = windowNanoseconds
     }
 
-    /// How often one of the protocol's events came.
+    /// The number of occurrences of a protocol event.
     package func count(of event: ProtocolEvent) -> UInt64 {
         events.first { $0.name == "\(event)" }?.count ?? 0
     }
 
-    /// A family's own figure; nil where it was not measured.
+    /// A family's own figure; nil if it was not measured.
     package func extra(_ name: String) -> Double? {
         extras.first { $0.name == name }?.value
     }
@@ -124,7 +124,6 @@ package struct NamedCount: Sendable, Codable, Hashable {
 
 /// A figure with a name that carries its unit.
 package struct NamedValue: Sendable, Codable, Hashable {
-    /// The name, with its unit.
     package var name: String
     package var value: Double
 }

@@ -3,15 +3,15 @@ import Statistics
 
 /// Whether a trial's figures may be relied upon: the rules in one place.
 package enum TrialValidity {
-    /// Wake lateness at p99 above which the figures are the generator's own, in nanoseconds.
+    /// The p99 wake lateness, in nanoseconds, above which a trial is generator-limited.
     static let wakeLatenessBound: UInt64 = 1_000_000
     /// Share of the window that the generator's loop may be busy.
     static let loopShareBound = 0.97
     /// Share of the processors' time that the hypervisor may take.
     static let stealBound = 0.05
-    /// Share of the processors' time that other programs may use, where tasks waited for a processor meanwhile.
+    /// The fraction of CPU time used by other programs above which the host may be noisy.
     static let othersBound = 0.2
-    /// Share of the time in which tasks may wait for a processor, where others use it.
+    /// The fraction of time under CPU pressure that must also be exceeded for the host to be noisy.
     static let pressureBound = 0.1
     static let errorBound = 0.01
 
@@ -22,14 +22,14 @@ package enum TrialValidity {
         if !record.arrivals.isBalanced { record.validity.refuse(.unbalanced, record.arrivals.sentence) }
         judgeOutcome(&record)
         judgeSamples(&record)
-        // Faults, shapes, bursts and traces are there to make operations fail or throughput move.
+        // Faults, shapes, bursts and traces vary the throughput on purpose.
         if record.plan.faults.isEmpty, record.plan.isSteadyLoad { judgeSteadiness(&record) }
-        if record.isInterrupted { record.validity.refuse(.interrupted, "the trial was broken off") }
+        if record.isInterrupted { record.validity.refuse(.interrupted, "the trial was interrupted") }
     }
 
-    /// Why the figures are the generator's own; nil where they are the system's.
+    /// The reason why the generator limited the trial, or nil if it didn't.
     ///
-    /// Back-pressure, the wait for a free user, is the system's doing and no reason.
+    /// Back-pressure, the wait for a free user, is caused by the system and doesn't count.
     static func generatorLimit(_ record: TrialRecord) -> String? {
         if let lateness = record.generator.wakeLateness?.value(atPercentile: 99), lateness > wakeLatenessBound {
             return "woke \(lateness / 1000) µs late at p99"
@@ -38,11 +38,12 @@ package enum TrialValidity {
         return "its loop was busy for \(Int((share * 100).rounded())) % of the window"
     }
 
-    /// Share of the processors' time that is idle at least where the generator could have woken in time.
+    /// The fraction of idle CPU time above which the generator could have woken on time.
     private static let idleBound = 0.1
 
-    /// Whether the generator was the limit by its own fault. One that wakes late because it shares all processors with the
-    /// servers shows what this machine can do with them.
+    /// Whether the generator itself was the bottleneck.
+    ///
+    /// If it woke late because it and the servers saturated all processors, the machine was the bottleneck.
     static func isGeneratorAtFault(_ record: TrialRecord) -> Bool {
         guard generatorLimit(record) != nil else { return false }
         if let share = record.generator.busiestLoopShare, share > loopShareBound { return true }
@@ -50,10 +51,10 @@ package enum TrialValidity {
         return Double(activity.idleNanoseconds) > idleBound * Double(activity.totalNanoseconds)
     }
 
-    /// Other programs at work during the trial; nil where the machine was quiet.
+    /// Describes interference from other programs, or returns nil if the machine was quiet.
     ///
-    /// Waiting for a processor isn't enough, since a load may use all of them by itself. Programs other than generator
-    /// and server must have used them meanwhile.
+    /// CPU pressure alone isn't enough, because the load may saturate the processors by itself. Other programs must
+    /// also have used CPU time.
     static func hostNoise(_ record: TrialRecord) -> String? {
         guard let activity = record.hostActivity, activity.totalNanoseconds > 0 else { return nil }
         func percent(_ share: Double) -> Int { Int((share * 100).rounded()) }
@@ -69,7 +70,7 @@ package enum TrialValidity {
             + "\(percent(waiting)) % of the window"
     }
 
-    /// The share of the processors' time that neither generator nor server used; nil where theirs is not known.
+    /// The share of the processors' time that neither generator nor server used; nil if theirs is not known.
     static func othersShare(_ record: TrialRecord) -> Double? {
         guard let activity = record.hostActivity, activity.totalNanoseconds > 0,
             let server = record.server.processorNanoseconds, let generator = record.generatorCost.processorNanoseconds
@@ -79,7 +80,7 @@ package enum TrialValidity {
         return max(0, others / Double(activity.totalNanoseconds))
     }
 
-    /// Share of the window that a server or the generator may stand still without a planned fault.
+    /// The fraction of the window for which a server or the generator may stall without a planned fault.
     static let standstillBound = 0.01
 
     private static func judgeIncidents(_ record: inout TrialRecord) {
@@ -104,7 +105,7 @@ package enum TrialValidity {
             if Double(lost) > errorBound * Double(record.arrivals.offered) {
                 record.validity.refuse(.errors, record.arrivals.sentence)
             } else if all.servedShare < 1 - errorBound {
-                // Of a closed loop, whose users offer nothing while they wait.
+                // This happens in a closed loop, whose users offer nothing while they wait.
                 let share = Int(((1 - all.servedShare) * 100).rounded())
                 record.validity.refuse(
                     .errors, "\(record.arrivals.sentence); users waited for the others \(share) % of the time")
@@ -120,8 +121,9 @@ package enum TrialValidity {
     /// The share of the window that a system may spend without an answer at the window's end, after planned faults.
     private static let silenceBound = 0.1
 
-    /// How long nothing was answered before the window's end, where operations were lost then; nil where the system served
-    /// to the end. Faults make operations fail, but a system that never comes back has no figures.
+    /// The length of an outage that lost operations and lasted until the window's end, if any.
+    ///
+    /// Failures are expected under faults, but a trial whose system never recovers is invalid.
     private static func finalSilence(_ record: TrialRecord) -> UInt64? {
         guard let timeline = record.timeline, record.allOperations.unservedCount > 0 else { return nil }
         let last = timeline.completedPerInterval.lastIndex { $0 > 0 }.map { UInt64($0) + 1 } ?? 0
@@ -130,7 +132,7 @@ package enum TrialValidity {
         return Double(silence) > silenceBound * Double(record.windowNanoseconds) ? silence : nil
     }
 
-    /// Notes figures that the window is too short for; the others are valid nevertheless.
+    /// Adds a caveat if there are too few samples for p99, without invalidating the trial.
     private static func judgeSamples(_ record: inout TrialRecord) {
         let all = record.allOperations
         guard all.completed > 0, case .tooFew(let needed) = all.interval(ofQuantile: 0.99) else { return }
@@ -156,7 +158,7 @@ package enum TrialValidity {
 }
 
 extension PlannedTrial {
-    /// Whether the load is meant to stay where it is over the window.
+    /// Whether the load is meant to be constant over the window.
     package var isSteadyLoad: Bool {
         switch arrival {
         case .burst, .trace: false

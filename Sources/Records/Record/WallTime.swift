@@ -2,7 +2,7 @@ import Glibc
 
 /// A moment by the wall clock, to the millisecond, in records as ISO 8601 in UTC: `2025-03-01T12:30:05.250Z`.
 ///
-/// Only for saying when something was: durations come from the monotonic clock.
+/// Use it only for timestamps. Durations come from the monotonic clock.
 package struct WallTime: Sendable, Hashable, Comparable, CustomStringConvertible {
     package let millisecondsSince1970: Int64
 
@@ -60,7 +60,7 @@ package struct WallTime: Sendable, Hashable, Comparable, CustomStringConvertible
         parts.tm_min = Int32(number(14..<16))
         parts.tm_sec = Int32(number(17..<19))
         self.init(millisecondsSince1970: Int64(timegm(&parts)) * 1_000 + Int64(number(20..<23)))
-        // A date such as the 31st of February is carried over by timegm and comes out as another.
+        // Reject dates such as 31 February, which timegm normalises to another date.
         guard description == text else { return nil }
     }
 }

@@ -1,9 +1,10 @@
 import Glibc
 
-/// Whole files by plain system calls, with errors that name the file.
+/// Reads and writes whole files with plain system calls, with errors that name the file.
 package enum AtomicFile {
-    /// Writes bytes into a file beside `path`, syncs it and renames it, so that `path` is old or new and never half. A
-    /// symbolic link stays one, and what isn't a plain file (a device, a pipe) is written to as it is.
+    /// Replaces a file atomically by writing, syncing and renaming a temporary file.
+    ///
+    /// Symbolic links are followed. Devices and pipes are written to directly.
     ///
     /// - Throws: ``RecordError/cannotWrite(path:reason:)``; the temporary file is gone then.
     package static func write(_ bytes: [UInt8], to path: String) throws(RecordError) {
@@ -28,7 +29,7 @@ package enum AtomicFile {
         }
     }
 
-    /// Writes all of it and closes the file; why it couldn't, or nil.
+    /// Writes all bytes and closes the file, returning the reason for any failure.
     private static func fill(_ file: Int32, with bytes: [UInt8], isSynced: Bool) -> String? {
         var written = 0
         var failure: String?
@@ -56,7 +57,7 @@ package enum AtomicFile {
         try write(Array(text.utf8), to: path)
     }
 
-    /// Adds a text to the end of a file, durably. The file is made where it isn't there.
+    /// Appends text durably, creating the file if necessary.
     package static func append(_ text: String, to path: String) throws(RecordError) {
         let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
         guard file >= 0 else { throw .cannotWrite(path: path, reason: lastReason()) }
@@ -85,7 +86,7 @@ package enum AtomicFile {
         }
     }
 
-    /// Makes a folder and those above it.
+    /// Creates a folder and any missing parents.
     ///
     /// - Throws: ``RecordError/cannotCreate(path:reason:)``
     package static func makeFolder(_ path: String) throws(RecordError) {
@@ -116,13 +117,13 @@ package enum AtomicFile {
         return lstat(path, &facts) != 0 || facts.st_mode & S_IFMT == S_IFLNK
     }
 
-    /// Seconds since a file or folder was last changed; 0 for what isn't there.
+    /// Seconds since a file or folder was last modified, or 0 if it doesn't exist.
     static func age(of path: String) -> Int {
         var facts = stat()
         return stat(path, &facts) == 0 ? time(nil) - facts.st_mtim.tv_sec : 0
     }
 
-    /// How many bytes a plain file has; nil for anything else, which may have no end, and where there is nothing.
+    /// The size of a regular file, or nil if the path is missing or is another kind of file.
     package static func size(of path: String) -> Int? {
         var facts = stat()
         return stat(path, &facts) == 0 && facts.st_mode & S_IFMT == S_IFREG ? Int(facts.st_size) : nil

@@ -1,7 +1,7 @@
 import Glibc
 
 package enum FileTree {
-    /// Removes what trials of processes that are gone have left in a data folder: `trial-NUMBER-PROCESS`.
+    /// Removes the `trial-NUMBER-PROCESS` folders of processes that no longer exist.
     static func removeAbandonedTrials(in folder: String) {
         for name in AtomicFile.names(in: folder) {
             let parts = name.split(separator: "-")
@@ -10,7 +10,7 @@ package enum FileTree {
         }
     }
 
-    /// Removes a folder and all in it; what isn't there is no error. Never follows a link.
+    /// Removes a path recursively if it exists, without following links.
     package static func remove(_ path: String) {
         var facts = stat()
         guard lstat(path, &facts) == 0, facts.st_mode & S_IFMT == S_IFDIR else {
@@ -25,7 +25,7 @@ package enum FileTree {
 /// The folder `data` in a results folder, for the logs of a run's nodes.
 package struct DataFolder {
     package let path: String
-    /// Whether the run made it; a folder that was there stays.
+    /// Whether this run created the folder; an existing folder is not removed.
     private let isNew: Bool
 
     package init(in folder: String) throws(RecordError) {

@@ -22,7 +22,7 @@ package struct OwnFiles {
     /// The digests of the files that were written, by name.
     private var listed: [String: Set<String>] = [:]
 
-    /// Reads a folder's list. An earlier version kept none: what it is sure to have written is listed now.
+    /// Reads a folder's list, or reconstructs it for a folder from an older version that kept none.
     ///
     /// - Throws: ``RecordError/unreadable(path:reason:)``
     package init(in folder: String) throws(RecordError) {
@@ -54,7 +54,7 @@ package struct OwnFiles {
         }
     }
 
-    /// The first file that has a name which coordbench needs, but that coordbench didn't write; nil where there is none.
+    /// Returns the first foreign file whose name coordbench needs, if any.
     package func obstacle() -> String? {
         let run = "\(folder)/\(Self.run)"
         if AtomicFile.exists(run), (try? RunRecord.load(from: run)) == nil { return run }
@@ -92,17 +92,17 @@ package struct OwnFiles {
 
     /// Writes a new file, or replaces one that coordbench wrote.
     ///
-    /// - Throws: ``RecordError/notOurs(path:)`` where another file has the name.
+    /// - Throws: ``RecordError/notOurs(path:)`` if another file has the name.
     package mutating func write(_ bytes: [UInt8], to name: String) throws(RecordError) {
         let path = "\(folder)/\(name)"
         let digest = Self.digest(bytes)
         if AtomicFile.exists(path), !isOwn(name), self.digest(ofFile: name) != digest { throw .notOurs(path: path) }
         if listed[name]?.contains(digest) != true {
             let list = "\(folder)/\(Self.listName)"
-            // Files of an earlier version join the list with the first file of this one.
+            // Save a reconstructed list along with the first new file.
             let unlisted = AtomicFile.exists(list) ? [:] : listed
             let lines = unlisted.flatMap { name, digests in digests.map { "\($0) \(name)\n" } }.sorted()
-            // Listed first: a file that a crash left unwritten does no harm in the list.
+            // List the file before writing it: after a crash, an entry without a file is harmless.
             try AtomicFile.append(lines.joined() + "\(digest) \(name)\n", to: list)
             listed[name, default: []].insert(digest)
         }

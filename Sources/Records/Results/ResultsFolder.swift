@@ -11,7 +11,7 @@ package struct ResultsFolder {
     package private(set) var run: RunRecord
 
     private var files: OwnFiles
-    /// Told when something was saved.
+    /// Notified when a trial is saved.
     private let place: RunPlace?
     private var hasBegun = false
 
@@ -26,8 +26,8 @@ package struct ResultsFolder {
     ///
     /// With `replacing` an earlier run's own files in it are removed first; nothing else is touched.
     ///
-    /// - Throws: ``RecordError/cannotCreate(path:reason:)`` where it can't be made or written into,
-    ///   ``RecordError/alreadyThere(path:)`` where there is a run in it.
+    /// - Throws: ``RecordError/cannotCreate(path:reason:)`` if it can't be made or written into,
+    ///   ``RecordError/alreadyThere(path:)`` if there is a run in it.
     package static func create(
         at path: String, run: RunRecord, replacing: Bool
     ) throws(RecordError) -> ResultsFolder {
@@ -44,12 +44,12 @@ package struct ResultsFolder {
         return folder
     }
 
-    /// The results of a run that has measured nothing yet. An earlier run in the folder stays until the first trial is saved.
+    /// Prepares a folder for a new run, keeping any earlier run until the first trial is saved.
     package static func reserve(_ place: RunPlace, run: RunRecord) throws(RecordError) -> ResultsFolder {
         try ResultsFolder(path: place.path, run: run, place: place)
     }
 
-    /// The results of a run that goes on where it was broken off: the trials that `run` lists stay.
+    /// Reopens the folder of an interrupted run, keeping the trials that `run` lists.
     package static func resume(_ place: RunPlace, run: RunRecord) throws(RecordError) -> ResultsFolder {
         var folder = try ResultsFolder(path: place.path, run: run, place: place)
         folder.hasBegun = true
@@ -65,7 +65,7 @@ package struct ResultsFolder {
 
     package mutating func setMachine(host: HostFacts, floor: MachineFloor) { (run.host, run.floor) = (host, floor) }
 
-    /// Where drawings of violations are, below a results folder.
+    /// The subfolder for drawings of violations.
     package static let counterexamples = "counterexamples"
 
     package static let curves = "curves"
@@ -89,7 +89,7 @@ package struct ResultsFolder {
 
     /// Notes the run's end, and the simulations of its systems.
     ///
-    /// - Parameter plannedTrials: the number of trials, where it was only estimated before.
+    /// - Parameter plannedTrials: the number of trials, if it was only estimated before.
     package mutating func finish(
         at time: WallTime, isInterrupted: Bool, audits: [CostAuditRecord] = [], lockFailures: [LockFailureRecord] = [],
         plannedTrials: Int? = nil
@@ -102,7 +102,7 @@ package struct ResultsFolder {
         if hasBegun { try writeRun() }
     }
 
-    /// The results as they were saved; without any where nothing was, whatever an earlier run has left in the folder.
+    /// Loads this run's saved results, which are empty if it saved none, even if the folder holds an earlier run.
     package func loaded() throws(RecordError) -> LoadedResults {
         if hasBegun { return try Self.load(from: path) }
         return LoadedResults(
@@ -134,7 +134,6 @@ package struct LoadedResults: Sendable {
     package var records: [TrialRecord]
     package var problems: [RecordError]
 
-    /// Results that are in memory, or were read.
     package init(path: String, run: RunRecord, records: [TrialRecord], problems: [RecordError] = []) {
         self.path = path
         self.run = run
@@ -142,7 +141,7 @@ package struct LoadedResults: Sendable {
         self.problems = problems
     }
 
-    /// The ``problems`` but for the trials that a run lacks because its user stopped it: these are no damage.
+    /// The ``problems``, excluding trials that are missing because the user interrupted the run.
     package var damage: [RecordError] {
         guard run.isInterrupted, run.ended != nil else { return problems }
         return problems.filter { problem in
@@ -150,10 +149,10 @@ package struct LoadedResults: Sendable {
         }
     }
 
-    /// The trials of a run that is whole.
+    /// Returns the trials if the run is complete and undamaged.
     ///
-    /// - Throws: the first of ``problems``. For comparisons and gates, which must not judge half of a run; a report shows
-    ///   what there is, with the problems beside it.
+    /// - Throws: the first of ``problems``. For comparisons and gates, which must not judge half of a run; a report
+    ///   shows what there is, with the problems beside it.
     package func complete() throws(RecordError) -> [TrialRecord] {
         if let problem = problems.first { throw problem }
         return records
@@ -163,8 +162,8 @@ package struct LoadedResults: Sendable {
 extension ResultsFolder {
     /// Reads a results folder as far as possible; unreadable files are among the result's problems.
     ///
-    /// A trial file that `run.json` does not list yet, since the program ended between the two, is taken in. Other
-    /// files are not part of the run.
+    /// Includes a trial that was written just before a crash and is not yet listed in `run.json`. Other files are
+    /// ignored.
     ///
     /// - Throws: ``RecordError/notResults(path:)`` without a `run.json`, or the error in it.
     package static func load(from path: String) throws(RecordError) -> LoadedResults {

@@ -1,9 +1,9 @@
 import Glibc
 
-/// The folder that a run writes into, held from before the run until its reports are written: a second run is refused it.
+/// A run's output folder, locked against other runs until the reports are written.
 ///
-/// Where the user names no folder, every run gets one of its own, `results/runs/2026-12-17T08-02-11Z-raft`, and once the run
-/// has measured something a link leads to it. Nothing that was measured before is changed.
+/// By default each run gets a new folder, such as `results/runs/2026-12-17T08-02-11Z-raft`, and a link points to it
+/// once it has results. Earlier results are never changed.
 package final class RunPlace {
     /// The kind of run. The raw value is the name of the link to the last of its kind, in `results`.
     package enum Kind: String, Sendable {
@@ -15,18 +15,18 @@ package final class RunPlace {
     package let path: String
     /// Remarks for the user, for the end of the run.
     package private(set) var notes: [String] = []
-    /// The open folder that carries the lock; -1 once it is given up.
+    /// The folder descriptor that holds the lock, or -1 after release.
     private var descriptor: Int32
     private let link: String?
     private var hasResults = false
 
-    /// With so many runs or more, the user is told how to remove old ones.
+    /// The number of runs from which the user is told how to remove old ones.
     static let manyRuns = 100
 
-    /// Holds a folder that the user named; it is made where it isn't there.
+    /// Locks a folder that the user named, creating it if necessary.
     ///
-    /// - Throws: ``RecordError`` where it can't be made, another run holds it, or a file is in the way that coordbench hasn't
-    ///   written.
+    /// - Throws: ``RecordError`` if it can't be made, another run holds it, or a file is in the way that coordbench
+    ///   hasn't written.
     package convenience init(at path: String) throws(RecordError) {
         try AtomicFile.makeFolder(path)
         try self.init(holding: path, link: nil)
@@ -41,12 +41,12 @@ package final class RunPlace {
 
     deinit { leave() }
 
-    /// The place of a new run: the folder that the user named, or one of its own.
+    /// Locks the folder that the user named, or creates a new one.
     ///
     /// - Parameters:
-    ///   - title: what runs, for the name of a folder of its own.
-    ///   - output: the folder that the user named. If it is the link to the last run, such as `results/latest`, the run gets
-    ///     a new folder as if none were named.
+    ///   - title: a description of the run, used to name a new folder.
+    ///   - output: the folder that the user named. If it is the link to the last run, such as `results/latest`, the run
+    ///     gets a new folder as if none were named.
     package static func make(
         _ kind: Kind, title: String, output: String?, at time: WallTime = .now()
     ) throws(RecordError) -> RunPlace {
@@ -54,7 +54,7 @@ package final class RunPlace {
         return try new(kind, title: title, in: results, at: time)
     }
 
-    /// The place of a new run in a folder of its own.
+    /// Creates and locks a new timestamped folder.
     static func new(_ kind: Kind, title: String, in results: String, at time: WallTime) throws(RecordError) -> RunPlace
     {
         let runs = "\(results)/runs"
@@ -64,7 +64,7 @@ package final class RunPlace {
         return try RunPlace(holding: path, link: "\(results)/\(kind.rawValue)")
     }
 
-    /// The folder with `runs` and the link; nil where `output` is any other folder.
+    /// The folder with `runs` and the link; nil if `output` is any other folder.
     private static func resultsFolder(_ kind: Kind, _ output: String?) -> String? {
         guard var output else { return "results" }
         while output.count > 1, output.hasSuffix("/") { output.removeLast() }
@@ -76,14 +76,14 @@ package final class RunPlace {
         return String(output.dropLast(kind.rawValue.count + 1))
     }
 
-    /// Something was measured and saved: from now on the link leads here.
+    /// Records that results were saved, and points the link at this folder.
     package func measured() {
         hasResults = true
         guard let link, let name = path.split(separator: "/").last, AtomicFile.linkTarget(link) != "runs/\(name)" else {
             return
         }
         if let target = AtomicFile.linkTarget(link), !target.hasPrefix("runs/") {
-            return note("\(link) is a link of yours to \(target), and still is; the results are in \(path)")
+            return note("\(link) is your own link to \(target) and was not changed; the results are in \(path)")
         }
         let temporary = "\(link).new-\(getpid())"
         unlink(temporary)
@@ -94,19 +94,19 @@ package final class RunPlace {
         if AtomicFile.isLinkOrAbsent(link), rename(temporary, link) == 0 { return }
         // Earlier versions wrote into a folder of this name.
         guard AtomicFile.exists("\(link)/run.json"), let kept = moveToRuns(link), rename(temporary, link) == 0 else {
-            return note("\(link) isn't coordbench's, and stays as it is; the results are in \(path)")
+            return note("\(link) was not created by coordbench and was not changed; the results are in \(path)")
         }
         note("the run that was in \(link) is in \(kept) now; \(link) is a link to the last one")
     }
 
-    /// Moves the folder of an earlier run to the others.
+    /// Moves the folder of an earlier run into `runs`.
     private func moveToRuns(_ folder: String) -> String? {
         let run = try? RunRecord.load(from: "\(folder)/run.json")
         let runs = path.split(separator: "/", omittingEmptySubsequences: false).dropLast().joined(separator: "/")
         guard let place = try? Self.newFolder("\(runs)/\(Self.stamp(run?.started ?? .now()))-earlier") else {
             return nil
         }
-        // An empty folder gives way to another.
+        // `rename` may replace an empty folder.
         return rename(folder, place) == 0 ? place : nil
     }
 
@@ -114,7 +114,7 @@ package final class RunPlace {
         if !notes.contains(text) { notes.append(text) }
     }
 
-    /// Gives the folder up. One that was made for this run is removed where nothing was measured.
+    /// Releases the lock, and removes a folder that was created for this run if it has no results.
     package func leave() {
         guard descriptor >= 0 else { return }
         if link != nil {
@@ -130,7 +130,7 @@ package final class RunPlace {
         let count = AtomicFile.names(in: runs).count(where: Self.isStamped)
         guard hasResults, count >= Self.manyRuns else { return }
         note(
-            "\(runs) holds \(count) runs, and none is removed by itself; to keep the last 20: "
+            "\(runs) holds \(count) runs, and none is removed automatically; to keep the last 20: "
                 + "ls -d \(runs)/2* | head -n -20 | xargs -r rm -r")
     }
 }
@@ -145,7 +145,7 @@ extension RunPlace {
         throw isHeld ? RecordError.inUse(path: path) : RecordError.cannotCreate(path: path, reason: reason)
     }
 
-    /// Makes a folder that wasn't there, with a number behind its name where that is taken.
+    /// Creates a new folder, appending a number if the name is taken.
     private static func newFolder(_ wanted: String) throws(RecordError) -> String {
         var (path, number) = (wanted, 1)
         while mkdir(path, 0o755) != 0 {
@@ -156,7 +156,7 @@ extension RunPlace {
         return path
     }
 
-    /// `2026-12-17T08-02-11Z`: sorted by name is sorted by time.
+    /// A timestamp that sorts chronologically: `2026-12-17T08-02-11Z`.
     private static func stamp(_ time: WallTime) -> String {
         time.description.prefix(19).map { $0 == ":" ? "-" : String($0) }.joined() + "Z"
     }
@@ -172,7 +172,7 @@ extension RunPlace {
         return words.isEmpty ? "run" : String(words.prefix(60))
     }
 
-    /// Removes what killed runs have left: logs of their nodes, and folders in which nothing was measured.
+    /// Cleans up after killed runs by removing their node logs and any folders without results.
     private static func clearUpAfterKilled(in runs: String) {
         for name in AtomicFile.names(in: runs) where isStamped(name) {
             let path = "\(runs)/\(name)"

@@ -4,7 +4,7 @@ import Statistics
 package struct SaturationOutcome: Sendable {
     package struct Step: Sendable {
         package var record: TrialRecord
-        /// The trial's measurement of its rate; nil where it was broken off.
+        /// The trial's measurement of its rate; nil if it was interrupted.
         package var measured: SaturationStep?
         /// Whether another trial at its rate passed.
         package var hasPassedAgain: Bool
@@ -13,11 +13,11 @@ package struct SaturationOutcome: Sendable {
     package let request: SaturationRequest
     /// The trials, in the order in which they were run.
     package let steps: [Step]
-    /// The answer, or where the search stood when it was broken off.
+    /// The answer, which is provisional if the search was interrupted.
     package let answer: SaturationAnswer
-    /// The bounds that hold the highest rate with 90 %, operations a second; nil without a trial that could be judged.
+    /// The 90 % interval of the highest rate, in operations per second; nil if no trial could be judged.
     package let bounds: ClosedRange<Double>?
-    /// Whether it was broken off before it had its answer.
+    /// Whether it was interrupted before it had its answer.
     package let isBrokenOff: Bool
     private let search: SaturationSearch
 
@@ -66,7 +66,7 @@ package struct SaturationOutcome: Sendable {
     /// Whether a trial by itself met the objective.
     package func passed(_ step: Step) -> Bool { step.measured.map(search.passes) ?? false }
 
-    /// The trial that the answer rests on: of those at its rate the last that passed.
+    /// The last passing trial at the answer's rate.
     package var best: TrialRecord? {
         guard let rate = answer.rate else { return nil }
         return steps.last { $0.measured?.offeredPerSecond == rate && passed($0) }?.record
@@ -74,6 +74,6 @@ package struct SaturationOutcome: Sendable {
 
     package var neverMet: Bool { if case .never = answer { true } else { false } }
 
-    /// Whether the highest rate was found, and not only that it is higher still.
+    /// Whether the search found the maximum, rather than only a lower bound.
     package var foundMaximum: Bool { if case .maximum = answer { true } else { false } }
 }

@@ -1,12 +1,11 @@
 import Statistics
 import Workload
 
-/// A search for the highest rate that meets an objective, as a trial carries it: every step of the search is a trial of
-/// its own, and its record says which search it belongs to.
+/// The parameters of a search for the highest rate that meets an objective, stored in each trial of the search.
 package struct SaturationRequest: Sendable, Hashable, Codable {
-    /// The rate that a search begins with where none is given, operations a second.
+    /// The default starting rate, in operations per second.
     package static let usualStart = 1_000.0
-    /// The window of a search's trials where nothing is said: a search takes many, and tries rates again instead.
+    /// The default window, which is short because a search runs many trials and repeats rates.
     package static let usualWindowNanoseconds: UInt64 = 1_000_000_000
     package static let usualWarmUpNanoseconds: UInt64 = 300_000_000
 
@@ -21,8 +20,9 @@ package struct SaturationRequest: Sendable, Hashable, Codable {
         self.startPerSecond = startPerSecond
     }
 
-    /// The search itself. It offers no rate with fewer than a hundred operations in a window, unless asked for, and
-    /// none with more than a schedule can hold.
+    /// Creates the search, limited to rates that a schedule can hold.
+    ///
+    /// Each window has at least 100 operations, unless the starting rate is lower.
     func search(of trial: PlannedTrial) -> SaturationSearch {
         let seconds = Double(trial.windowNanoseconds) / 1e9
         let whole = Double(trial.windowNanoseconds + trial.warmUpNanoseconds) / 1e9
@@ -32,7 +32,7 @@ package struct SaturationRequest: Sendable, Hashable, Codable {
             start: startPerSecond, tolerance: tolerance, mostSteps: mostSteps, rates: lowest...highest)
     }
 
-    /// The trial that follows those that the search has run, or nil when it has its answer.
+    /// Returns the search's next trial, or nil if the search has finished.
     ///
     /// - Parameters:
     ///   - records: its trials so far.
@@ -41,7 +41,7 @@ package struct SaturationRequest: Sendable, Hashable, Codable {
         let steps = records.compactMap { SaturationStep($0, objective) }
         guard case .measure(let rate) = search(of: trial).next(after: steps) else { return nil }
         var next = trial.offering(perSecond: rate)
-        // Another draw for each trial, so that a second try is not the first one's copy.
+        // Vary the seed, so that a retry is an independent sample.
         next.seed = trial.seed &+ UInt64(records.count)
         next.workload.seed = next.seed
         return next
@@ -49,7 +49,7 @@ package struct SaturationRequest: Sendable, Hashable, Codable {
 }
 
 extension SaturationStep {
-    /// A trial's measurement of its rate; nil for one that was broken off or had no rate.
+    /// A trial's measurement of its rate; nil for one that was interrupted or had no rate.
     ///
     /// Achieved operations are counted inside the window, as a share of those that the schedule really offered in it.
     package init?(_ record: TrialRecord, _ objective: SaturationObjective) {

@@ -3,10 +3,10 @@ import ProtocolKit
 /// Everything about a setting except how it is read.
 package struct SettingFacts: Sendable {
     package enum Number: Sendable {
-        /// One a trial; a list makes a trial of each.
+        /// One value per trial; a list produces a trial for each value.
         case each
         case one
-        /// As many as are listed, all for one trial.
+        /// A list of values that all apply to one trial.
         case several
     }
 
@@ -17,22 +17,22 @@ package struct SettingFacts: Sendable {
     package var number = Number.each
     /// Whether a value may itself contain commas, so that a flag's text is not to be split there.
     package var keepsCommas = false
-    /// Whether it is a part of the load, which must be the same where systems are compared.
+    /// Whether it is a part of the load, which must be the same when systems are compared.
     var isLoad = false
     /// Whether it has an effect on a trial like this one.
     var matters: @Sendable (PlannedTrial) -> Bool = { _ in true }
-    /// A trial's values as the flag takes them; empty where the flag isn't needed.
+    /// A trial's values as the flag takes them; empty if the flag isn't needed.
     var values: @Sendable (PlannedTrial) -> [String] = { _ in [] }
     /// The words for it in a cell's text.
     var cell: @Sendable (PlannedTrial) -> [String] = { _ in [] }
     var column: Metric?
 
-    /// A time as its flag takes it; nothing for the usual one.
+    /// Formats a duration as a flag value, omitting the default.
     static func words(_ nanoseconds: UInt64, unless usual: UInt64) -> [String] {
         nanoseconds == usual ? [] : [DurationText.write(nanoseconds)]
     }
 
-    /// A time as the text of a cell has it; nothing for the usual one.
+    /// Formats a duration for a cell's text, omitting the default.
     static func cell(_ name: String, _ nanoseconds: UInt64, unless usual: UInt64) -> [String] {
         nanoseconds == usual ? [] : ["\(name) \(Quantity.describe(nanoseconds: nanoseconds))"]
     }

@@ -19,7 +19,7 @@ extension TrialSetting {
         switch self {
         case .nodes:
             SettingFacts(
-                help: "Nodes of a cluster, or nodes to place keys on.", usual: "the system's usual number",
+                help: "Nodes of a cluster, or nodes to place keys on.", usual: "depends on the system",
                 example: "1, 3, 5",
                 matters: { $0.subject == .cluster || $0.subject == .function }, values: { ["\($0.nodes)"] },
                 cell: { trial in
@@ -34,10 +34,10 @@ extension TrialSetting {
                 ) { $0.plan.subject == .threads ? nil : Double($0.plan.nodes) })
         case .isolation:
             SettingFacts(
-                help: "Where nodes run: processes (of their own) or shared (one process).", usual: "processes",
+                help: "Where nodes run: processes (one each) or shared (one process).", usual: "processes",
                 example: "processes, shared", matters: { $0.subject == .cluster }, values: { [$0.isolation.rawValue] },
                 column: .text(
-                    "isolation", .setting, "`processes` (each node one) or `shared` (all in the generator's)."
+                    "isolation", .setting, "`processes` (one per node) or `shared` (all in the generator's process)."
                 ) {
                     $0.plan.subject == .cluster ? $0.plan.isolation.rawValue : nil
                 })
@@ -58,8 +58,9 @@ extension TrialSetting {
                 })
         case .connect:
             SettingFacts(
-                help: "Load servers that already run, host:port, or redis://host:port/2 for another database; any that "
-                    + "speaks the Redis protocol. A password comes from REDISCLI_AUTH, or stands in the address.",
+                help:
+                    "Measure running servers that speak the Redis protocol: host:port, or redis://host:port/2 to "
+                    + "select a database. Put a password in REDISCLI_AUTH or in the address.",
                 example: "127.0.0.1:6379, redis://127.0.0.1:6379/2", number: .several,
                 matters: { $0.subject == .external },
                 values: { $0.connect.isEmpty ? [] : [$0.connect.joined(separator: ",")] },
@@ -67,7 +68,7 @@ extension TrialSetting {
         case .keyPrefix:
             SettingFacts(
                 help:
-                    "With --connect: the beginning of the names of all keys that the load writes. Random characters follow. The "
+                    "With --connect: the prefix of all keys that the load writes. Random characters follow. The "
                     + "load touches no other keys, and removes its own at the end.", usual: "coordbench:",
                 example: "bench:", number: .one, matters: { $0.subject == .external },
                 values: { $0.workload.keyPrefix.map { [$0] } ?? [] })
@@ -80,12 +81,13 @@ extension TrialSetting {
         case .population:
             SettingFacts(
                 help:
-                    "A group of clients with a load of its own, '12 mix get think 1ms'; give it again for the next group.",
+                    "A group of clients with its own workload, such as '12 mix get think 1ms'. Repeatable.",
                 example: "12 mix get, 4 mix put think 5ms", number: .several, keepsCommas: true, isLoad: true,
                 matters: { $0.subject != .function }, values: { $0.population?.map { "\($0)" } ?? [] })
         case .clients:
             SettingFacts(
-                help: "Client connections, or threads that compete.", usual: "16, and 4 threads", example: "1, 16, 64",
+                help: "Client connections, or threads that compete.", usual: "16, or 4 for threads",
+                example: "1, 16, 64",
                 isLoad: true, matters: { $0.subject != .function },
                 values: { $0.population == nil ? ["\($0.clients)"] : [] },
                 cell: { trial in
@@ -100,15 +102,15 @@ extension TrialSetting {
                 })
         case .inFlight:
             SettingFacts(
-                help: "Operations under way per client.", usual: "1", example: "1, 16", isLoad: true,
+                help: "Operations in flight per client.", usual: "1", example: "1, 16", isLoad: true,
                 matters: { $0.hasConnections }, values: { ["\($0.inFlight)"] },
                 column: .number(
-                    "in_flight", .number, .neither, .setting, "Operations that each client has under way at most."
+                    "in_flight", .number, .neither, .setting, "Maximum operations in flight per client."
                 ) { $0.plan.subject == .function ? nil : Double($0.plan.inFlight) })
         case .think:
             SettingFacts(
                 help: "Pause between a user's operations in a closed loop: 1ms, exponential:1ms, uniform:1ms..3ms.",
-                usual: "0s, and 200ns of threads", example: "0s, 1ms, exponential:1ms, uniform:1ms..3ms", isLoad: true,
+                usual: "0s, or 200ns for threads", example: "0s, 1ms, exponential:1ms, uniform:1ms..3ms", isLoad: true,
                 matters: { $0.subject != .function },
                 values: { trial in
                     guard case .closed(let mean) = trial.arrival else { return [] }
@@ -121,7 +123,7 @@ extension TrialSetting {
                 })
         case .rate:
             SettingFacts(
-                help: "Operations offered a second, 5000 or 20k/s: an open loop. Without it, a closed loop.",
+                help: "Run an open loop at this rate, such as 5000 or 20k/s. The default is a closed loop.",
                 example: "5000, 20k/s", isLoad: true, matters: { $0.hasConnections },
                 values: { trial in
                     switch trial.arrival {
@@ -138,7 +140,8 @@ extension TrialSetting {
         case .arrival:
             SettingFacts(
                 help:
-                    "How operations arrive: closed, constant, poisson, burst:100 (so many at once) or trace:FILE (recorded).",
+                    "How operations arrive: closed, constant, poisson, burst:100 (100 at once) or trace:FILE "
+                    + "(recorded).",
                 usual: "constant with --rate, closed without",
                 example: "closed, constant, poisson, burst:100, trace:arrivals.txt", isLoad: true,
                 matters: { $0.subject != .function },
@@ -156,7 +159,8 @@ extension TrialSetting {
         case .shape:
             SettingFacts(
                 help:
-                    "How an open loop's rate moves: steady, ramp:0.1..1, steps:0.25,0.5,1, spike:5@0.5+0.1, sine:0.5x3.",
+                    "How an open loop's rate varies: steady, ramp:0.1..1, steps:0.25,0.5,1, spike:5@0.5+0.1, "
+                    + "sine:0.5x3.",
                 usual: "steady", example: "steady, ramp:0.1..1, steps:0.25,0.5,1, spike:5@0.5+0.1, sine:0.5x3",
                 keepsCommas: true, isLoad: true, matters: { $0.hasConnections },
                 values: { $0.shape == .steady ? [] : ["\($0.shape)"] },
@@ -177,7 +181,7 @@ extension TrialSetting {
         switch self {
         case .mix:
             SettingFacts(
-                help: "Shares of the kinds of operation, get=50,put=50.", usual: "the system's usual mix",
+                help: "The operation mix, such as get=50,put=50.", usual: "depends on the system",
                 example: "put, get=50,put=50", keepsCommas: true, isLoad: true,
                 values: { $0.population == nil ? ["\($0.workload.mix)"] : [] },
                 cell: { ["\($0.workload.mix)".replacing(",", with: " ")] },
@@ -186,7 +190,9 @@ extension TrialSetting {
                 })
         case .keys:
             SettingFacts(
-                help: "Which keys: uniform, zipfian:0.99, hotspot:0.2,0.8, latest, sequential, single, conflict:10.",
+                help:
+                    "The key distribution: uniform, zipfian:0.99, hotspot:0.2,0.8, latest, sequential, single, "
+                    + "conflict:10.",
                 usual: "uniform", example: "uniform, zipfian:0.99, hotspot:0.2,0.8", keepsCommas: true, isLoad: true,
                 matters: { $0.subject != .function },
                 values: { $0.hasOneLock ? [] : ["\($0.workload.keys)"] },
@@ -199,7 +205,7 @@ extension TrialSetting {
                 })
         case .keyCount:
             SettingFacts(
-                help: "How many keys, locks or accounts, 10k.", usual: "1000, and 100k to place",
+                help: "How many keys, locks or accounts, such as 10k.", usual: "1000, or 100k for placement",
                 example: "1000, 10k, 1M",
                 isLoad: true, values: { $0.hasOneLock ? [] : ["\($0.workload.keyCount)"] },
                 cell: { trial in
@@ -211,7 +217,8 @@ extension TrialSetting {
                 })
         case .valueSize:
             SettingFacts(
-                help: "Bytes of a written value, 256, 4KiB or 64..1024.", usual: "256", example: "256, 4KiB, 64..1024",
+                help: "The size of written values in bytes: 256, 4KiB or 64..1024.", usual: "256",
+                example: "256, 4KiB, 64..1024",
                 isLoad: true,
                 matters: { $0.subject == .threads || $0.mayWriteValues },
                 values: { ["\($0.workload.valueSize)"] },
@@ -224,7 +231,8 @@ extension TrialSetting {
                 })
         case .hold:
             SettingFacts(
-                help: "How long a lock is held, 500us.", usual: "0s, and 100ns by threads", example: "500us, 10ms, 10s",
+                help: "How long a lock is held, such as 500us.", usual: "0s, or 100ns for threads",
+                example: "500us, 10ms, 10s",
                 isLoad: true,
                 matters: { $0.subject == .threads || $0.mayTakeLocks },
                 values: { SettingFacts.words($0.workload.holdNanoseconds, unless: 0) },
@@ -235,7 +243,7 @@ extension TrialSetting {
                 })
         case .lease:
             SettingFacts(
-                help: "How long a lock's lease lasts, 10s.", usual: "10s", example: "500us, 10ms, 10s", isLoad: true,
+                help: "How long a lock's lease lasts.", usual: "10s", example: "500us, 10ms, 10s", isLoad: true,
                 matters: { $0.mayTakeLocks },
                 values: { SettingFacts.words($0.workload.leaseNanoseconds, unless: TrialDefaults.leaseNanoseconds) },
                 cell: {
@@ -246,27 +254,27 @@ extension TrialSetting {
         }
     }
 
-    /// How long it goes on, and what happens meanwhile.
+    /// The settings for timing and faults.
     private var course: SettingFacts {
         switch self {
         case .timeout:
             SettingFacts(
-                help: "After which an operation counts as timed out, 5s.", usual: "5s", example: "500ms, 10s, 2m",
+                help: "The timeout of an operation.", usual: "5s", example: "500ms, 10s, 2m",
                 matters: { $0.hasConnections },
                 values: { SettingFacts.words($0.timeoutNanoseconds, unless: TrialDefaults.timeoutNanoseconds) })
         case .warmUp:
             SettingFacts(
-                help: "Time before the window, left out of all figures, 1s.",
-                usual: "1s, and 300ms of a comparison or a search",
+                help: "Time before the window, excluded from all figures.",
+                usual: "1s, or 300ms in a comparison or a search",
                 example: "500ms, 10s, 2m", isLoad: true, matters: { $0.subject != .function },
                 values: { [DurationText.write($0.warmUpNanoseconds)] })
         case .duration:
             SettingFacts(
-                help: "The measured window, 10s.", usual: "5s, and 1s of a comparison or a search",
+                help: "The length of the measured window.", usual: "5s, or 1s in a comparison or a search",
                 example: "500ms, 10s, 2m",
                 isLoad: true,
                 values: { [DurationText.write($0.windowNanoseconds)] },
-                // All times together, the window first: baselines are found by this text.
+                // Keep all times together, window first, because baselines use this text as a key.
                 cell: { trial in
                     [Quantity.describe(nanoseconds: trial.windowNanoseconds)]
                         + SettingFacts.cell(
@@ -276,15 +284,16 @@ extension TrialSetting {
                 })
         case .requests:
             SettingFacts(
-                help: "End after so many operations, even inside the window.", example: "10000, 1M", number: .one,
+                help: "End after this many operations, even inside the window.", example: "10000, 1M", number: .one,
                 isLoad: true,
                 matters: { $0.subject != .function }, values: { $0.requests.map { ["\($0)"] } ?? [] },
                 cell: { $0.requests.map { ["\($0) requests"] } ?? [] })
         case .faults:
             SettingFacts(
                 help:
-                    "What strikes and when, '2s partition leader,c0|rest'; give it again for the next, '4s heal'. 'coordbench "
-                    + "list faults' shows all.", example: "1s partition leader,c0|rest", number: .several,
+                    "A fault and when to inject it, such as '2s partition leader,c0|rest' or '4s heal'. Repeatable. "
+                    + "See 'coordbench list faults'.",
+                example: "1s partition leader,c0|rest", number: .several,
                 keepsCommas: true, matters: { $0.subject == .cluster }, values: { $0.faults.map { "\($0)" } },
                 cell: { $0.faults.map { "\($0)".replacing(",", with: " ") } })
         default: isMissing()
@@ -296,11 +305,12 @@ extension TrialSetting {
         case .findMax:
             SettingFacts(
                 help:
-                    "Search for the highest rate at which this holds, 'p99 < 5ms'; --rate is where to begin, 1000/s if not given.",
+                    "Find the highest rate that meets an objective, such as 'p99 < 5ms'. The search starts at "
+                    + "--rate, or at 1000/s.",
                 example: "p99 < 5ms", number: .several, keepsCommas: true, matters: { $0.hasConnections })
         case .findMaxTolerance:
             SettingFacts(
-                help: "How narrow the bounds of that search's answer are, 5%.", usual: "10%", example: "5%, 0.01",
+                help: "The precision of --find-max, such as 5%.", usual: "10%", example: "5%, 0.01",
                 number: .one,
                 matters: { $0.hasConnections })
         case .judge:
@@ -309,7 +319,7 @@ extension TrialSetting {
                 values: { $0.isJudged ? [] : ["off"] }, cell: { $0.isJudged ? [] : ["not judged"] })
         case .seed:
             SettingFacts(
-                help: "The seed of everything drawn.", usual: "1", example: "1", isLoad: true,
+                help: "The seed of all random choices.", usual: "1", example: "1", isLoad: true,
                 values: { ["\($0.seed)"] },
                 column: .text("seed", .setting, "The seed of all random choices in the trial.") {
                     "\($0.plan.seed)"
@@ -326,6 +336,6 @@ extension TrialSetting {
         }
     }
 
-    /// A case that stands in one of the groups above must have its entry there. Found at the first use of any setting.
+    /// Traps for a setting that is missing from its group above, on the first use of any setting.
     private func isMissing() -> Never { preconditionFailure("\(self) has no entry in the table of settings") }
 }

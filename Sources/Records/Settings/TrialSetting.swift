@@ -1,8 +1,7 @@
 /// A setting of trials: a key in a scenario file and, spelt `--key`, a flag of `coordbench run`.
 ///
-/// ``facts`` is the one table of what there is to know of each. Help texts, the command that runs a trial again, the text of
-/// a cell, the columns of a row and the checks of flags follow from it. How values are read into a plan stands beside the
-/// scenario, in Harness. The compiler asks for both where a case is added.
+/// ``facts`` is the single source for help texts, reproduction commands, cell texts, CSV columns and flag validation.
+/// Values are parsed next to the scenario, in Harness. When you add a case, the compiler requires both to be updated.
 package enum TrialSetting: String, Sendable, CaseIterable {
     case systems
     /// Nodes of a cluster, or nodes to place keys on.
@@ -59,15 +58,14 @@ package enum TrialSetting: String, Sendable, CaseIterable {
         }
     }
 
-    /// The words that identify a trial's settings, in order. Usual values are left out.
+    /// The words that identify a trial's settings, in order. Default values are left out.
     package static func cellWords(for trial: PlannedTrial) -> [String] {
         allCases.flatMap { $0.facts.cell(trial) }
     }
 }
 
 extension PlannedTrial {
-    /// The first setting of the load in which another trial differs, so that a comparison would be one of loads; nil
-    /// where only the subjects differ.
+    /// Returns the first load setting in which the trials differ, or nil if they have the same load.
     ///
     /// - Parameter ignored: settings that may differ.
     package func difference(from other: PlannedTrial, ignoring ignored: Set<TrialSetting> = []) -> TrialSetting? {

@@ -1,6 +1,7 @@
 /// Finds the name that was probably meant by a misspelt one.
 package enum NearestName {
-    /// How many insertions, deletions and replacements of one character turn one text into the other (Levenshtein 1966).
+    /// How many insertions, deletions and replacements of one character turn one text into the other (Levenshtein
+    /// 1966).
     ///
     /// - Complexity: O(*n* · *m*) for texts of *n* and *m* characters.
     package static func distance(_ left: String, _ right: String) -> Int {
@@ -19,9 +20,10 @@ package enum NearestName {
         return row[right.count]
     }
 
-    /// The names that are near enough to be worth a question, the nearest first, at most three.
+    /// Returns up to three similar names, nearest first.
     ///
-    /// Near enough is: at most a third of the characters differ (at least two may), or one text begins with the other.
+    /// A name is similar if its edit distance is at most two or a third of its length, or if one text is a prefix of
+    /// the other.
     package static func candidates(for text: String, among names: [String]) -> [String] {
         guard !text.isEmpty else { return [] }
         let asked = String(text.lowercased().prefix(64))
@@ -36,12 +38,12 @@ package enum NearestName {
         return ranked.sorted { ($0.distance, $0.position) < ($1.distance, $1.position) }.prefix(3).map(\.name)
     }
 
-    /// The nearest of the near names, or nil.
+    /// The most similar name, or nil if none is similar.
     package static func of(_ text: String, among names: some Sequence<String>) -> String? {
         candidates(for: text, among: Array(names)).first
     }
 
-    /// The end of a sentence about an unknown name: `; did you mean 'raft'?`, or a full stop where no name is near.
+    /// The end of a sentence about an unknown name: `; did you mean 'raft'?`, or a full stop if no name is near.
     package static func question(for text: String, among names: [String]) -> String {
         let near = candidates(for: text, among: names).map { "'\($0)'" }
         guard let last = near.last else { return "." }

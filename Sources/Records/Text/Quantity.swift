@@ -1,4 +1,4 @@
-/// Reads numbers with units as people write them. Every function returns nil for what it can't read; none traps.
+/// Parses numbers with units, returning nil for invalid input instead of trapping.
 package enum Quantity {
     static let timeUnits: [(name: String, nanoseconds: Double)] = [
         ("ns", 1), ("us", 1e3), ("µs", 1e3), ("ms", 1e6), ("s", 1e9), ("m", 60e9), ("h", 3600e9),
@@ -70,7 +70,7 @@ package enum Quantity {
         }
     }
 
-    /// A whole number below 2⁶³; what binary fractions miss of it (0.3 s is 299,999,999.99999994 ns) is rounded away.
+    /// Converts to an integer below 2⁶³, tolerating floating-point error (0.3 s is 299,999,999.99999994 ns).
     private static func whole(_ value: Double) -> UInt64? {
         let rounded = value.rounded()
         guard value >= 0, value < 9.2e18, abs(value - rounded) <= 1e-9 * rounded else { return nil }

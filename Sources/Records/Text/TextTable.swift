@@ -9,7 +9,7 @@ package struct TextTable: Sendable {
         self.rows = rows
     }
 
-    /// The lines, headings first, each ended by a line feed; numbers are set to the right.
+    /// The header and rows as newline-terminated lines, with numbers right-aligned.
     package var text: String {
         let columns = header.indices
         let widths = columns.map { column in ([header] + rows).map { $0[column].count }.max() ?? 0 }

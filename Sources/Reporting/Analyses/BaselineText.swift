@@ -1,7 +1,7 @@
 import Analysis
 import Records
 
-/// A baseline and its changes, for people.
+/// Formats a baseline and its changes as text.
 package enum BaselineText {
     /// The machine, then a line for each figure.
     package static func text(of baseline: Baseline, in style: TextStyle = TextStyle(width: 1_000)) -> String {
@@ -12,7 +12,7 @@ package enum BaselineText {
         }
         if let toolchain = baseline.toolchain {
             let words = toolchain.facts.map { "\($0.fact): \($0.value)" }
-            facts.append(Sentence(topic: "What steps allocate is of", text: words.joined(separator: ", ")))
+            facts.append(Sentence(topic: "Toolchain for step allocations", text: words.joined(separator: ", ")))
         }
         let rows = baseline.figures.keys.sorted().compactMap { key -> [String]? in
             guard let figure = baseline.figures[key] else { return nil }
@@ -25,7 +25,7 @@ package enum BaselineText {
         return text(facts, Table(titles, rows), count(rows.count), style)
     }
 
-    /// A line for each figure that is new, gone or another.
+    /// A line for each figure that was added, removed or changed.
     package static func text(of changes: [BaselineChange], in style: TextStyle = TextStyle(width: 1_000)) -> String {
         guard !changes.isEmpty else { return "nothing changed\n" }
         let rows = changes.map { change in

@@ -1,9 +1,8 @@
 import Analysis
 import Records
 
-/// A comparison in all its forms; pure functions of its result.
+/// Renders a comparison in each output format.
 package enum ComparisonReport {
-    /// The names of the files, in a folder.
     package static let names = (markdown: "comparison.md", json: "comparison.json", drawing: "comparison.svg")
 
     /// Writes `comparison.html`, `comparison.md` with its picture, and `comparison.json` into a folder.
@@ -17,7 +16,6 @@ package enum ComparisonReport {
         return try files.write(document(of: result), as: "comparison", to: folder)
     }
 
-    /// The comparison as Markdown.
     package static func markdown(of result: ComparisonOutcome) -> String {
         MarkdownRenderer().text(document(of: result))
     }
@@ -54,7 +52,7 @@ package enum ComparisonReport {
             blocks + [.section("A against itself", fold: .always, [.table(ShiftPieces.table(cell.control))])])
     }
 
-    /// A cell's sentence, ended, and begun with a capital unless a metric's name begins it.
+    /// A cell's sentence with a full stop, capitalised unless it starts with a metric's name.
     private static func sentence(of cell: CellComparison) -> String {
         let isName = cell.sentence.prefix { $0 != " " }.contains { $0 == "_" || $0 == "." }
         return ended(isName ? cell.sentence : cell.sentence.prefix(1).uppercased() + cell.sentence.dropFirst())
@@ -85,14 +83,15 @@ package enum ComparisonReport {
                     Sentence(
                         text:
                             "\(method); every lower bound, and every upper bound, holds for all metrics of this page together"
-                            + " with \(ShiftWords.percent(1 - result.level))."),
+                            + " with \(ShiftWords.percent(1 - result.level)) confidence."),
                     Sentence(
                         text: "Margin \(ShiftWords.percent(result.margin)), chance of any false \"regressed\" at most"
                             + " \(ShiftWords.percent(result.level))."),
                     Sentence(
                         text:
                             "Regressed and improved: even the bound nearer to A lies beyond the margin. No change shown isn't"
-                            + " \"no change\": the column \"seen\" says which change would have been found in four runs of five."
+                            + " \"no change\": the column \"seen\" says which change would have been detected in "
+                            + "four runs out of five."
                     ),
                     Sentence(
                         text:

@@ -4,7 +4,6 @@ import Statistics
 
 /// How often gates are wrong, as Markdown; a pure function of the summary.
 package enum ErrorRateReport {
-    /// The report.
     package static func markdown(of summary: ErrorRateSummary) -> String {
         MarkdownRenderer().text(document(of: summary))
     }
@@ -15,8 +14,8 @@ package enum ErrorRateReport {
         let setting = [
             "\(plan.line), trials of \(Quantity.describe(nanoseconds: plan.windowNanoseconds)) in turns of "
                 + "\(Quantity.describe(nanoseconds: summary.subject.turnNanoseconds)), after "
-                + "\(Quantity.describe(nanoseconds: plan.warmUpNanoseconds)) that warm up, on \(host.processorCount) processors "
-                + "(\(host.processorModel)), \(host.operatingSystem).",
+                + "\(Quantity.describe(nanoseconds: plan.warmUpNanoseconds)) of warm-up, on \(host.processorCount) "
+                + "processors (\(host.processorModel)), \(host.operatingSystem).",
             "Margin \(ShiftWords.percent(summary.options.margin)), level \(ShiftWords.percent(summary.options.level))"
                 + " over \(summary.subject.metrics.count) metrics: \(summary.subject.metrics.joined(separator: ", ")).",
             "Pool: \(summary.blocks) blocks of \(TrialPool.Arm.allCases.count) trials in \(summary.sessions)"
@@ -40,8 +39,9 @@ package enum ErrorRateReport {
                     "Gate runs drawn from the pool",
                     [
                         .paragraph(
-                            "On identical code the shares are of independent draws; on slowed code runs share trials, so that the"
-                                + " interval is that of the few runs which have no block in common."),
+                            "Runs on identical code are independent. Runs on slowed code share trials, so their "
+                                + "interval is computed from the few runs that have no block in common."
+                        ),
                         .table(
                             Table(
                                 [
@@ -53,7 +53,7 @@ package enum ErrorRateReport {
             ])
     }
 
-    /// What a gate of each length is worth, in a sentence.
+    /// Summarises the error rates of each gate length in a sentence.
     private static func inShort(_ summary: ErrorRateSummary) -> [Sentence] {
         summary.lengths.map { length in
             let seen = summary.effects.compactMap { effect -> String? in
@@ -67,7 +67,7 @@ package enum ErrorRateReport {
                 text: "A gate of \(Quantity.describe(nanoseconds: UInt64(length.seconds * 1e9))) calls identical code "
                     + "regressed in \(share(.regressed, length.identical)) of runs "
                     + "(\(bounds(.regressed, length.identical, isCounted: false)))"
-                    + (seen.isEmpty ? "" : ", and sees \(seen.joined(separator: ", and "))") + ".")
+                    + (seen.isEmpty ? "" : ", and detects \(seen.joined(separator: ", and "))") + ".")
         }
     }
 

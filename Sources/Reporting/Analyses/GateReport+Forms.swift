@@ -2,7 +2,7 @@ import Analysis
 import Foundation
 import Records
 
-/// A form in which a gate's report can be printed.
+/// An output format for a gate's report.
 package enum GateFormat: String, Sendable, Hashable, CaseIterable {
     /// For a terminal.
     case human
@@ -15,7 +15,7 @@ package enum GateFormat: String, Sendable, Hashable, CaseIterable {
 }
 
 extension GateReport {
-    /// The report in a form; `style` is for people's terminals.
+    /// Renders the report; `style` applies only to terminal output.
     package func text(_ format: GateFormat, in style: TextStyle = TextStyle()) throws(RecordError) -> String {
         switch format {
         case .human: TextRenderer(style: style).text(document)
@@ -34,10 +34,10 @@ extension GateReport {
         try files.write(try text(.junit), to: "junit.xml")
     }
 
-    /// The most objections that are listed for one check: a summary has bounds.
+    /// The maximum number of objections listed per check, to keep the summary short.
     private static var mostObjections: Int { 30 }
 
-    /// The sentence first, then a table of the checks, then what stands in the way of a pass.
+    /// The verdict, a table of the checks, and the findings that prevent a pass.
     var document: Document {
         Document(
             title: "Gate: \(gate)",
@@ -79,7 +79,7 @@ extension GateReport {
         if objections.count > mostObjections {
             blocks.append(.paragraph("And \(objections.count - mostObjections) more; gate.json has them all."))
         }
-        // A pass is worth what it could have seen.
+        // Show the shifts even for a pass, since they reveal how sensitive the check was.
         let shifts = check.findings.compactMap(\.shift)
         if !shifts.isEmpty { blocks.append(.table(ShiftPieces.table(shifts))) }
         if !check.notes.isEmpty { blocks.append(.sentences(check.notes.map { Sentence(text: $0) })) }
@@ -96,7 +96,7 @@ extension GateOutcome {
         }
     }
 
-    /// What isn't a pass is written large.
+    /// The outcome, in capitals unless it is a pass.
     fileprivate var cell: Table.Cell {
         Table.Cell(text: self == .passed ? rawValue : rawValue.uppercased(), tone: tone)
     }

@@ -1,7 +1,7 @@
 import Analysis
 import Records
 
-/// A form in which a history can be printed.
+/// An output format for a history.
 package enum HistoryFormat: String, Sendable, Hashable, CaseIterable {
     /// A table for a terminal.
     case human
@@ -15,9 +15,9 @@ package enum HistoryFormat: String, Sendable, Hashable, CaseIterable {
     case svg
 }
 
-/// A metric over runs, for people and programs.
+/// Renders the history of a metric.
 package enum HistoryReport {
-    /// The history in a form; `style` is for people's terminals.
+    /// Renders the history; `style` applies only to terminal output.
     package static func text(
         of history: ResultsHistory, format: HistoryFormat, in style: TextStyle = TextStyle()
     ) throws(RecordError) -> String {
@@ -99,7 +99,7 @@ package enum HistoryReport {
         (share < 0 ? "−" : "+") + HumanUnits.fixed(abs(share) * 100, 1) + " %"
     }
 
-    /// The history for programs.
+    /// The JSON representation.
     private struct Form: Encodable {
         var schema = "coordbench.history/1"
         var metric: String

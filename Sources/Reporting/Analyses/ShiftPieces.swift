@@ -38,7 +38,7 @@ enum ShiftPieces {
         let marks = known.map { place, shift in
             [mark(shift)] + (place < control.count && control[place].shift != nil ? [mark(control[place])] : [])
         }
-        // A bound from a file may be anything: beyond these it is drawn at the edge.
+        // Values from a file can't be trusted, so clamp them to the edges of the chart.
         let values =
             marks.flatMap { $0.flatMap { [$0.value, $0.low ?? $0.value, $0.high ?? $0.value] } }
             .map { min(max($0, -0.98), 50) } + [margin * 1.5, -margin * 1.5, 0.01, -0.01]
@@ -77,7 +77,7 @@ enum ShiftPieces {
         }
     }
 
-    /// The metric, after its kind of operation where it is of one.
+    /// The metric's name, prefixed with the operation kind if there is one.
     static func name(of shift: MetricShift) -> String {
         (shift.operation == OperationRecord.all ? "" : "\(shift.operation).") + shift.metric
     }

@@ -2,15 +2,15 @@ import Harness
 import ProtocolKit
 import Records
 
-/// What a run's records say, in sentences: what was wrong, what each family found, what faults cost, what to doubt.
+/// Summarises a run in sentences: violations, each family's findings, the cost of faults, and caveats.
 enum Answers {
-    /// A part of the report: some trials, and who puts them into words.
+    /// A section of the report, with the functions that select and describe its trials.
     struct Topic: Sendable {
         var name: String
         /// Whether a trial belongs to the topic; a trial belongs to the first that takes it.
         var takes: @Sendable (PlannedTrial) -> Bool
         var sentences: @Sendable ([TrialRecord]) -> [String] = { _ in [] }
-        /// What stands before the topic's groups of trials.
+        /// The blocks shown before the topic's groups of trials.
         var overview: @Sendable ([TrialRecord]) -> [Block] = { _ in [] }
     }
 
@@ -41,10 +41,10 @@ enum Answers {
         }
     }
 
-    /// So many sentences of each topic stand at the head of a report on several; its section has the others.
+    /// The number of sentences per topic in the summary of a multi-topic report; the rest go in the topic's section.
     private static let mostOfTopic = 3
 
-    /// The sentences at the head of the report, the gravest first.
+    /// The summary at the top of the report, most serious first.
     static func sentences(for results: LoadedResults) -> [Sentence] {
         guard !results.records.isEmpty else {
             return [Sentence(topic: "Nothing", text: "No trial was measured.", tone: .doubt)]
@@ -61,7 +61,7 @@ enum Answers {
             + Doubts.sentences(for: results)
     }
 
-    /// What the head of a report on several topics leaves to the topic's section.
+    /// The topic's sentences that don't fit in the summary of a multi-topic report.
     static func furtherSentences(of topic: Topic, _ records: [TrialRecord]) -> [Sentence] {
         topic.sentences(records.filter(isSound)).dropFirst(mostOfTopic).map { Sentence(text: $0) }
     }
@@ -70,7 +70,7 @@ enum Answers {
         !record.isInterrupted && record.allOperations.completed > 0
     }
 
-    /// The most violations that are told one by one.
+    /// The maximum number of violations listed individually.
     private static let mostViolations = 5
 
     private static func violations(_ records: [TrialRecord]) -> [Sentence] {

@@ -4,15 +4,15 @@ import Records
 /// The repetitions of one lock under one load.
 struct ClusterLockRow {
     let name: String
-    /// Grants a second, a figure for each repetition, rising.
+    /// Grants per second in each repetition, in ascending order.
     let rates: [Double]
     /// Medians over the repetitions.
     let messages: Double?
     let handOver: Double?
 
-    /// Nil where the lock isn't known to be correct, or nothing was granted.
+    /// Nil if the lock isn't known to be correct, or nothing was granted.
     init?(_ records: [TrialRecord]) {
-        // One client has no contention, so there it is enough that nothing was wrong.
+        // A single client has no contention, so any verdict but a violation is accepted.
         guard records.allSatisfy({ $0.verdict.isCorrect || ($0.plan.clients == 1 && !$0.verdict.isViolated) }) else {
             return nil
         }
@@ -36,14 +36,14 @@ struct ClusterLockRow {
 
 /// Locks under the same load.
 struct ClusterLockContest {
-    /// The number of nodes that all of them have; nil where it differs.
+    /// The number of nodes that all of them have; nil if it differs.
     let nodes: Int?
     let clients: Int
     let keyCount: Int
     let durability: Durability
     let rows: [ClusterLockRow]
 
-    /// All loads under which two correct locks ran, in the order in which they first did.
+    /// Returns the loads under which at least two correct locks ran, in order of first appearance.
     ///
     /// - Parameter isOnAnyNodes: whether locks on different numbers of nodes are compared.
     static func all(of trials: [TrialRecord], isOnAnyNodes: Bool = false) -> [ClusterLockContest] {
@@ -76,12 +76,12 @@ struct ClusterLockContest {
         return "With \(clients == 1 ? "1 client" : "\(clients) clients") of \(locks)\(place)"
     }
 
-    /// Which lock is granted most often, and how sure that is.
+    /// Names the lock with the highest grant rate, and the evidence for it.
     var mostTaken: String? {
         let ranking = rows.sorted { $0.rate > $1.rate }
         let (best, second) = (ranking[0], ranking[1])
         let repetitions = min(best.rates.count, second.rates.count)
-        // The two may have changed places by chance unless every repetition of the one beats every one of the other.
+        // The ranking may be due to chance if the ranges of the repetitions overlap.
         if repetitions >= 3, best.rates[0] <= second.rates[second.rates.count - 1] {
             return "\(place) no difference is shown between the two that are granted most often, \(best.name) "
                 + "(\(HumanUnits.rate(best.rate))) and \(second.name) (\(HumanUnits.rate(second.rate)))."
@@ -92,7 +92,7 @@ struct ClusterLockContest {
             + "\(second.name), \(basis)."
     }
 
-    /// Between which bounds the messages for an entry lie.
+    /// Names the locks with the fewest and the most messages per grant.
     var fewestMessages: String? {
         let known = rows.filter { $0.messages != nil }.sorted { ($0.messages ?? 0) < ($1.messages ?? 0) }
         guard known.count > 1, let least = known[0].messages, let most = known[known.count - 1].messages else {
@@ -103,7 +103,7 @@ struct ClusterLockContest {
             + "\(HumanUnits.fixed(most, 1))."
     }
 
-    /// With which lock the next client has to wait least.
+    /// Names the locks with the fastest and the slowest hand-over.
     var fastestHandOver: String? {
         let known = rows.filter { $0.handOver != nil }.sorted { ($0.handOver ?? 0) < ($1.handOver ?? 0) }
         guard known.count > 1, let least = known[0].handOver, let most = known[known.count - 1].handOver else {
@@ -116,6 +116,6 @@ struct ClusterLockContest {
 }
 
 extension [Double] {
-    /// The middle of sorted numbers; nil without any.
+    /// The median of a sorted array, or nil if it is empty.
     var median: Double? { isEmpty ? nil : (self[(count - 1) / 2] + self[count / 2]) / 2 }
 }

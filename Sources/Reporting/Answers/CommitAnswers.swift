@@ -1,7 +1,6 @@
 import Records
 
-/// What trials of commit protocols say: which one does most, what it costs to commit together, for how long accounts are
-/// locked, and which protocol blocks when its coordinator dies.
+/// Summarises commit protocols: throughput, the cost of atomicity, lock times, and blocking after a coordinator crash.
 enum CommitAnswers {
     static func sentences(for trials: [TrialRecord]) -> [String] {
         let quiet = trials.filter { $0.plan.faults.isEmpty && $0.plan.search == nil }
@@ -25,10 +24,11 @@ enum CommitAnswers {
         "A participant is blocked when it has voted yes and doesn't learn the outcome in time: it keeps its locks and can't end"
         + " the transaction by itself. It counts once for each transaction, and the times are averages over these."
 
-    // MARK: What it costs to commit together
+    // MARK: The cost of atomicity
 
-    /// Rows under the same load. The load with most protocols, of several the one with the fewest clients, and synced: where nobody
-    /// waits for others, latencies show what the protocol costs.
+    /// Returns the rows of the load with the most protocols.
+    ///
+    /// Ties prefer fewer clients, then synced logs, because latency without contention shows the protocol's own cost.
     private static func sideBySide(_ trials: [TrialRecord]) -> (place: String, rows: [ResultRow])? {
         let rows = ResultRow.all(of: trials).filter { !$0.verdict.isViolated }
         var loads: [(place: String, rows: [ResultRow])] = []
@@ -62,7 +62,7 @@ enum CommitAnswers {
             + (others.isEmpty ? "" : " It is \(others.joined(separator: ", ")).")
     }
 
-    /// For how long a transaction keeps others from its accounts.
+    /// Describes how long a transaction holds its account locks.
     private static func lockTime(_ trials: [TrialRecord]) -> String? {
         guard let (place, rows) = sideBySide(trials) else { return nil }
         let known = rows.compactMap { row in
@@ -76,7 +76,7 @@ enum CommitAnswers {
 }
 
 extension ResultRow {
-    /// The median latency of a kind of operation in nanoseconds, and of that the median over the repetitions.
+    /// The median over the repetitions of an operation kind's median latency, in nanoseconds.
     fileprivate func median(of kind: String) -> Double? {
         let all = records.compactMap { record in
             record.operations.first { $0.kind == kind }?.latency(atQuantile: 0.5).map { Double($0.nanoseconds) }

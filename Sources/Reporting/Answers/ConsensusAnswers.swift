@@ -1,14 +1,13 @@
 import Records
 
-/// What trials of replicated systems say.
+/// Summarises the trials of replicated systems.
 enum ConsensusAnswers {
     /// The system that every other is compared with: one server that replicates nothing.
     private static let ceiling = "unreplicated"
-    /// So many groups get a sentence of their own; the report's charts have the others.
+    /// The maximum number of groups that get a sentence; the others appear only in charts.
     private static let mostGroups = 5
 
-    /// For each group which system did best and by how much, and what replication costs. The group that compares most comes
-    /// first.
+    /// Describes each group's best system and its lead, largest comparison first, and the cost of replication.
     static func sentences(for trials: [TrialRecord]) -> [String] {
         let rows = ResultRow.all(of: trials.filter { $0.plan.search == nil && $0.plan.faults.isEmpty })
         var groups: [[ResultRow]] = []
@@ -19,8 +18,8 @@ enum ConsensusAnswers {
                 groups.append([row])
             }
         }
-        // Of each group the part that compares replicated systems, and of several such the one with the hardest load: synced before in
-        // memory, many operations before few.
+        // In each group, pick the part that compares replicated systems under the heaviest load: prefer synced logs,
+        // then more operations.
         let parts = groups.compactMap { group -> Contest? in
             let table = ResultTable(group)
             return table.parts(by: table.independent).map { Contest(title: $0.title, rows: $0.rows) }.max {
@@ -33,7 +32,7 @@ enum ConsensusAnswers {
             + places.filter { $0 != first }.compactMap { parts[$0].sentence }
     }
 
-    /// What replication costs, where one server that replicates nothing was measured under the same load.
+    /// Describes the cost of replication, if an unreplicated server was measured under the same load.
     private static func price(of contests: [Contest]) -> [String] {
         let known = contests.filter { !$0.isTimed }.compactMap { contest -> (Contest, ResultRow, Lead)? in
             guard let single = contest.rows.first(where: { $0.plan.systemName == ceiling }),
@@ -53,7 +52,7 @@ private struct Contest {
     let title: String
     let rows: [ResultRow]
 
-    /// How hard the load is, to choose among parts of a group.
+    /// A sort key for how heavy the load is, used to choose among a group's parts.
     var load: (Int, Int, Double) {
         let plan = rows[0].plan
         return (
@@ -62,20 +61,20 @@ private struct Contest {
         )
     }
 
-    /// How much there is to compare, and under how hard a load.
+    /// A sort key: the number of rows, then the load.
     var weight: (Int, Int, Int, Double) { (rows.count, load.0, load.1, load.2) }
 
     /// Whether operations come at a given rate, so that only latency can differ.
     var isTimed: Bool { rows.allSatisfy { $0.plan.offeredPerSecond != nil } }
 
-    /// What replicates, the highest throughput first.
+    /// The replicated systems, highest throughput first.
     var replicated: [ResultRow] {
         rows.filter { $0.plan.systemName != "unreplicated" && !$0.verdict.isViolated }.sorted {
             ($0.spread("throughput_per_s")?.middle ?? 0) > ($1.spread("throughput_per_s")?.middle ?? 0)
         }
     }
 
-    /// Where the contest took place, as the beginning of a sentence.
+    /// The contest's settings, as the opening of a sentence.
     var place: String { rows[0].place(title) }
 
     var sentence: String? { isTimed ? latencies : throughputs }

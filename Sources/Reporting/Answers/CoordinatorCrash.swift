@@ -2,8 +2,7 @@ import ProtocolKit
 import Records
 import Verification
 
-/// What users of a commit protocol lived through when the coordinator was killed at a named point: the repetitions of one
-/// system.
+/// The impact on one commit protocol of killing its coordinator at a named point, over all repetitions.
 struct CoordinatorCrash {
     /// The system with the options in which it differs from the others.
     let system: String
@@ -11,21 +10,22 @@ struct CoordinatorCrash {
     let sharedOptions: String
     /// Where the coordinator was killed, as the algorithm names it.
     let point: String
-    /// Whether the coordinator came to the point, so that it was killed there.
+    /// Whether the coordinator reached the point and was killed.
     let isReached: Bool
     let verdict: Verdict
     let runs: Int
-    // Medians over the repetitions, times in nanoseconds.
-    /// How long the coordinator was away; nil where it didn't return.
+    // The following are medians over the repetitions, with times in nanoseconds. `absence` is the coordinator's
+    // downtime, or nil if it didn't restart.
+    /// How long the coordinator was away; nil if it didn't return.
     let absence: Double?
     /// Parts of transactions whose participants had voted yes and didn't learn the outcome in time.
     let participants: Double
     /// How long each of them waited, on average.
     let wait: Double
-    /// For how long of that the coordinator could be reached again.
+    /// The part of the wait after the coordinator was reachable again.
     let waitAfterReturn: Double
     let accounts: Double
-    /// How often other transactions met these accounts' locks.
+    /// How often other transactions ran into the locks on the blocked accounts.
     let locksMet: Double
     /// The longest time without an answer to any client.
     let silence: Double?
@@ -66,7 +66,7 @@ struct CoordinatorCrash {
             return all.isEmpty ? nil : (all[(all.count - 1) / 2] + all[all.count / 2]) / 2
         }
         func events(_ event: ProtocolEvent) -> Double { median { Double($0.count(of: event)) } ?? 0 }
-        /// Milliseconds of each blocked participant, in nanoseconds.
+        /// Converts a total in milliseconds to nanoseconds per blocked participant.
         func share(_ event: ProtocolEvent) -> Double {
             median { record in
                 let participants = record.count(of: .participantBlocked)
@@ -134,7 +134,7 @@ struct CoordinatorCrash {
 
     // MARK: In words
 
-    /// For each protocol what the worst point did.
+    /// Describes each protocol's worst crash point.
     static func sentences(of crashes: [CoordinatorCrash]) -> [String] {
         var systems: [String] = []
         for crash in crashes where crash.isReached && !systems.contains(crash.system) { systems.append(crash.system) }
@@ -156,6 +156,6 @@ struct CoordinatorCrash {
             : "\(system) blocks until its coordinator returns: \(crash), \(cost)."
     }
 
-    /// Who waits for a larger share of the coordinator's absence has waited for its return.
+    /// The fraction of the coordinator's downtime from which a wait counts as blocking until it returns.
     private static let waitsForReturn = 0.8
 }

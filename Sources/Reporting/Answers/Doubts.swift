@@ -1,12 +1,12 @@
 import Records
 
-/// What a reader should doubt, and why.
+/// Caveats about a run's results.
 enum Doubts {
     static func sentences(for results: LoadedResults) -> [Sentence] {
         unsound(results.records) + unproved(results.records) + incomplete(results) + single(results.records)
     }
 
-    /// What is missing of the run, or damaged.
+    /// Reports missing or damaged parts of the run.
     static func incomplete(_ results: LoadedResults) -> [Sentence] {
         results.problems.map { Sentence(topic: "Incomplete", text: "\($0).", tone: .doubt) }
     }
@@ -34,7 +34,7 @@ enum Doubts {
         return [doubt("\(of(reasons.count, records.count, isFirst: true)) can't be proved correct\(others): \(first).")]
     }
 
-    /// What can't be known from one repetition.
+    /// Warns that a single repetition doesn't show run-to-run variation.
     private static func single(_ records: [TrialRecord]) -> [Sentence] {
         guard records.count > 1, records.allSatisfy({ $0.plan.repetition == 1 && $0.plan.search == nil }) else {
             return []
@@ -42,7 +42,7 @@ enum Doubts {
         return [
             Sentence(
                 topic: "In doubt",
-                text: "Each trial ran once, so nothing shows what differs from run to run; --repetitions 5 would.")
+                text: "Each trial ran once, so run-to-run variation is unknown; use --repetitions 5 to measure it.")
         ]
     }
 

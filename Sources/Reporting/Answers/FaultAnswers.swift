@@ -1,21 +1,21 @@
 import Harness
 import Records
 
-/// What faults cost those who used a system.
+/// Summarises the impact of faults on clients.
 enum FaultAnswers {
-    /// So many systems under the same faults get a sentence each.
+    /// The maximum number of systems described individually for one fault schedule.
     private static let mostSystems = 3
 
-    /// What one fault did to one system.
+    /// The impact of one fault on one system.
     private struct Cost {
         var record: TrialRecord
         var silenceNanoseconds: UInt64
-        /// Clients of the smaller side of a partition, where they fared worse.
+        /// The longest silence on the minority side of a partition, if there is one.
         var minorityNanoseconds: UInt64?
         var failed: UInt64
     }
 
-    /// For each schedule of faults, what the first fault cost.
+    /// Describes the impact of the first fault of each schedule.
     static func sentences(for trials: [TrialRecord]) -> [String] {
         let struck = trials.filter { trial in
             !trial.plan.faults.isEmpty && trial.plan.repetition == 1 && !trial.availability.isEmpty
@@ -87,7 +87,7 @@ enum FaultAnswers {
     }
 }
 
-/// Faults as people tell them.
+/// Describes faults in prose.
 enum FaultWords {
     /// `the leader was killed`
     static func past(_ fault: TimedFault) -> String {

@@ -3,19 +3,19 @@ import Foundation
 import Records
 import Statistics
 
-/// By how much one row does more than another, and how sure that is.
+/// The throughput advantage of one row over another, with its confidence interval.
 struct Lead {
-    /// The throughput of the first over that of the second, less 1.
+    /// The ratio of the throughputs, minus 1.
     let share: Double
-    /// Its 95 % bounds; nil where the trials are too short for any.
+    /// Its 95 % bounds; nil if the trials are too short for any.
     let interval: ConfidenceInterval?
 
-    /// Parts of a window that are compared where there are too few repetitions.
+    /// The number of parts into which a window is split if there are too few repetitions.
     private static let parts = 10
     private static let fewestRepetitions = 4
 
-    /// Compares two rows: by their repetitions, or by the parts of their windows where there are too few of them. Parts
-    /// don't show what differs from run to run.
+    /// Compares two rows by their repetitions or, if there are too few, by parts of their windows. The latter ignores
+    /// run-to-run variation.
     init?(of first: ResultRow, over second: ResultRow) {
         guard let mine = first.spread("throughput_per_s")?.middle,
             let theirs = second.spread("throughput_per_s")?.middle,
@@ -32,7 +32,7 @@ struct Lead {
         }
     }
 
-    /// Whether the interval leaves no doubt which of the two did more.
+    /// Whether the interval excludes zero.
     var isShown: Bool { interval.map { $0.lower > 0 || $0.upper < 0 } ?? false }
 
     /// `9 % more than abd (7 % to 12 %)`, `2.4 times as much as zab (2.3 to 2.6)`.

@@ -2,10 +2,9 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// What trials of lock services say: which one gives out the most locks, what a lock costs a client by itself, and what became
-/// of writes under leases that had ended.
+/// Summarises lock services: grant rates, uncontended latency, and writes after a lease expired.
 enum LockServiceAnswers {
-    /// The sentences; nothing where the trials don't carry it.
+    /// Returns the sentences that the trials have data for.
     static func sentences(for trials: [TrialRecord]) -> [String] {
         let calm = trials.filter { $0.plan.faults.isEmpty }
         let contests = ClusterLockContest.all(of: calm, isOnAnyNodes: true)
@@ -14,7 +13,7 @@ enum LockServiceAnswers {
             + [hardest?.fastestHandOver, loneClient(calm), outlivedLeases(trials)].compactMap(\.self)
     }
 
-    /// How long a client without rivals takes to get a lock and to give it back.
+    /// Describes the time that an uncontended client takes to acquire and release a lock.
     private static func loneClient(_ trials: [TrialRecord]) -> String? {
         func median(_ record: TrialRecord, _ kind: String) -> Double? {
             record.operations.first { $0.kind == kind }?.latency.value(atPercentile: 50).map { Double($0) }
@@ -34,29 +33,30 @@ enum LockServiceAnswers {
         let list = sorted.map { "\(HumanUnits.duration($0.time)) with \($0.name)" }
         let (others, last) = (list.dropLast().joined(separator: ", "), list[list.count - 1])
         return
-            "A client without rivals gets a lock and gives it back in \(others) and \(last) (medians, \(durability))."
+            "An uncontended client acquires and releases a lock in \(others) and \(last) (medians, \(durability))."
     }
 
-    /// What a resource behind a fence did with the writes of users that went on after their lease.
+    /// Describes how the fenced resource handled writes from users whose lease had expired.
     private static func outlivedLeases(_ trials: [TrialRecord]) -> String? {
         let late = trials.filter { ($0.extra("lock_overlaps") ?? 0) > 0 }
         guard !late.isEmpty else { return nil }
         func sum(_ name: String) -> Int { Int(late.compactMap { $0.extra(name) }.reduce(0, +)) }
         let overlaps = HumanUnits.count(sum("lock_overlaps"))
         let users =
-            "Users that went on after their lease met the next holder \(overlaps) times, which no lock can prevent."
+            "Users that outlived their lease overlapped with the next holder \(overlaps) times, which no lock can "
+            + "prevent."
         let (refused, accepted) = (sum("stale_writes_refused"), sum("stale_writes_accepted"))
         guard refused + accepted > 0 else { return users }
         return users
             + (accepted == 0
-                ? " Fencing tokens kept the data whole: all \(HumanUnits.count(refused)) stale writes were refused."
+                ? " Fencing tokens protected the data: all \(HumanUnits.count(refused)) stale writes were refused."
                 : " \(HumanUnits.count(accepted)) of \(HumanUnits.count(refused + accepted)) stale writes were accepted.")
     }
 }
 
 /// The table of the known failure cases.
 enum LockFailureTable {
-    /// The section; nothing where no lock service was measured.
+    /// The section; nothing if no lock service was measured.
     static func blocks(of records: [LockFailureRecord]) -> [Block] {
         guard let first = records.first else { return [] }
         let rows = LockFailureRecord.Case.allCases.flatMap { failure in
@@ -73,9 +73,9 @@ enum LockFailureTable {
                 "Locks in the known failure cases",
                 [
                     .paragraph(
-                        "Simulated, \(first.runs) runs each: three clients contend for one lock with leases of 100 ms. A user that"
-                            + " goes on after its lease may meet the next holder, whatever the lock does. Then only fencing"
-                            + " tokens protect the data."),
+                        "Simulated, \(first.runs) runs each: three clients contend for one lock with leases of 100 "
+                            + "ms. A user that outlives its lease may overlap with the next holder, whatever the "
+                            + "lock does. Then only fencing tokens protect the data."),
                     .table(Table(columns: titles.map { Table.Column(title: $0) }, rows: rows)),
                 ])
         ]

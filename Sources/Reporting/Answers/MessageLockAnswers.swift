@@ -1,15 +1,14 @@
 import ProtocolKit
 import Records
 
-/// What trials of locks say whose nodes agree by messages: which one is taken most often under each load, what an entry costs
-/// in messages, how soon the next client has the lock, and what a crash costs.
+/// Summarises message-passing locks: grant rates, messages per entry, hand-over time, and the effect of a crash.
 enum MessageLockAnswers {
-    /// The systems: their clients sit at the nodes. All other locks of clusters are services.
+    /// The systems whose clients are co-located with the nodes; all other cluster locks are services.
     static let systems: Set<String> = [
         "lamport", "ricart-agrawala", "maekawa", "token-ring", "suzuki-kasami", "raymond",
     ]
 
-    /// The sentences; nothing where no two locks ran under the same load.
+    /// Returns the sentences that the trials have data for.
     static func sentences(for trials: [TrialRecord]) -> [String] {
         let own = trials.filter { $0.plan.subject == .cluster && $0.plan.family == .locks && $0.plan.nodes > 1 }
         let contests = ClusterLockContest.all(of: own.filter { $0.plan.faults.isEmpty })
@@ -27,7 +26,7 @@ enum MessageLockAnswers {
             guard let after = trial.availability.last(where: { $0.since.hasPrefix("kill") }),
                 let share = after.servedShare
             else { continue }
-            // What was under way when the node was killed may still have been answered.
+            // Requests that were in flight when the node was killed may still have been answered.
             if share < 0.05 { stopped.append(trial.plan.variant) } else { served.append(trial.plan.variant) }
         }
         guard !stopped.isEmpty || !served.isEmpty else { return nil }

@@ -1,7 +1,6 @@
 import Records
 
-/// What trials of placement functions say: which one fits a fixed set of nodes, which one nodes that may fail, and what
-/// each costs in memory, balance and moved keys.
+/// Summarises placement functions: the best for fixed and for changing nodes, memory, balance and moved keys.
 enum PlacementAnswers {
     /// The answers for the number of nodes that most functions were measured with.
     static func sentences(for trials: [TrialRecord]) -> [String] {
@@ -18,13 +17,13 @@ enum PlacementAnswers {
         ].compactMap(\.self)
     }
 
-    /// The table of capabilities, where there is a choice.
+    /// The table of capabilities, if there are at least two functions.
     static func overview(of trials: [TrialRecord]) -> [Block] {
         let (titles, rows) = capabilities(for: trials)
         return rows.count > 1 ? [.section("What each algorithm can do", [.table(Table(titles, rows))])] : []
     }
 
-    /// What the functions can do and what they cost, a row each: titles and cells.
+    /// The titles and rows of a table of each function's capabilities and costs.
     static func capabilities(for trials: [TrialRecord]) -> (titles: [String], rows: [[String]]) {
         let titles = [
             "algorithm", "any node may go", "weights", "capacity", "moves only what it must", "lookup", "memory",
@@ -43,7 +42,7 @@ enum PlacementAnswers {
         return (titles, rows)
     }
 
-    /// The functions that were measured under the same conditions, the most of them, in the order of the plan.
+    /// The largest set of functions measured under the same conditions, in plan order.
     private static func contenders(in trials: [TrialRecord]) -> [Contender] {
         let sound = trials.filter { $0.plan.subject == .function && !$0.isInterrupted && $0.extra("lookup_ns") != nil }
         var widest: (functions: Int, records: [TrialRecord]) = (0, [])
@@ -51,7 +50,7 @@ enum PlacementAnswers {
         for conditions in sound.map({ Conditions($0.plan) }) where seen.insert(conditions).inserted {
             let records = sound.filter { Conditions($0.plan) == conditions }
             let functions = Set(records.map(\.plan.variant)).count
-            // Of as many the larger cluster, whose differences are larger; else the first in the plan.
+            // Break ties by cluster size, since larger clusters show larger differences, then by plan order.
             let nodes = widest.records.first?.plan.nodes ?? 0
             if (functions, conditions.nodes) > (widest.functions, nodes) { widest = (functions, records) }
         }
@@ -72,7 +71,7 @@ enum PlacementAnswers {
         guard let second = sorted.dropFirst().first else {
             return "\(place), \(best.name) is the one measured that fits: \(figure)\(sure)."
         }
-        // One run says nothing of what differs between runs; a tenth is the least that is called a difference.
+        // Run-to-run variation may be unknown, so require a difference of at least 10 %.
         guard second.lookup.low > best.lookup.high * 1.1 else {
             return
                 "\(place), \(best.name) and \(second.name) are the fastest, without a clear difference: \(figure)\(sure)."
@@ -118,7 +117,7 @@ enum PlacementAnswers {
     }
 }
 
-/// What must be the same for functions to be compared.
+/// The settings that must match for functions to be comparable.
 private struct Conditions: Hashable {
     var nodes: Int
     var keys: String
@@ -172,7 +171,7 @@ private struct Contender {
         movesLeast = isSo("moves_least")
     }
 
-    /// Whether the fullest node has hardly more than chance gives it.
+    /// Whether the fullest node has at most 10 % more keys than with random placement.
     var isEven: Bool {
         guard let fullest, let fullestByChance else { return false }
         return fullest <= 1.1 * fullestByChance

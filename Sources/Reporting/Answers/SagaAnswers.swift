@@ -1,22 +1,21 @@
 import Records
 
-/// What trials of sagas, TCC and outboxes say: what they save against two-phase commit under the same load, and what their
-/// users may see meanwhile.
+/// Summarises sagas, TCC and outboxes: their throughput against two-phase commit, and the anomalies that users see.
 enum SagaAnswers {
-    /// The protocol that hides what is half done, with its usual options.
+    /// The reference protocol, which isolates transactions.
     private static let atomic = "2pc"
     private static let longLived = ["saga", "tcc", "outbox"]
-    /// So many loads get a sentence of their own; the report's charts have the others.
+    /// The maximum number of loads that get a sentence; the others appear only in charts.
     private static let mostLoads = 4
 
-    /// The sentences; none where no such protocol ran.
+    /// The sentences; none if no such protocol ran.
     static func sentences(for trials: [TrialRecord]) -> [String] {
         let quiet = trials.filter { $0.plan.faults.isEmpty && $0.plan.search == nil }
         let rows = ResultRow.all(of: quiet).filter { !$0.verdict.isViolated }
         return Array(comparisons(rows).prefix(mostLoads)) + [seen(by: rows), parked(quiet)].compactMap(\.self)
     }
 
-    /// How much more each does than two-phase commit, or less, for every load under which both ran.
+    /// Compares each protocol's throughput with two-phase commit, for every load under which both ran.
     private static func comparisons(_ rows: [ResultRow]) -> [String] {
         var groups: [String] = []
         for row in rows where !groups.contains(row.plan.group) { groups.append(row.plan.group) }
@@ -40,7 +39,7 @@ enum SagaAnswers {
         return parts.isEmpty ? nil : "\(parts.joined(separator: "; "))."
     }
 
-    /// What audits found of transfers that were half done, under the load where most of them did.
+    /// Describes the partial transfers that audits saw, under each protocol's worst load.
     private static func seen(by rows: [ResultRow]) -> String? {
         func share(_ row: ResultRow) -> Double { row.spread("dirty_audits_share")?.middle ?? 0 }
         let worst = longLived.compactMap { system in
@@ -58,14 +57,14 @@ enum SagaAnswers {
             + (isRight ? " At rest all sums were right." : "")
     }
 
-    /// Transactions that are left for a person.
+    /// Describes transactions that need manual intervention.
     private static func parked(_ trials: [TrialRecord]) -> String? {
         let parked = trials.compactMap { trial in
             trial.events.first { $0.name == "transactionParked" }.map { (name: trial.plan.variant, count: $0.count) }
         }
         guard let most = parked.max(by: { $0.count < $1.count }), most.count > 0 else { return nil }
         return
-            "With \(most.name), \(HumanUnits.count(most.count)) transactions could be neither finished nor taken back. They wait "
-            + "for a person: PARKED lists them, and RETRY tries them again."
+            "With \(most.name), \(HumanUnits.count(most.count)) transactions could be neither finished nor "
+            + "compensated. They need manual intervention: PARKED lists them, and RETRY tries them again."
     }
 }

@@ -2,10 +2,9 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// What trials of locks among threads say: which lock is the fastest with how many threads, which is the fairest, and what
-/// fairness costs.
+/// Summarises thread locks: the fastest for each thread count, the fairest, and the cost of fairness.
 enum ThreadLockAnswers {
-    /// The sentences; nothing where no two locks ran under the same load.
+    /// The sentences; nothing if no two locks ran under the same load.
     static func sentences(for trials: [TrialRecord]) -> [String] {
         let rows = LockRow.all(of: trials)
         var loads: [[LockRow]] = []
@@ -26,7 +25,7 @@ enum ThreadLockAnswers {
         return sentences.isEmpty ? [] : sentences + crowding(rows)
     }
 
-    /// What the fairest lock costs: with as many threads as there are processors, and with the most threads.
+    /// Describes the cost of fairness at the highest thread count that fits the processors, and at the highest overall.
     private static func price(of contests: [LockContest]) -> [String] {
         let several = contests.filter { $0.threads > 1 }
         let fitting = several.last { contest in contest.rows[0].processors.map { contest.threads <= $0 } ?? false }
@@ -34,7 +33,7 @@ enum ThreadLockAnswers {
         return several.filter { places.contains($0.threads) }.compactMap(\.fairness)
     }
 
-    /// A warning where threads had to share processors.
+    /// A warning if threads had to share processors.
     private static func crowding(_ rows: [LockRow]) -> [String] {
         let crowded = rows.filter { row in row.processors.map { row.threads > $0 } ?? false }
         guard let processors = crowded.first?.processors else { return [] }
@@ -43,8 +42,9 @@ enum ThreadLockAnswers {
             counts.count == 1
             ? counts[0] : "\(counts.dropLast().joined(separator: ", ")) and \(counts[counts.count - 1])"
         return [
-            "Warning: \(words) threads are more than the \(processors) processors of this machine. There the figures show how "
-                + "well a lock bears that its holder, or the next in line, isn't running; with more processors they differ."
+            "Warning: \(words) threads are more than the \(processors) processors of this machine. These figures "
+                + "show how well a lock tolerates preemption of its holder or the next waiter; they differ with more "
+                + "processors."
         ]
     }
 }
@@ -55,14 +55,15 @@ private struct LockRow {
     let threads: Int
     let load: LockLoad
     let processors: Int?
-    /// Acquisitions a second, a figure for each repetition, rising.
+    /// Acquisitions per second in each repetition, in ascending order.
     let rates: [Double]
-    /// What the least served thread got, over an equal share; medians from here on.
+    /// The least-served thread's share relative to an equal share. This and `overtakes` are medians.
     let leastShare: Double?
     let overtakes: Double?
 
-    /// The rows of correct locks, in the order in which they first ran. With one thread there is nothing to exclude, so there
-    /// no lock can be shown to be correct, and it is enough that none is wrong.
+    /// Returns the rows of correct locks, in order of first appearance.
+    ///
+    /// A single thread can't demonstrate mutual exclusion, so any verdict but a violation is accepted for it.
     static func all(of trials: [TrialRecord]) -> [LockRow] {
         var order: [String] = []
         var members: [String: [TrialRecord]] = [:]
@@ -106,12 +107,12 @@ private struct LockContest {
     private var ranking: [LockRow] { rows.sorted { $0.rate > $1.rate } }
     private var place: String { threads == 1 ? "With 1 thread" : "With \(threads) threads" }
 
-    /// Which lock is the fastest, and how sure that is.
+    /// Names the fastest lock, and the evidence for it.
     var fastest: String? {
         guard rows.count > 1 else { return nil }
         let (best, second) = (ranking[0], ranking[1])
         let rate = HumanUnits.rate(best.rate)
-        // The two may have changed places by chance unless every repetition of the one beats every one of the other.
+        // The ranking may be due to chance if the ranges of the repetitions overlap.
         if best.rates.count >= 3, second.rates.count >= 3, best.rates[0] <= second.rates[second.rates.count - 1] {
             return "\(place) no difference is shown between the two fastest correct locks, \(best.name) (\(rate)) and "
                 + "\(second.name) (\(HumanUnits.rate(second.rate)))."
@@ -125,7 +126,7 @@ private struct LockContest {
         return "\(place) \(best.name) is the fastest correct lock: \(rate), \(lead) \(second.name), \(basis)."
     }
 
-    /// Which lock is the fairest, and what that costs against the fastest.
+    /// Names the fairest lock, and its cost relative to the fastest.
     var fairness: String? {
         guard rows.count > 1, let (fairest, reason) = fairest else { return nil }
         let best = ranking[0]
@@ -141,7 +142,7 @@ private struct LockContest {
             + "\(share ?? "")."
     }
 
-    /// Of the locks that let no request overtake another, the fastest; without any, the one with the largest least share.
+    /// The fastest lock without overtakes, or else the lock with the largest minimum share.
     private var fairest: (LockRow, String)? {
         if let ordered = ranking.first(where: { $0.overtakes == 0 }) {
             return (ordered, "which served every request in the order of arrival")
@@ -156,7 +157,7 @@ private struct LockContest {
     private func percent(_ share: Double) -> String { "\(HumanUnits.fixed(share * 100, share < 0.1 ? 1 : 0)) %" }
 }
 
-/// What threads do with their locks, apart from their number.
+/// The workload of a lock trial, apart from the number of threads.
 private struct LockLoad: Equatable, CustomStringConvertible {
     let group: String
     let settings: [String]
@@ -174,13 +175,13 @@ private struct LockLoad: Equatable, CustomStringConvertible {
     var description: String { "\(group) \(settings)" }
 }
 
-/// Names loads by what tells them apart.
+/// Names loads by the settings in which they differ.
 private struct LoadNames {
     private let loads: [LockLoad]
 
     init(_ loads: [LockLoad]) { self.loads = loads }
 
-    /// The beginning of a sentence about one of them; empty where there is only one.
+    /// The beginning of a sentence about one of them; empty if there is only one.
     func place(of load: LockLoad) -> String {
         guard loads.count > 1 else { return "" }
         let siblings = loads.filter { $0.group == load.group }

@@ -5,14 +5,15 @@ import Measurement
 import ProtocolKit
 import Statistics
 
-/// Latency by percentile, a picture for each group of trials with an open loop among them: from the intended start, and
-/// beside it the service time, which a tool that waits for answers would show.
+/// Charts of latency by percentile, for groups with an open loop.
+///
+/// Each shows latency from the intended start, and the service time that a closed-loop tool would report.
 enum LatencyCurves {
-    /// The most trials in one chart.
+    /// The maximum number of trials in one chart.
     static let mostTrials = 4
     private static let nines = 4
 
-    /// The chart of a group of trials, `index` among the groups; nil where all of its loops are closed.
+    /// The chart of a group of trials, `index` among the groups; nil if all of its loops are closed.
     static func chart(of rows: [ResultRow], index: Int) -> Chart? {
         let members = rows.map { $0.repetitions[0].record }
             .filter { $0.plan.search == nil && isDrawn($0) && $0.allOperations.completed > 0 }
@@ -48,7 +49,7 @@ enum LatencyCurves {
             let length = HumanUnits.duration(stall.stallNanoseconds)
             lines.append(
                 Plot.Line(
-                    name: "what theory says of a stall of \(length)", colour: 7, stroke: .dotted,
+                    name: "theory for a stall of \(length)", colour: 7, stroke: .dotted,
                     points: quantiles(upTo: all.completed)
                         .map { Plot.Point(x: $0, y: stall.latencyNanoseconds(atQuantile: $0)) }.filter { $0.y > 0 }))
         }
@@ -57,7 +58,7 @@ enum LatencyCurves {
             title: "Latency by percentile",
             remark:
                 "Latency counts from the moment at which an operation was due. Dashed: from the moment at which it was"
-                + " sent, which hides the wait of all that a stall delayed.",
+                + " sent, which hides the queueing that a stall causes.",
             drawing: .plot(
                 Plot(
                     x: .percentiles(nines: nines),
@@ -68,7 +69,7 @@ enum LatencyCurves {
                     ])), file: file)
     }
 
-    /// Percentiles that the sample has, evenly over the chart.
+    /// Evenly spaced quantiles, up to the highest that the sample size allows.
     private static func quantiles(upTo count: UInt64) -> [Double] {
         let most = min(Double(nines), log10(Double(max(1, count))))
         return stride(from: 0, through: most, by: 0.04).map { 1 - pow(10, -$0) }
@@ -85,7 +86,7 @@ enum LatencyCurves {
         return curve
     }
 
-    /// The latencies of all operations: the line ends where no more were served, and the lower bounds follow.
+    /// The latency curve of all operations, which continues with lower bounds for unserved ones.
     private static func curve(of operation: OperationRecord) -> [Plot.Point] {
         guard let unserved = operation.unserved else { return curve(operation.latency) }
         return quantiles(upTo: operation.latency.totalCount + unserved.totalCount).compactMap { quantile in

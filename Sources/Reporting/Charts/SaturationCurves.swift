@@ -2,13 +2,13 @@ import Records
 import Harness
 import Statistics
 
-/// What saturation searches found: a sentence, the latency-throughput curve as a table, and as a picture with the knee and
-/// the objective marked.
+/// Presents a saturation search as a sentence, a table, and a latency-throughput chart with the knee and objective
+/// marked.
 package enum SaturationCurves {
     /// The answer in a sentence.
     package static func sentence(of outcome: SaturationOutcome) -> String {
         let objective = "\(outcome.request.objective)"
-        let ending = outcome.isBrokenOff ? " The search was broken off before it was done." : ""
+        let ending = outcome.isBrokenOff ? " The search was interrupted." : ""
         switch outcome.answer {
         case .maximum(let rate, let breach):
             let bounds = outcome.bounds.map {
@@ -40,14 +40,14 @@ package enum SaturationCurves {
         return words.joined(separator: ", ")
     }
 
-    /// The trials that say something of their rate, by rising rate; where a rate was tried again, in the order of the tries.
+    /// The measured trials, sorted by rate and then by order of execution.
     private static func points(of outcome: SaturationOutcome) -> [SaturationOutcome.Step] {
         outcome.steps.filter { $0.measured != nil }.enumerated().sorted {
             ($0.element.offered, $0.offset) < ($1.element.offered, $1.offset)
         }.map(\.element)
     }
 
-    /// The offered rate at which throughput over mean latency is highest; nil where no trial met the objective.
+    /// The offered rate at which throughput over mean latency is highest; nil if no trial met the objective.
     static func kneePerSecond(of outcome: SaturationOutcome) -> Double? {
         let points = points(of: outcome).filter(outcome.passed)
         let curve = points.map { step in
@@ -80,7 +80,7 @@ package enum SaturationCurves {
 
     private static func table(of outcome: SaturationOutcome) -> Table {
         Table(
-            ["#trial", "#offered", "#achieved", "#p50", "#p99", "#wake lateness p99", "came of it"],
+            ["#trial", "#offered", "#achieved", "#p50", "#p99", "#wake lateness p99", "outcome"],
             points(of: outcome).map { step in
                 func duration(_ name: String) -> String {
                     let row = MetricRow.whole(step.record)
@@ -96,20 +96,21 @@ package enum SaturationCurves {
     }
 
     private static func words(_ step: SaturationOutcome.Step, _ outcome: SaturationOutcome) -> String {
-        guard let measured = step.measured else { return "broken off" }
+        guard let measured = step.measured else { return "interrupted" }
         if outcome.passed(step) {
             return measured.offeredPerSecond == outcome.answer.rate ? "met: the answer" : "met"
         }
         if measured.isHostBusy { return "failed while other programs used the processors" }
         if measured.isGeneratorLimited { return "failed, and the generator was the limit" }
-        if measured.meetsObjective { return "less than nine tenths of the offered achieved" }
+        if measured.meetsObjective { return "achieved less than 90 % of the offered rate" }
         let failed = outcome.request.objective.judge(step.record).filter { !$0.hasPassed }.map(\.threshold)
         let again = step.hasPassedAgain ? ", met in another try" : ""
         return "failed: \(failed.joined(separator: ", "))\(again)"
     }
 
-    /// Latency over the offered rate. Only trials that met the objective are joined: what a stalled system answered says
-    /// nothing of the rates between.
+    /// Charts latency against the offered rate.
+    ///
+    /// Only passing trials are joined by lines, because an overloaded system's latencies can't be interpolated.
     static func chart(of outcome: SaturationOutcome, index: Int) -> Chart {
         let points = points(of: outcome)
         let lines = [("p50", "latency_p50_ns"), ("p99", "latency_p99_ns")].enumerated().flatMap { index, pair in
@@ -150,6 +151,5 @@ package enum SaturationCurves {
 }
 
 extension SaturationOutcome.Step {
-    /// The rate that was offered.
     fileprivate var offered: Double { record.plan.offeredPerSecond ?? 0 }
 }

@@ -14,14 +14,14 @@ enum TrialTimeline {
         var perSecond: Double { Double(served) / max(1e-9, range.upperBound - range.lowerBound) }
     }
 
-    /// An interval without an answer is an outage where at least this many were usual.
+    /// The minimum median number of answers per step for an empty step to count as an outage.
     private static let usualAnswers = 5.0
 
-    /// The window in at most `most` steps of equal length, also those at its end in which nothing happened.
+    /// Splits the window into at most `most` equal steps, including empty ones at its end.
     static func steps(of record: TrialRecord, most: Int) -> [Step] {
         guard let timeline = record.timeline, timeline.intervalNanoseconds > 0 else { return [] }
         let length = timeline.intervalNanoseconds
-        // Answers that came after the window belong to operations of the window, but to no part of it.
+        // Ignore answers that arrived after the window.
         let count = Int(clamping: record.windowNanoseconds / length)
         guard count > 1, count <= Timeline.largestIntervalCount else { return [] }
         let merged = (count + most - 1) / most
@@ -39,7 +39,7 @@ enum TrialTimeline {
         }
     }
 
-    /// Stretches of the window in which nobody got an answer though answers were usual.
+    /// The periods without any answer, in a trial that normally has answers in every step.
     static func outages(in steps: [Step]) -> [ClosedRange<Double>] {
         let served = steps.map { Double($0.served) }.sorted()
         guard !served.isEmpty, served[served.count / 2] >= usualAnswers else { return [] }
@@ -102,7 +102,7 @@ enum TrialTimeline {
             file: file)
     }
 
-    /// What an outage was, by the exact record of answers where there is one.
+    /// Describes an outage, using its exact length from the availability records if possible.
     private static func words(_ outage: ClosedRange<Double>, _ record: TrialRecord) -> String {
         let middle = (outage.lowerBound + outage.upperBound) / 2 * 1e9
         let silences = record.availability.filter {

@@ -1,10 +1,9 @@
 import Records
 import Harness
 
-/// Records as comma-separated values (RFC 4180): a column for each metric of the registry, a row for each trial and kind
-/// of operation, then one with all kinds together.
+/// Records as comma-separated values (RFC 4180): a column for each metric of the registry, a row for each trial and
+/// kind of operation, then one with all kinds together.
 package enum CSVReport {
-    /// The names of the columns.
     package static var columns: [String] { Metric.all.map(\.name) }
 
     /// The header and all rows; lines end with CR LF.

@@ -2,13 +2,10 @@ import Records
 import Harness
 import Measurement
 
-/// Latency histograms as files of the HdrHistogram project's own forms.
+/// Exports latency histograms in HdrHistogram's file formats.
 package enum HistogramExport {
-    /// One file.
     package struct File: Sendable, Hashable {
-        /// The name.
         package var name: String
-        /// The content.
         package var text: String
     }
 
@@ -24,7 +21,7 @@ package enum HistogramExport {
                 "Values in nanoseconds; KIND from the intended start, KIND.service from the actual send",
             ]
                 + (record.operations.contains { $0.unserved != nil }
-                    ? ["KIND.unserved: the least that operations took which were never served"] : []))
+                    ? ["KIND.unserved: lower bounds for operations that were never served"] : []))
         for operation in record.operations {
             log.append(operation.latency, tag: word(operation.kind), startSeconds: 0, lengthSeconds: seconds)
             if let service = operation.service {
@@ -38,7 +35,7 @@ package enum HistogramExport {
         return [File(name: "\(stem).hlog", text: log.text), File(name: "\(stem).hgrm", text: spectrum)]
     }
 
-    /// A text without what would break a tag or a comment's line.
+    /// Replaces the characters that would break a tag or a comment line.
     private static func word(_ text: String) -> String {
         String(text.map { $0 == "," || $0.isWhitespace ? "_" : $0 })
     }

@@ -3,7 +3,6 @@ import Records
 /// Records as one JSON document: `rows` as in the CSV, by column name and without what was not measured, and the full
 /// `records`.
 package enum JSONReport {
-    /// The version of this form.
     package static let currentSchema = "coordbench.report/1"
 
     private struct Document: Encodable {
@@ -33,7 +32,7 @@ package enum JSONReport {
 
     /// The document, keys sorted and indented.
     ///
-    /// - Throws: `RecordError.wrongField` where a record holds a number that is not finite.
+    /// - Throws: `RecordError.wrongField` if a record holds a number that is not finite.
     package static func text(of results: LoadedResults) throws(RecordError) -> String {
         let rows = results.records.flatMap(MetricRow.rows).map { row in
             var cells: [String: Cell] = [:]

@@ -1,11 +1,11 @@
 import Foundation
 import Records
 
-/// Documents for programs.
+/// Encodes reports as JSON.
 enum JSONText {
     /// A value as one JSON document, keys sorted and indented.
     ///
-    /// - Throws: `RecordError.wrongField` where a number is not finite.
+    /// - Throws: `RecordError.wrongField` if a number is not finite.
     static func of(_ value: some Encodable, path: String) throws(RecordError) -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]

@@ -1,12 +1,11 @@
 import Verification
 import Analysis
 
-/// A gate's report in JUnit's XML, as CI servers read it (the form of Ant's and Jenkins' xUnit schemas): a suite for each
-/// check, a case for each condition on each subject. What fails is a `failure`, what is inconclusive an `error`.
+/// Renders a gate's report as JUnit XML, following the xUnit schemas of Ant and Jenkins.
 ///
-/// It names no times, so that equal gates give equal files.
+/// Each check is a suite, with a case per condition and subject. A failed condition is a `failure`, and an inconclusive
+/// one is an `error`. There are no timestamps, so identical results give identical files.
 package enum JUnitReport {
-    /// The document.
     package static func text(of report: GateReport) -> String {
         let suites = report.checks.map { (name: XMLText.escaped($0.name), findings: findings(of: $0), notes: $0.notes) }
         var lines = ["<?xml version=\"1.0\" encoding=\"UTF-8\"?>"]

@@ -1,14 +1,14 @@
 import Foundation
 
-/// How values lie along one side of a chart, and what stands there.
+/// The scale, ticks and label of one axis of a chart.
 struct Axis: Sendable {
     enum Scale: Sendable {
         case linear(ClosedRange<Double>)
         /// Equal ratios are equally long; both bounds are positive.
         case logarithmic(ClosedRange<Double>)
-        /// Quantiles, each nine as far from the last as that from the one before it, up to so many nines.
+        /// Quantiles with 90 %, 99 %, 99.9 % and so on evenly spaced, up to the given number of nines.
         case nines(Double)
-        /// Relative differences: half and double are as far from 0.
+        /// Relative differences, with halving and doubling equally far from 0.
         case ratios(ClosedRange<Double>)
     }
 
@@ -20,10 +20,10 @@ struct Axis: Sendable {
     var label = ""
     var scale: Scale
     var ticks: [Tick] = []
-    /// A value of the axis in words.
+    /// Formats a value.
     var text: @Sendable (Double) -> String = { "\($0)" }
 
-    /// Where a value lies, 0...1 from the origin on; values beyond the scale lie at its ends.
+    /// The position of a value along the axis, clamped to 0...1.
     func place(_ value: Double) -> Double {
         let place: Double
         switch scale {
@@ -58,7 +58,7 @@ extension Axis {
             label: label, scale: .linear(least...(largest + 0.04 * (largest - least))), ticks: ticks, text: text)
     }
 
-    /// By powers, from the smallest positive value to the largest.
+    /// A logarithmic axis from the smallest positive value to the largest.
     static func powers(_ label: String = "", of values: [Double], text: @escaping @Sendable (Double) -> String) -> Axis
     {
         let known = values.filter { $0.isFinite && $0 > 0 }

@@ -1,19 +1,19 @@
-/// A drawing with a heading. Its data stand in a table next to it.
+/// A drawing with a heading, whose data appears in an accompanying table.
 struct Chart: Sendable {
     enum Drawing: Sendable {
         case rows(RowChart)
         case plot(Plot)
-        /// Small ones side by side.
+        /// Small plots side by side.
         case plots([Plot])
-        /// A whole SVG document that others have drawn.
+        /// A complete SVG document produced elsewhere.
         case finished(String)
     }
 
     var title: String
-    /// What the chart shows, or how to read it.
+    /// A caption that explains the chart.
     var remark = ""
     var drawing: Drawing
-    /// The file that Markdown shows in its place, seen from the report; nil where Markdown does with the table.
+    /// The image path for Markdown, relative to the report; nil if Markdown shows only the table.
     var file: String?
 }
 
@@ -67,12 +67,12 @@ struct Plot: Sendable {
             case solid, dashed, dotted
             /// Points alone.
             case none
-            /// Filled down to the panel's ground.
+            /// Filled down to the bottom of the panel.
             case area
         }
 
         var name: String
-        /// A number for the colour; equal numbers look alike.
+        /// An index into the colour palette.
         var colour: Int
         var stroke = Stroke.solid
         var points: [Point]

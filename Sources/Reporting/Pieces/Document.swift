@@ -1,15 +1,14 @@
-/// What every report is made of: sentences, tables and charts under headings.
+/// The format-independent content of a report: sentences, tables and charts under headings.
 ///
-/// A report builds one document. ``TextRenderer``, ``MarkdownRenderer`` and ``HTMLRenderer`` each know how every piece looks.
+/// ``TextRenderer``, ``MarkdownRenderer`` and ``HTMLRenderer`` render it.
 struct Document: Sendable {
-    /// The heading of the whole.
     var title: String
     /// The few figures that a reader looks for first, each a topic with a remark.
     var facts: [Sentence] = []
-    /// The rest, in order.
     var blocks: [Block]
 
-    /// The drawings that Markdown refers to, by file name. Charts that name the same file share it, one below the other.
+    /// The drawings that Markdown refers to, by file name. Charts that name the same file share it, one below the
+    /// other.
     var pictures: [(file: String, svg: String)] {
         var files: [String] = []
         var charts: [String: [Chart]] = [:]
@@ -28,15 +27,14 @@ indirect enum Block: Sendable {
     case sentences([Sentence])
     /// Running text.
     case paragraph(String)
-    /// A command or a program's words, to be copied as they are.
+    /// A verbatim command or program output.
     case code(String)
     case table(Table)
     case chart(Chart)
     case section(Section)
-    /// What only a page has room for: Markdown and terminals leave it out.
+    /// Blocks that appear only in HTML.
     case pageOnly([Block])
 
-    /// Pieces under a heading.
     static func section(_ title: String, fold: Section.Fold = .never, _ blocks: [Block]) -> Block {
         .section(Section(title: title, fold: fold, blocks: blocks))
     }
@@ -53,12 +51,12 @@ indirect enum Block: Sendable {
 
 /// Pieces under a heading.
 struct Section: Sendable {
-    /// Where a section is folded, so that only its heading shows until a reader opens it.
+    /// The formats in which a section is initially collapsed.
     enum Fold: Sendable {
         case never
         /// In Markdown, where a summary has to fit a pull request.
         case inMarkdown
-        /// In Markdown and on a page; a terminal, which can't unfold it, leaves it out.
+        /// In Markdown and HTML. Terminal output omits the section.
         case always
     }
 
@@ -67,12 +65,12 @@ struct Section: Sendable {
     var blocks: [Block]
 }
 
-/// How a reader should take a piece, for colours and marks.
+/// The severity of an item, which selects its colour and mark.
 enum Tone: Sendable, Hashable {
     case plain, good, doubt, bad
 }
 
-/// One sentence, under a topic where it has one.
+/// A sentence with an optional topic.
 struct Sentence: Sendable, Hashable {
     var topic = ""
     var text: String

@@ -58,7 +58,7 @@ package enum HumanUnits {
     }
 
     private static func scaled(_ number: Double, _ units: [(size: Double, name: String)]) -> String {
-        // 999.6 of a unit would be written as 1000 of it: that is 1.00 of the next.
+        // Use the next unit for 999.6, which would otherwise round to 1000.
         let unit = units.first { abs(number) >= $0.size * 0.9995 } ?? units[units.count - 1]
         let value = number / unit.size
         let isWhole = unit.size == 1 && value == value.rounded()

@@ -1,28 +1,27 @@
-/// Rows and columns.
 struct Table: Sendable {
     struct Column: Sendable {
         var title: String
         var isNumber = false
-        /// 0 for what must stay; on a narrow terminal the column with the highest number goes first.
+        /// The order in which a narrow terminal drops columns, highest first; 0 is never dropped.
         var priority = 0
-        /// Whether its cells are drawings made of characters, which a page with charts doesn't need.
+        /// Whether the cells are sparklines, which HTML omits.
         var isStrip = false
     }
 
     struct Cell: Sendable {
         var text: String
-        /// What stands behind the text where there is room, such as an interval.
+        /// Extra text shown if there is room, such as an interval.
         var detail = ""
         var tone = Tone.plain
-        /// Whether the text is a program's and not a person's.
+        /// Whether the text is formatted as code.
         var isCode = false
     }
 
-    /// What all rows have in common.
+    /// The settings that all rows share.
     var caption = ""
     var columns: [Column]
     var rows: [[Cell]]
-    /// Whether a chart beside it shows the same, so that a page folds the table.
+    /// Whether a chart shows the same data, so that HTML collapses the table.
     var isBehindChart = false
 
     init(caption: String = "", columns: [Column], rows: [[Cell]], isBehindChart: Bool = false) {
@@ -32,7 +31,7 @@ struct Table: Sendable {
         self.isBehindChart = isBehindChart
     }
 
-    /// A table of plain texts; titles that begin with `#` are those of numbers.
+    /// Creates a table of plain text. A `#` before a title marks a numeric column.
     init(caption: String = "", _ titles: [String], _ rows: [[String]], isBehindChart: Bool = false) {
         self.init(
             caption: caption,

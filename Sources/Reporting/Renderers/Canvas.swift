@@ -1,9 +1,9 @@
 import Records
 import Verification
 
-/// A part of a drawing as SVG elements: as wide as its place, so many pixels high.
+/// A part of an SVG drawing that has a fixed height in pixels and fills its container's width.
 ///
-/// Places across are shares of the width, so the same elements fit a phone, a page and a file, and text keeps its size.
+/// Horizontal positions are fractions of the width, so the drawing fits any screen without scaling its text.
 struct Canvas {
     private(set) var height: Double
     private(set) var elements: [String] = []
@@ -12,14 +12,14 @@ struct Canvas {
 
     mutating func add(_ element: String) { elements.append(element) }
 
-    /// A text; `share` across, its baseline `y` pixels down.
+    /// Adds text at the horizontal fraction `share`, with its baseline at `y` pixels.
     mutating func text(_ text: String, _ share: Double, _ y: Double, _ style: String = "") {
         add(
             "<text x=\"\(Self.percent(share))\" y=\"\(Self.short(y))\"\(Self.style(style))>\(XMLText.escaped(text))</text>"
         )
     }
 
-    /// A text that stays within the drawing: it begins, ends or is centred at its place.
+    /// Adds centred text, or aligns it left or right near an edge so that it stays inside the drawing.
     mutating func mark(_ text: String, _ share: Double, _ y: Double, _ style: String) {
         self.text(text, share, y, share < 0.06 ? style : share > 0.94 ? "\(style) e" : "\(style) m")
     }
@@ -51,7 +51,7 @@ struct Canvas {
     /// A number with at most one decimal.
     static func short(_ number: Double) -> String { MetricText.number((number * 10).rounded() / 10) }
 
-    /// About how wide a text is, in pixels.
+    /// Estimates the width of a text in pixels.
     static func width(of text: String) -> Double { Double(text.count) * 7 }
 
     static func cut(_ text: String, to count: Int) -> String {
@@ -59,7 +59,7 @@ struct Canvas {
     }
 }
 
-/// How drawings look, on pages and in files of their own; on light and dark grounds and on paper.
+/// The CSS of embedded and standalone drawings, for light mode, dark mode and print.
 enum DrawingStyle {
     private static let light =
         "--bg:#fff;--ink:#1c2430;--dim:#5b6678;--line:#e3e7ed;--card:#f6f7f9;--soft:#b9cbee;--accent:#2563eb;--good:#15803d;"
@@ -70,7 +70,7 @@ enum DrawingStyle {
         + "--doubt:#fbbf24;--bad:#ff8a80;--c0:#7aa7ff;--c1:#ff9a5c;--c2:#5ddb8a;--c3:#c99bff;--c4:#5fd0e6;--c5:#ff8fc0;"
         + "--c6:#e0b870;--c7:#9aa6b8"
 
-    /// Colours, on whatever a selector names.
+    /// Defines the colour variables for a selector.
     static func colours(on selector: String) -> String {
         "\(selector){\(light)}@media screen and (prefers-color-scheme:dark){\(selector){\(dark)}}"
     }
@@ -91,7 +91,7 @@ enum DrawingStyle {
         """
 }
 
-/// Charts as a file of its own.
+/// Renders charts as a standalone SVG file.
 enum ChartPicture {
     private static let (width, margin) = (760.0, 16.0)
 
@@ -145,7 +145,7 @@ enum ChartPicture {
 }
 
 extension Chart {
-    /// The chart's parts, which stand side by side where there is room.
+    /// The chart's parts, which are laid out side by side if there is room.
     var drawn: [Canvas] {
         switch drawing {
         case .rows(let chart): chart.tracks.indices.map { chart.drawn(track: $0) }

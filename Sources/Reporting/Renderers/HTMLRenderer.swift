@@ -1,9 +1,8 @@
 import Foundation
 import Verification
 
-/// Documents as a page that needs no other file: on a screen, light or dark, on a phone, and on paper.
+/// Renders a document as a self-contained HTML page for desktop, mobile, dark mode and print.
 struct HTMLRenderer {
-    /// The page.
     func text(_ document: Document) -> String {
         let sections = document.blocks.compactMap { block -> String? in
             if case .section(let section) = block, section.fold != .always { section.title } else { nil }
@@ -60,7 +59,7 @@ struct HTMLRenderer {
         }
     }
 
-    /// Sentences beside their topics; a topic that goes on isn't repeated.
+    /// Lists sentences beside their topics, without repeating a topic on consecutive lines.
     private func list(_ sentences: [Sentence]) -> String {
         var last = ""
         let items = sentences.map { sentence in
@@ -74,7 +73,7 @@ struct HTMLRenderer {
 
     private func figure(_ chart: Chart) -> String {
         if case .finished(let svg) = chart.drawing {
-            // As a picture, whose own styles don't reach the page.
+            // Embed it as an image, so that its styles don't affect the page.
             let data = Data(svg.utf8).base64EncodedString()
             return
                 "<figure><img alt=\"\(Self.escaped(chart.title))\" src=\"data:image/svg+xml;base64,\(data)\"></figure>\n"
@@ -112,7 +111,7 @@ struct HTMLRenderer {
     }
 
     private static func escaped(_ text: String) -> String {
-        // A line break is written out in XML's attributes; a page keeps it in commands.
+        // XML escaping encodes line breaks for attributes; keep them literal here.
         XMLText.escaped(text).replacing("&#10;", with: "\n")
     }
 
@@ -130,7 +129,7 @@ struct HTMLRenderer {
     }
 }
 
-/// How pages look, and what little they do: tables sort, and paper shows what is folded around charts.
+/// The page's style sheet and its script for sorting tables.
 private enum PageStyle {
     static let css = """
         \(DrawingStyle.colours(on: ":root"))
@@ -164,7 +163,7 @@ private enum PageStyle {
         @media print{nav,details{display:none}main{max-width:none;padding:0}body{font-size:11pt}h2{margin-top:24px;break-after:avoid}}
         """
 
-    /// Sorts a table by the column whose heading was pressed; numbers by their size, units minded.
+    /// Sorts a table by the clicked column, taking the units of numbers into account.
     static let script = """
         const units={ns:1e-9,'µs':1e-6,ms:1e-3,'k/s':1e3,'M/s':1e6,KiB:1024,MiB:1048576,GiB:1073741824};
         const size=t=>{const m=t.replace(/[,≥±+]/g,'').replace('−','-').match(/-?[\\d.]+/);

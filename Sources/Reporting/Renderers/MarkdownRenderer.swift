@@ -1,6 +1,6 @@
 /// Documents as Markdown with GitHub's tables, as pull requests and job summaries show them.
 struct MarkdownRenderer {
-    /// The document; what is folded stays short until a reader opens it.
+    /// Renders the document, with folded sections as `<details>` elements.
     func text(_ document: Document) -> String {
         var shown: Set<String> = []
         var lines = ["# \(MarkdownText.plain(document.title))", ""]
@@ -43,9 +43,9 @@ struct MarkdownRenderer {
     }
 }
 
-/// Markdown's small syntax.
+/// Markdown escaping and formatting.
 enum MarkdownText {
-    /// Text that means nothing else, also in a table's cell.
+    /// Escapes Markdown syntax, including table separators.
     static func plain(_ text: String) -> String {
         var escaped = ""
         for character in text {
@@ -58,13 +58,13 @@ enum MarkdownText {
         return escaped
     }
 
-    /// Text between HTML's tags, where Markdown's own characters mean nothing.
+    /// Escapes text for use between HTML tags, where Markdown syntax is not interpreted.
     static func html(_ text: String) -> String {
         text.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
             .replacing("\n", with: " ")
     }
 
-    /// A program's words in a line.
+    /// Formats inline code.
     private static func code(_ text: String) -> String {
         "`\(text.replacing("`", with: "'").replacing("|", with: "\\|").replacing("\n", with: " "))`"
     }
@@ -83,7 +83,7 @@ enum MarkdownText {
             + table.rows.map { line($0.map(cell)) } + [""]
     }
 
-    /// Lines in a fence that none of them closes.
+    /// Wraps text in a code fence longer than any that it contains.
     static func fenced(_ text: String) -> [String] {
         var fence = "```"
         while text.contains(fence) { fence += "`" }

@@ -1,7 +1,7 @@
 import Verification
 
 extension Plot {
-    /// Width of the plane in which lines are drawn; it is stretched to the drawing's own.
+    /// The width of the coordinate space for lines, which is stretched to the drawing's width.
     private static let plane = 1_000.0
     private static let (head, gap, lineHeight) = (20.0, 10.0, 17.0)
     /// Room for the text of a tick above the highest line.
@@ -34,7 +34,7 @@ extension Plot {
         return drawing
     }
 
-    /// The lines' names, with about as many in a row as a phone has room for.
+    /// Lays out the legend in rows that fit a phone's screen.
     private static func legend(of panel: Panel) -> [[(index: Int, x: Double)]] {
         let named = panel.lines.indices.filter { !panel.lines[$0].name.isEmpty }
         var rows: [[(index: Int, x: Double)]] = []
@@ -91,7 +91,7 @@ extension Plot {
             drawing.line(0, y(rule.value), 1, y(rule.value), "rule")
             drawing.text(rule.text, 1, y(rule.value) - 4, "t e")
         }
-        // Last, so that they can be read above lines.
+        // Draw the labels last, so that they appear on top of the lines.
         for tick in panel.axis.ticks { drawing.text(tick.text, 0, y(tick.value) - 3, "t") }
     }
 
@@ -116,7 +116,7 @@ extension Plot {
         )
     }
 
-    /// Vertical rules and the texts of bands, a line each, so that neighbours can be read.
+    /// Draws vertical rules and band labels, with each label on its own line to avoid overlaps.
     private func drawRules(height: Double, to bottom: Double, in drawing: inout Canvas) {
         let texts =
             rules.map { (place: x.place($0.value), text: $0.text, isRule: true) }

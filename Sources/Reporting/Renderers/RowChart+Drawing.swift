@@ -19,7 +19,7 @@ extension RowChart {
         for tick in track.axis.ticks {
             let place = track.axis.place(tick.value)
             drawing.line(place, Self.top, place, bottom, tick.value == 0 ? "z" : "g")
-            // Ticks are in order: one that would touch the last has no text.
+            // Skip a label that would overlap the previous one.
             guard place >= free else { continue }
             drawing.mark(tick.text, place, bottom + 15, "t")
             free = place + 0.16

@@ -1,15 +1,15 @@
-/// A series as a line of characters, to see at a glance what its course was.
+/// Renders a series as a sparkline.
 enum Strip {
     private static let levels = Array("▁▂▃▄▅▆▇█")
 
-    /// Values from 0 to the largest, in at most `width` characters; neighbours are averaged where there are more.
+    /// Values from 0 to the largest, in at most `width` characters; neighbours are averaged if there are more.
     static func text(_ values: [Double], width: Int = 60) -> String {
         guard let largest = values.max(), largest > 0, width > 0 else { return "" }
         let places = values.indices.map { (Double($0) + 0.5) / Double(values.count) }
         return text(zip(places, values).map { (x: $0, level: $1 / largest) }, width: min(width, values.count))
     }
 
-    /// Levels at places, both 0...1, in exactly `width` characters; a space stands where there is no value.
+    /// Renders points with coordinates in 0...1 as exactly `width` characters, with spaces for gaps.
     static func text(_ points: [(x: Double, level: Double)], width: Int) -> String {
         var sums = [(total: Double, count: Int)](repeating: (0, 0), count: max(0, width))
         for point in points where width > 0 {

@@ -2,7 +2,7 @@
 struct TextRenderer {
     var style: TextStyle
 
-    /// The document, without what is folded or has room on a page only.
+    /// Renders the document, omitting always-folded sections and HTML-only blocks.
     func text(_ document: Document) -> String {
         var parts: [String] = []
         if !document.title.isEmpty { parts.append(wrapped(document.title).map(style.bold).joined(separator: "\n")) }
@@ -49,7 +49,7 @@ struct TextRenderer {
 
     // MARK: Tables
 
-    /// Columns lined up. The least important columns go where there is no room, then texts are broken into lines.
+    /// Aligns the columns, first dropping the least important ones and then wrapping cells to fit the width.
     private func text(_ table: Table) -> String {
         var columns = Array(table.columns.indices)
         let titles = table.columns.map { style.shown($0.title) }

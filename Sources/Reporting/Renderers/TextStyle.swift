@@ -1,18 +1,17 @@
-/// What a terminal can show.
+/// The capabilities of a terminal.
 package struct TextStyle: Sendable, Hashable {
-    /// Columns.
+    /// The width in columns.
     package var width: Int
-    /// Whether it takes colours (ANSI).
+    /// Whether ANSI colours are used.
     package var isColoured: Bool
     /// Whether it shows characters beyond ASCII; without, `µs` is written `us`.
     package var isUnicode: Bool
-    /// Whether long texts are broken into lines; in a file or a pipe, where people search for them, they aren't.
+    /// Whether long lines are wrapped. This is off for files and pipes, so that text stays searchable.
     package var isWrapped: Bool
 
     /// The narrowest terminal that text is laid out for.
     package static let narrowest = 30
 
-    /// A terminal of these abilities.
     package init(width: Int = 120, isColoured: Bool = false, isUnicode: Bool = true, isWrapped: Bool = true) {
         self.width = max(Self.narrowest, width)
         self.isColoured = isColoured
@@ -26,7 +25,7 @@ package struct TextStyle: Sendable, Hashable {
         "█": "@", "─": "-", "’": "'", "“": "\"", "”": "\"",
     ]
 
-    /// The text as the terminal can show it, in one line: without what it would take for a command.
+    /// Converts text to a single line, replacing control characters and any that the terminal can't show.
     func shown(_ text: String) -> String {
         var shown = ""
         for character in text {
@@ -59,7 +58,6 @@ package struct TextStyle: Sendable, Hashable {
         }
     }
 
-    /// A heading.
     func bold(_ text: String) -> String { isColoured ? "\u{1B}[1m\(text)\u{1B}[0m" : text }
 }
 

@@ -1,9 +1,9 @@
 import Harness
 import Records
 
-/// Trials with faults: who was served on which side, what the answers were worth, and a timeline each.
+/// The report section on faults: availability on each side, observed consistency, and timelines.
 enum FaultSection {
-    /// More timelines than this are left to the details of each trial.
+    /// The maximum number of timelines; the rest appear only in the trials' details.
     private static let mostTimelines = 12
 
     static func blocks(of records: [TrialRecord]) -> [Block] {
@@ -32,11 +32,11 @@ enum FaultSection {
     }
 
     private static let explanation =
-        "A share is that of the operations begun in the period that were answered; in parentheses the share of its 20 ms slots"
-        + " in which a client on the side got an answer, and the longest time without one. Earned is the strongest model that"
-        + " the clients' history is proved to keep, whatever was promised: linearizable, sequential, regular, session or"
-        + " eventual. A read is stale when a newer version had been acknowledged before it began; counted are such versions,"
-        + " and the time since the first."
+        "Each share is the part of the operations begun in the period that were answered. In parentheses are the "
+        + "share of 20 ms slots in which a client on that side got an answer, and the longest time without one. "
+        + "Earned is the strongest model that the history is proved to satisfy, whatever was promised: "
+        + "linearizable, sequential, regular, session or eventual. A read is stale if a newer version was "
+        + "acknowledged before it began. Staleness is the number of such versions, and the time since the first."
 
     private static func table(_ records: [TrialRecord]) -> Table {
         let periods = records.map { Set($0.availability.map(\.fromNanoseconds)).count }.max() ?? 0
@@ -54,7 +54,7 @@ enum FaultSection {
                         + ["\(record.verdict.word) (\(promise))", earned(record), staleness(record)])
             }
         }
-        // On a narrow terminal the course of a partition goes before the verdict, and the latest period first.
+        // A narrow terminal drops the periods before the verdict, starting with the last.
         let priorities = [0, 0] + (0..<periods).map { 2 + $0 } + [1, periods + 2, periods + 3]
         return Table(
             columns: zip(titles, priorities).map { Table.Column(title: $0, priority: $1) },
@@ -71,14 +71,14 @@ enum FaultSection {
         return remarks.isEmpty ? tried : "\(tried) (\(remarks.joined(separator: ", ")))"
     }
 
-    /// The strongest model that was kept.
+    /// The strongest consistency model that the history satisfies.
     private static func earned(_ record: TrialRecord) -> String {
         guard let evidence = record.consistency else { return "" }
         guard let model = evidence.earned else { return "none" }
         return evidence.isSettled ? model.rawValue : "\(model.rawValue) at least"
     }
 
-    /// How many reads were stale, and how stale the stalest.
+    /// The share of stale reads and the maximum staleness.
     private static func staleness(_ record: TrialRecord) -> String {
         guard let report = record.consistency?.staleness, report.reads > 0 else { return "" }
         guard report.staleReads > 0 else { return "none" }
@@ -86,14 +86,14 @@ enum FaultSection {
             + (report.versions.max == 1 ? "" : "s") + " or " + HumanUnits.duration(Double(report.nanoseconds.max))
     }
 
-    /// Silences below this are what any load has.
+    /// The shortest silence worth reporting; shorter ones occur under any load.
     static let noteworthySilence: UInt64 = 50_000_000
 
     private static func percent(_ share: Double) -> String {
         if share == 0 || share == 1 { return "\(Int(share * 100)) %" }
         if share < 0.000_05 { return "< 0.01 %" }
         if share > 0.999_95 { return "> 99.99 %" }
-        // A share that is not whole must not look whole.
+        // Don't let rounding produce 0 % or 100 %.
         return "\(HumanUnits.fixed(share * 100, share > 0.99 || share < 0.01 ? 2 : 0)) %"
     }
 

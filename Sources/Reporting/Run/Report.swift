@@ -1,9 +1,9 @@
 import Harness
 import Records
 
-/// A form in which results can be printed.
+/// An output format for results.
 package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
-    /// For pull requests and other people's eyes.
+    /// For pull requests.
     case markdown
     /// A page with charts.
     case html
@@ -13,7 +13,7 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
     case json
 }
 
-/// Results in all their forms; pure functions of the records.
+/// Renders results in each output format, from the records alone.
 package enum Report {
     /// Renders results that are in memory.
     package static func render(_ results: LoadedResults, format: ReportFormat) throws(RecordError) -> String {
@@ -35,8 +35,8 @@ package enum Report {
         TextRenderer(style: style).text(RunDocument.summary(of: results))
     }
 
-    /// Writes `report.html`, `report.md` with its pictures, `results.csv`, `results.json` and `histograms/` into a folder.
-    /// Only own files are replaced.
+    /// Writes `report.html`, `report.md` with its pictures, `results.csv`, `results.json` and `histograms/` into a
+    /// folder. Only files that coordbench wrote are replaced.
     ///
     /// - Returns: the path of `report.html`.
     @discardableResult

@@ -2,18 +2,17 @@ import Records
 
 /// The command that runs a trial again.
 package enum ReproduceCommand {
-    /// The command of one trial: its subject and load in full, the rest where it is not the default, the seed always.
+    /// The command of one trial: its subject and load in full, the rest if it is not the default, the seed always.
     package static func text(of plan: PlannedTrial) -> String {
         ShellText.text(of: ["coordbench", "run", plan.variant] + TrialSetting.commandWords(for: plan))
     }
 }
 
-/// Words as a shell takes them.
+/// Shell quoting.
 enum ShellText {
-    /// A command line.
     static func text(of commandLine: [String]) -> String { commandLine.map(quoted).joined(separator: " ") }
 
-    /// One word, in quotes where it needs them.
+    /// Quotes a word if necessary.
     static func quoted(_ word: String) -> String {
         let plain = word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./:=,+@%".contains($0)) }
         if plain, !word.isEmpty { return word }

@@ -4,13 +4,13 @@ import Records
 struct ResultCharts {
     private let table: ResultTable
 
-    /// More charts than this don't help: the table has everything.
+    /// The limit on charts per group; the table has all the data.
     private static let mostCharts = 6
     private static let mostRows = 40
     /// A line needs a few points.
     private static let fewestPoints = 3
 
-    /// Whether every row is doubtful, as on a busy machine: then a colour would say nothing of any.
+    /// Whether every row is invalid, as on a busy machine, so that colouring them would convey nothing.
     private let isAllDoubtful: Bool
 
     init(_ table: ResultTable) {
@@ -162,7 +162,7 @@ struct ResultCharts {
         }
     }
 
-    /// Whether throughputs differ so much that small ones need a scale of powers.
+    /// Whether the throughputs span enough to need a logarithmic scale.
     private func isWide(_ rows: [ResultRow]) -> Bool {
         let rates = rows.compactMap { $0.spread("throughput_per_s")?.middle }.filter { $0 > 0 }
         return (rates.max() ?? 1) > 20 * (rates.min() ?? 1)
@@ -170,6 +170,6 @@ struct ResultCharts {
 }
 
 extension Setting {
-    /// The setting as an axis is labelled.
+    /// The setting's axis label.
     fileprivate var title: String { name == "offered" ? "operations offered a second" : name }
 }

@@ -16,7 +16,8 @@ struct ResultRow: Sendable {
     /// Each repetition, all kinds of operation together.
     let repetitions: [MetricRow]
 
-    /// The records by setting, in the order in which the settings first ran. Trials under different headings stay apart.
+    /// The records by setting, in the order in which the settings first ran. Trials under different headings stay
+    /// apart.
     static func all(of records: [TrialRecord]) -> [ResultRow] {
         var groups: [String] = []
         for record in records where !groups.contains(record.plan.group) { groups.append(record.plan.group) }
@@ -29,16 +30,16 @@ struct ResultRow: Sendable {
     var records: [TrialRecord] { repetitions.map(\.record) }
     var plan: PlannedTrial { repetitions[0].plan }
 
-    /// What really answered: a server that runs elsewhere says so itself.
+    /// The version that an external server reported, or else the variant.
     var name: String { repetitions[0].record.subjectVersion ?? plan.variant }
 
-    /// The beginning of a sentence: the row's group and the part of its table, as far as they have names.
+    /// The opening of a sentence, made of the row's group and table part if they have names.
     func place(_ part: String) -> String {
         let words = [plan.group, part].filter { !$0.isEmpty }.joined(separator: ", ")
         return words.isEmpty ? "" : "\(words.capitalisedSentence): "
     }
 
-    /// A metric over the repetitions that have it; nil where none has.
+    /// A metric over the repetitions that have it; nil if none has.
     func spread(_ name: String) -> Spread? {
         guard let metric = Metric.named(name) else { return nil }
         let numbers = repetitions.compactMap(metric.number)
@@ -54,7 +55,7 @@ struct ResultRow: Sendable {
     /// The worst verdict.
     var verdict: Verdict { Verdict.combined(records.map(\.verdict)) }
 
-    /// Why repetitions are not valid, in a word or two each; empty where all are.
+    /// The distinct reasons why repetitions are invalid, if any.
     var objections: [String] {
         var reasons: [String] = []
         for reason in records.flatMap(\.validity.refusals) where !reasons.contains(reason.rawValue) {
@@ -71,6 +72,6 @@ struct ResultRow: Sendable {
 }
 
 extension String {
-    /// The text with a capital letter at its beginning.
+    /// The text with its first letter capitalised.
     var capitalisedSentence: String { prefix(1).uppercased() + dropFirst() }
 }

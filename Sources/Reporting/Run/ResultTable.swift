@@ -2,7 +2,7 @@ import Harness
 import Records
 import Statistics
 
-/// The rows of one group as a table: what varies is a column, what doesn't is told above.
+/// A table of one group's rows, with varying settings as columns and shared settings in the caption.
 struct ResultTable {
     let rows: [ResultRow]
     /// The settings in which rows differ, the system first.
@@ -15,7 +15,7 @@ struct ResultTable {
             + Setting.all.dropFirst().filter { setting in Set(rows.map { setting.cell($0.plan) }).count > 1 }
     }
 
-    /// What all rows have in common, in one line.
+    /// The settings that all rows share, in one line.
     var caption: String {
         guard let plan = rows.first?.plan else { return "" }
         let names = Set(varying.map(\.name))
@@ -38,7 +38,7 @@ struct ResultTable {
         Set(rows.map(\.name)).count > 1 ? varying.dropFirst().filter(tellsApart) : []
     }
 
-    /// Rows that share some settings, with what they share.
+    /// Groups the rows by their values of `settings`, with a title for each group.
     func parts(by settings: [Setting]) -> [(title: String, rows: [ResultRow])] {
         var parts: [(title: String, rows: [ResultRow])] = []
         for row in rows {
@@ -59,7 +59,6 @@ struct ResultTable {
         }
     }
 
-    /// The table.
     func table(isBehindChart: Bool = false) -> Table {
         let figures = Self.figures.map { figure in (figure, rows.map(figure.cell)) }
             .filter { $1.contains { $0 != nil } }
@@ -123,12 +122,12 @@ struct ResultTable {
     private static func figure(_ title: String, _ name: String, _ priority: Int) -> Figure {
         guard let metric = Metric.named(name) else { preconditionFailure("no metric \(name)") }
         return Figure(column: column(title, priority)) { row in
-            // Of an index near 1 the digits behind the second matter.
+            // An index near 1 needs a third decimal.
             row.cell(name) { metric.unit == .share ? HumanUnits.fixed($0, 3) : HumanUnits.text($0, of: metric) }
         }
     }
 
-    /// Shares below this are told beside the throughput.
+    /// The served share below which it is shown beside the throughput.
     private static let usualServedShare = 0.99
 
     private static let throughput: @Sendable (ResultRow) -> Table.Cell? = { row in
@@ -148,7 +147,7 @@ struct ResultTable {
 }
 
 extension ResultRow {
-    /// A metric in words: the median over the repetitions, and how far they lie apart.
+    /// Formats a metric's median and range over the repetitions.
     fileprivate func cell(_ name: String, _ text: (Double) -> String) -> Table.Cell? {
         guard let spread = spread(name) else { return nil }
         return Table.Cell(
@@ -156,7 +155,7 @@ extension ResultRow {
             detail: repetitions.count > 1 ? "\(text(spread.low)) – \(text(spread.high))" : "")
     }
 
-    /// What the verdict is about.
+    /// The properties that the verdict covers.
     fileprivate var promise: String {
         let record = repetitions[0].record
         return record.promise ?? record.verdicts.map(\.property).joined(separator: ", ")
@@ -165,9 +164,10 @@ extension ResultRow {
 
 /// A latency percentile in words.
 enum PercentileText {
-    /// `1.20 ms` with `1.10 – 1.35 ms` behind it; `n/a` where the window holds too few independent samples, `±?` where it
-    /// has too few intervals to tell how many it holds, `≥ 2.97 s` where the percentile falls among operations that were
-    /// never served; nil without a sample.
+    /// Formats a percentile with its interval, or returns nil if there are no samples.
+    ///
+    /// `n/a` means too few independent samples, and `±?` too few intervals to estimate their number. `≥ 2.97 s` means
+    /// that the percentile falls among unserved operations.
     static func cell(_ operation: OperationRecord, quantile: Double) -> Table.Cell? {
         guard let value = operation.latency(atQuantile: quantile) else { return nil }
         let point = HumanUnits.duration(Double(value.nanoseconds))

@@ -3,11 +3,11 @@ import Measurement
 import Records
 import Verification
 
-/// The report of a run: the answers first, then what they rest on.
+/// The report of a run: the findings, then the supporting data.
 enum RunDocument {
-    /// A page stays within a megabyte or so: of more trials than this only the first have details.
+    /// The number of trials shown in detail, which keeps the page to about a megabyte.
     private static let mostDetails = 150
-    /// So many counter-examples are shown in full; every trial has its own among its details.
+    /// The number of counter-examples shown at the top; each also appears in its trial's details.
     private static let mostCounterexamples = 10
 
     static func document(of results: LoadedResults) -> Document {
@@ -21,7 +21,7 @@ enum RunDocument {
                 + details(records))
     }
 
-    /// What a terminal shows when a run has ended: the answers and the tables.
+    /// The terminal summary at the end of a run: the findings and the tables.
     static func summary(of results: LoadedResults) -> Document {
         Document(
             title: "", facts: facts(of: results),
@@ -30,7 +30,7 @@ enum RunDocument {
                 + LockFailureTable.blocks(of: results.run.lockFailures ?? []))
     }
 
-    // MARK: The head
+    // MARK: Header
 
     private static func title(of records: [TrialRecord]) -> String {
         let systems = records.reduce(into: [String]()) {
@@ -69,7 +69,7 @@ enum RunDocument {
         return facts + fact(invalid.count, "not valid", common.prefix(2).joined(separator: ", "), .doubt)
     }
 
-    // MARK: What it rests on
+    // MARK: Supporting data
 
     private static func broken(_ records: [TrialRecord]) -> [Block] {
         let violated = records.filter(\.verdict.isViolated).prefix(mostCounterexamples)
@@ -123,7 +123,7 @@ enum RunDocument {
     private static func details(_ records: [TrialRecord]) -> [Block] {
         guard !records.isEmpty else { return [] }
         let left = records.count - mostDetails
-        let rest = left > 0 ? [Block.paragraph("Of \(left) more trials, results.json has everything.")] : []
+        let rest = left > 0 ? [Block.paragraph("See results.json for the other \(left) trials.")] : []
         return [.pageOnly([.section("Each trial", records.prefix(mostDetails).map(TrialDetails.section) + rest)])]
     }
 
@@ -167,9 +167,9 @@ enum RunDocument {
         Sentence(
             topic: "Latency",
             text:
-                "It counts from the moment an operation was due by the schedule, so a stall shows in all that it delayed. In a"
-                + " closed loop nothing is due before the last answer: its latencies say how fast a saturated system answers,"
-                + " not what users would see."),
+                "It counts from the moment an operation was due by the schedule, so a stall shows in every operation "
+                + "that it delayed. In a closed loop nothing is due before the last answer: its latencies say "
+                + "how fast a saturated system answers, not what users would see."),
         Sentence(
             topic: "In parentheses",
             text:
@@ -185,8 +185,9 @@ enum RunDocument {
         Sentence(
             topic: "× floor",
             text:
-                "The median over the least that the algorithm's own message and sync delays take on this machine. It travels"
-                + " from machine to machine better than the latency does."),
+                "The median latency divided by the lower bound that the algorithm's message and sync delays impose "
+                + "on this machine. It is more comparable across machines than the latency itself."
+        ),
         Sentence(
             topic: "Fairness", text: "Jain's index: 1 when all clients got the same, 1/n when one of n got everything."),
         Sentence(

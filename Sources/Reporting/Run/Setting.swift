@@ -6,11 +6,11 @@ import Records
 struct Setting: Sendable {
     /// The column's title.
     let name: String
-    /// The value in a cell; nil where the setting means nothing to a trial.
+    /// The value for a table cell, or nil if the setting doesn't apply to the trial.
     let cell: @Sendable (PlannedTrial) -> String?
-    /// The value where no title stands beside it.
+    /// The value as a phrase that needs no column title.
     let phrase: @Sendable (PlannedTrial) -> String?
-    /// The value as a number, where a chart can have it as its axis.
+    /// The numeric value, if the setting can be a chart's axis.
     let number: @Sendable (PlannedTrial) -> Double?
 
     private init(
@@ -77,7 +77,7 @@ struct Setting: Sendable {
             phrase: { plan in
                 switch plan.arrival {
                 case .closed: plan.hasClients ? "closed loop" : nil
-                case .constant: "at equal distances"
+                case .constant: "at regular intervals"
                 case .poisson: "at random times"
                 case .burst(let size, _): "\(size) at once"
                 case .trace(let trace): "arrivals of \(trace.path)"
@@ -132,11 +132,11 @@ struct Setting: Sendable {
 
     private static func time(
         _ name: String, _ value: @escaping @Sendable (PlannedTrial) -> UInt64,
-        where isTold: @escaping @Sendable (PlannedTrial) -> Bool
+        where isShown: @escaping @Sendable (PlannedTrial) -> Bool
     ) -> Setting {
         Setting(
-            name, cell: { isTold($0) ? HumanUnits.duration(Double(value($0))) : nil },
-            phrase: { isTold($0) ? "\(name) \(HumanUnits.duration(Double(value($0))))" : nil })
+            name, cell: { isShown($0) ? HumanUnits.duration(Double(value($0))) : nil },
+            phrase: { isShown($0) ? "\(name) \(HumanUnits.duration(Double(value($0))))" : nil })
     }
 
     private static func count(_ number: Int, _ thing: String) -> String {

@@ -115,7 +115,7 @@ enum TrialDetails {
         return lines
     }
 
-    /// Every property that was judged, with its counter-example where it broke.
+    /// Lists every checked property, with a counter-example for each violation.
     static func verdicts(_ record: TrialRecord) -> [Block] {
         if record.verdicts.isEmpty {
             return [.sentences([Sentence(text: "Verdict: \(record.verdict).", tone: .doubt)])]

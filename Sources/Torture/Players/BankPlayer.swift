@@ -30,11 +30,11 @@ struct BankPlayer: Player {
     private var pending: [Question] = []
     private var firstPending = 0
     private var transfers: UInt64
-    /// Transfers without an answer. The first account of each one's pair holds the first of two possible balances, or the second.
+    /// Transfers whose answer was lost, which leaves their account pair with two possible balances.
     private var lost: [Transfer] = []
     private var unaudited: [Int]?
 
-    /// - Parameter number: the player's, from which its accounts follow.
+    /// - Parameter number: the player's number, which determines its accounts.
     init(number: Int, random: SeededGenerator) {
         firstAccount = number * 2 * Self.pairs
         transfers = UInt64(number) << 32
@@ -57,7 +57,7 @@ struct BankPlayer: Player {
         firstPending = 0
     }
 
-    /// The first account's balance after a transfer; nil where an account would be overdrawn.
+    /// The first account's balance after a transfer; nil if an account would be overdrawn.
     private static func moved(_ balance: Int64, _ transfer: Transfer) -> Int64? {
         let new = transfer.fromFirst ? balance - transfer.amount : balance + transfer.amount
         return (0...2 * opening).contains(new) ? new : nil
@@ -76,7 +76,7 @@ struct BankPlayer: Player {
             pending = lost.suffix(8).map { .outcome($0) }
             lost.removeLast(pending.count)
         } else {
-            // Of different pairs: the coordinator may take transactions that arrive together in any order.
+            // Use distinct pairs, because the coordinator may reorder transactions that arrive together.
             let first = random.below(Self.pairs)
             for offset in 0..<(1 + random.below(8)) { pending.append(question(on: (first + offset) % Self.pairs)) }
         }

@@ -3,7 +3,7 @@ import KeyValue
 import ProtocolKit
 import RESP
 
-/// A command on one key, and what it does by the documentation of the key-value service.
+/// A command on one key, with a model of its documented behaviour.
 enum KeyValueAction: Sendable {
     case get
     case put(Bytes)
@@ -24,7 +24,7 @@ enum KeyValueAction: Sendable {
             return value == expected ? (new, .integer(1)) : (value, .integer(0))
         case .increment(let delta):
             let text = value?.text ?? "0"
-            // Players write numbers in this form only, or text that is no number in any form.
+            // Players write only canonical integers or clearly non-numeric text.
             guard let number = Int64(text) else { return (value, .error("ERR")) }
             let (sum, overflow) = number.addingReportingOverflow(delta)
             return overflow ? (value, .error("ERR")) : (Bytes(String(sum)), .integer(sum))

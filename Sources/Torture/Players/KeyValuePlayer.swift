@@ -4,15 +4,15 @@ import Workload
 
 /// Reads and writes keys of its own, several commands at a time.
 ///
-/// A command that a fault cut off may have had its effect or not, and in a leaderless system may have it much later. Its
-/// key gets no further writes; audits check that it holds one of the values that are possible.
+/// A command that a fault cut off may have had its effect or not, and in a leaderless system may have it much later.
+/// Its key gets no further writes; audits check that it holds one of the values that are possible.
 struct KeyValuePlayer: Player {
-    /// How exact reads are while faults go on.
+    /// The guarantee for reads while faults are injected.
     enum Reads: Sendable {
         /// A read returns the last value written.
         case exact
-        /// A read returns the last value written once the same connection has written something. So each connection begins
-        /// with a write.
+        /// A read returns the last value written once the same connection has written something. So each connection
+        /// begins with a write.
         case exactAfterWrite
         /// A read may return any value written before. Audits wait until the replicas agree.
         case anyWritten
@@ -22,7 +22,7 @@ struct KeyValuePlayer: Player {
         var name: Bytes
         /// The values that it may hold; one, unless a command was cut off.
         var possible: [Bytes?] = [nil]
-        /// Hashes of everything ever written, where reads may return older values.
+        /// Hashes of everything ever written, if reads may return older values.
         var written: Set<Int> = []
         var isSettled: Bool { possible.count == 1 }
     }
@@ -44,7 +44,7 @@ struct KeyValuePlayer: Player {
     private var unaudited: [Int]?
 
     /// - Parameters:
-    ///   - number: the player's, which begins the names of its keys.
+    ///   - number: the player's number, which prefixes its keys.
     ///   - kinds: the kinds of operation that the system serves.
     init(number: UInt8, kinds: [String], reads: Reads, random: SeededGenerator) {
         self.number = number
@@ -54,7 +54,7 @@ struct KeyValuePlayer: Player {
     }
 
     mutating func loseConnection() {
-        // In the order in which they were sent: any of them may have had its effect, or not.
+        // Consider the commands in send order; each may or may not have taken effect.
         for (key, action) in pending[firstPending...] {
             var possible = keys[key].possible
             for value in keys[key].possible {
@@ -99,7 +99,7 @@ struct KeyValuePlayer: Player {
 
     private mutating func activeKey() -> Int {
         if active.count < Self.activeKeys, keys.count < Self.keyBound || active.isEmpty {
-            // Any bytes, seldom many of them; the first says whose it is, the next ones that it is no other of this player's.
+            // A key is the player's number, a unique counter, and a random tail that is usually short.
             let tail = random.bytes(random.chance(0.01) ? random.below(60_000) : random.below(24))
             let count = UInt16(truncatingIfNeeded: keys.count)
             keys.append(Key(name: Bytes([number, UInt8(count >> 8), UInt8(count & 255)] + tail.array)))
@@ -114,7 +114,7 @@ struct KeyValuePlayer: Player {
         case "delete": return .delete
         case "cas":
             if random.chance(0.3) { return .putIfAbsent(random.value()) }
-            // The value that is there, mostly; commands before this one may still change it.
+            // Usually expect a stored value, although pending commands may still change it.
             let known = active.isEmpty ? nil : keys[active[random.below(active.count)]].possible[0]
             return .compareAndSet(expected: known ?? random.value(), new: random.value())
         case "increment": return .increment(random.chance(0.01) ? .max : Int64(random.below(2_000)) - 1_000)
@@ -150,7 +150,7 @@ struct KeyValuePlayer: Player {
         return answer == expected
     }
 
-    /// An answer from a system whose reads may be old. Only an audit demands the last value, and asks until it comes.
+    /// Checks an answer from a system with stale reads. An audit retries until it sees the latest value.
     private mutating func takeLoosely(
         _ answer: RESPValue, _ expected: RESPValue, _ key: Int, _ action: KeyValueAction
     ) -> String? {
@@ -183,7 +183,7 @@ struct KeyValuePlayer: Player {
         return when + "\(command) was answered \(Self.brief(answer)), not \(expected)"
     }
 
-    /// A value in some 30 characters.
+    /// Abbreviates a value to about 30 characters.
     static func brief(_ value: RESPValue) -> String {
         guard case .bulk(let bytes) = value else { return "\(value)".prefix(120).description }
         let shown = bytes[0..<min(16, bytes.count)].array.map { byte in

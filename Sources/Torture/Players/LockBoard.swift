@@ -4,7 +4,7 @@ import Synchronization
 /// Knows which player holds which lock, so that two holders at once are noticed.
 final class LockBoard: Sendable {
     private struct Lock {
-        /// The player that holds it and the time until which its lease surely runs.
+        /// The holder, and the earliest time at which its lease can expire.
         var holder: (player: Int, until: UInt64)?
         var token: Int64 = 0
     }
@@ -19,7 +19,7 @@ final class LockBoard: Sendable {
     /// - Parameters:
     ///   - former: the highest token that had been received when the player asked.
     ///   - leaseEnd: the lease's end if it had begun when the player asked.
-    /// - Returns: what is wrong, or nil.
+    /// - Returns: a description of the violation, or nil.
     func take(_ name: String, player: Int, token: Int64, former: Int64, leaseEnd: UInt64) -> String? {
         locks.withLock { locks in
             let now = MonotonicClock.now()

@@ -3,7 +3,7 @@ import Measurement
 import RESP
 import Workload
 
-/// Takes locks that all players want, writes to what they guard, and gives them back.
+/// Acquires contended locks, writes to the guarded resources, and releases the locks.
 struct LockPlayer: Player {
     private enum Step {
         case lock(name: String, formerToken: Int64, sent: UInt64)
@@ -37,7 +37,7 @@ struct LockPlayer: Player {
         firstPending = 0
     }
 
-    /// Every lock can be taken again.
+    /// Starts checking that every lock can still be acquired.
     mutating func beginAudit() { locksToAudit = 4 }
 
     mutating func ask(into writer: inout ByteWriter) -> Int {
@@ -83,7 +83,7 @@ struct LockPlayer: Player {
             held = (name, token, leaseEnd)
             return board.take(name, player: number, token: token, former: former, leaseEnd: leaseEnd)
         case (.lock, .null):
-            // Without waiting in sessions, a lock that another client holds is requested again.
+            // If the service doesn't queue waiters, a busy lock is requested again.
             break
         case (.write(let name, let token), .integer(let decision)):
             // Refused although the lease still runs and the lock is this player's.
@@ -93,7 +93,7 @@ struct LockPlayer: Player {
         case (.unlock, .integer(let released)):
             defer { held = nil }
             if released == 0, let held, MonotonicClock.now() < held.until {
-                return "lock \(held.name) wasn't its holder's any more before the lease had ended"
+                return "lock \(held.name) was lost before its lease expired"
             }
             if let left = locksToAudit { locksToAudit = left - 1 }
         default: return "\(step) was answered \(answer)"

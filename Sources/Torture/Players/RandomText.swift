@@ -10,7 +10,7 @@ extension SeededGenerator {
         return Bytes(bytes)
     }
 
-    /// A value: mostly short, seldom up to a megabyte; a number now and then. One that isn't a number begins with a letter.
+    /// Returns a random value: sometimes a number, otherwise a letter and up to a megabyte of bytes, usually few.
     mutating func value() -> Bytes {
         if chance(0.2) { return Bytes(String(Int64(bitPattern: next() >> UInt64(below(60))))) }
         let count =

@@ -32,7 +32,7 @@ struct BaselineTests {
         #expect(Set(baseline.figures.keys.map(\.operation)) == ["get", "put", "all"])
     }
 
-    @Test("reads back from its own text, which is the same for the same baseline")
+    @Test("round-trips through deterministic text")
     func roundTrip() throws {
         let baseline = try made()
         let read = try Baseline(parsing: baseline.text, path: "b.csv")
@@ -54,7 +54,7 @@ struct BaselineTests {
         #expect(BaselineChange.between(Baseline(), new).allSatisfy { $0.before == nil && $0.relative == nil })
     }
 
-    @Test("takes only correct and valid trials in, keeps other cells, and drops another machine's")
+    @Test("stores only correct and valid trials, keeps other cells, and drops another machine's figures")
     func take() throws {
         let gate = try GateFixtures.stored("p99 < 5ms", trials: "{systems: [raft, zab], repetitions: 3}")
         let metrics = [try #require(Metric.named("latency_p99"))]
@@ -82,10 +82,10 @@ struct BaselineTests {
     @Test(
         "that is damaged is refused at its line",
         arguments: [
-            (0, "section,subject", ":1: it doesn't begin as a baseline does"),
+            (0, "section,subject", ":1: the baseline header is missing"),
             (3, "host,,,processor", ":4: not 8 cells"), (14, "measured,\"raft", ":15: not 8 cells"),
             (14, "measured,raft,all,latency_p98_ns,1,1,1,3", ":15: no metric 'latency_p98_ns'; did you mean"),
-            (14, "measured,raft,all,latency_p99_ns,fast,1,1,3", ":15: the value 'fast' is no number"),
+            (14, "measured,raft,all,latency_p99_ns,fast,1,1,3", ":15: the value 'fast' is not a number"),
             (14, "measured,raft,all,latency_p99_ns,1,1,1,none", ":15: repetitions 'none'"),
             (14, "measured,raft,all,latency_p99_ns,-5,1,1,3", ":15: the value -5 doesn't lie between"),
             (14, "measured,raft,all,latency_p99_ns,5,9,1,3", ":15: the value 5 doesn't lie between"),
@@ -103,13 +103,13 @@ struct BaselineTests {
         }
     }
 
-    @Test("whose lines a checkout ended as Windows does is the same baseline")
+    @Test("parses the same with Windows line endings")
     func windowsLines() throws {
         let made = try made()
         #expect(try Baseline(parsing: made.text.replacing("\n", with: "\r\n"), path: "b.csv") == made)
     }
 
-    @Test("that was cut off, lacks its machine's facts or is of another schema is refused")
+    @Test("is refused if it is truncated, lacks host facts or has another schema")
     func otherDamage() throws {
         let text = try made().text
         #expect(throws: BaselineError.self) { try Baseline(parsing: String(text.dropLast(20)), path: "b.csv") }
@@ -125,7 +125,7 @@ struct BaselineTests {
 
 @Suite("A cell")
 struct CellTests {
-    @Test("is the same for all repetitions of a trial and another one for any other setting")
+    @Test("is the same for all repetitions of a trial, and differs if any setting does")
     func distinct() throws {
         func cells(_ trials: String) throws -> [Cell] {
             let gate = try GateFixtures.stored("p99 < 5ms", trials: trials)

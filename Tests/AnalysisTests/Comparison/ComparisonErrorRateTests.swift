@@ -6,7 +6,7 @@ import Workload
 
 @testable import Analysis
 
-/// How often comparisons are wrong, in simulation: the pure judgement on invented blocks, seeds fixed.
+/// Tests the error rates of the statistics on synthetic blocks with fixed seeds.
 @Suite("A comparison's error rates")
 struct ComparisonErrorRateTests {
     private let throughput: ComparedMetric
@@ -21,12 +21,12 @@ struct ComparisonErrorRateTests {
         ShiftJudge(options: try ComparisonOptions(metrics: [], margin: margin, level: level), count: count)
     }
 
-    /// The largest count that a rate of at most `rate` exceeds with a chance below 0.1 %, by the normal law.
+    /// The count that a true rate of `rate` exceeds with a probability below 0.1 %, by the normal approximation.
     private func bound(_ rate: Double, _ runs: Int) -> Int {
         Int(rate * Double(runs) + 3.1 * (rate * (1 - rate) * Double(runs)).squareRoot() + 1)
     }
 
-    @Test("of no difference, with drift, heavy tails and stumbles, are at most the level", arguments: [9, 24])
+    @Test("stay within the level for identical sides with drift, heavy tails and outliers", arguments: [9, 24])
     func falseAlarms(pairs: Int) throws {
         // Without a margin, so that the whole level is used.
         let judge = try judge(level: 0.05, margin: 0)
@@ -44,7 +44,7 @@ struct ComparisonErrorRateTests {
         #expect(counts[.inconclusive] == nil)
     }
 
-    @Test("over a family of metrics together are at most the level")
+    @Test("stay within the level across a family of metrics")
     func family() throws {
         let judge = try judge(level: 0.1, margin: 0, count: 4)
         var machine = NoisyMachine(deviation: 0.02, generator: SeededGenerator(seed: 5))
@@ -60,7 +60,7 @@ struct ComparisonErrorRateTests {
         #expect(alarms <= bound(0.1, runs) && alarms >= 2, "\(alarms)")
     }
 
-    @Test("of a difference just as large as the margin are at most the level")
+    @Test("stay within the level for a difference equal to the margin")
     func atTheMargin() throws {
         let judge = try judge(level: 0.05, margin: 0.02)
         var machine = NoisyMachine(deviation: 0.01, generator: SeededGenerator(seed: 8))
@@ -73,7 +73,7 @@ struct ComparisonErrorRateTests {
     }
 
     @Test(
-        "of a slowdown in 40 pairs with 4 % noise at a family-wise 1 % over four metrics stay small",
+        "include few missed slowdowns with 40 pairs, 4 % noise and a family-wise 1 % over four metrics",
         arguments: [(0.1, 0.95), (0.05, 0.72)])
     func power(slowdown: Double, share: Double) throws {
         let judge = try judge(level: 0.01, count: 4)
@@ -90,7 +90,7 @@ struct ComparisonErrorRateTests {
         #expect(Double(caught) >= share * Double(runs), "\(caught) of \(runs)")
     }
 
-    @Test("are as stated for the smallest change that would have been seen")
+    @Test("match the stated power at the minimum detectable change")
     func detectable() throws {
         let judge = try judge(level: 0.01)
         var machine = NoisyMachine(deviation: 0.02, isWild: false, generator: SeededGenerator(seed: 4))
@@ -111,7 +111,7 @@ struct ComparisonErrorRateTests {
 
     @Test("would break the level if the control were averaged into the reference")
     func skewedReference() {
-        // Why the control is a check and no more: exponential noise, one-sided 1 %, 60 pairs.
+        // This is why the control is only a check. The case: exponential noise, one-sided 1 %, 60 pairs.
         var generator = SeededGenerator(seed: 6)
         let runs = 150
         func isBelowZero(_ differences: [Double]) -> Bool {

@@ -15,7 +15,7 @@ struct ComparisonTests {
             metrics: try metrics.map { text throws(ComparisonError) in try ComparedMetric(parsing: text) })
     }
 
-    @Test("says regressed, improved or nothing, with numbers, the worse way by the metric's direction")
+    @Test("gives a verdict with numbers, according to the metric's direction")
     func verdicts() throws {
         let slower = Comparison.paired(
             try InventedTrials.blocks(12, ratio: 0.9), options: try looking(at: "throughput"))
@@ -33,7 +33,7 @@ struct ComparisonTests {
         let faster = Comparison.paired(
             try InventedTrials.blocks(12, ratio: 1.1), options: try looking(at: "throughput"))
         #expect(faster.verdict == .improved)
-        // Faster for the same processor time a second costs more by the operation in no way; more of it is just more.
+        // The metric `offered` has no preferred direction, so a difference is only a change.
         let neutral = Comparison.paired(try InventedTrials.blocks(12, ratio: 1.1), options: try looking(at: "offered"))
         #expect(neutral.verdict == .changed)
 
@@ -41,10 +41,10 @@ struct ComparisonTests {
         #expect(same.verdict == .noChangeShown)
         let seen = try #require(same.cells[0].shifts[0].minimumDetectable)
         #expect(seen > 0.02 && seen < 0.06)
-        #expect(same.cells[0].shifts[0].reason.contains("would have been seen in four runs of five"))
+        #expect(same.cells[0].shifts[0].reason.contains("would have been detected in four runs out of five"))
     }
 
-    @Test("never says that less would have been seen than its bounds leave open")
+    @Test("never claims a detectable change smaller than its interval allows")
     func outliers() throws {
         let judge = ShiftJudge(options: try looking(at: "throughput"), count: 1)
         let metric = try ComparedMetric(parsing: "throughput")
@@ -56,7 +56,7 @@ struct ComparisonTests {
         #expect(try #require(shift.minimumDetectable) >= -interval.lower)
     }
 
-    @Test("takes the load's usual metrics, without those that nobody measured")
+    @Test("defaults to the load's usual metrics, omitting unmeasured ones")
     func usual() throws {
         let result = Comparison.paired(try InventedTrials.blocks(12))
         #expect(result.cells[0].shifts.map(\.metric) == ["throughput_per_s", "server_cpu_us_per_op"])
@@ -68,7 +68,7 @@ struct ComparisonTests {
             ])
     }
 
-    @Test("of a machine on which A differs from itself is inconclusive, whatever B does")
+    @Test("is inconclusive if the control differs from A, whatever B does")
     func control() throws {
         let result = Comparison.paired(
             try InventedTrials.blocks(12, ratio: 0.5, control: 0.9), options: try looking(at: "throughput"))
@@ -81,21 +81,21 @@ struct ComparisonTests {
         records[2].server.processorNanoseconds = nil
         let blind = Comparison.paired(records, options: try looking(at: "server_cpu_us_per_op"))
         #expect(blind.verdict == .inconclusive)
-        #expect(blind.cells[0].shifts[0].reason.contains("but the control can't be told"))
+        #expect(blind.cells[0].shifts[0].reason.contains("but the control is inconclusive"))
     }
 
     @Test("with too few pairs for the level is inconclusive and says how many would do")
     func tooFew() throws {
         let few = Comparison.paired(try InventedTrials.blocks(6, ratio: 0.5), options: try looking(at: "throughput"))
         #expect(few.verdict == .inconclusive)
-        #expect(few.cells[0].shifts[0].reason.contains("at least 7 can"), "\(few.cells[0].shifts[0].reason)")
+        #expect(few.cells[0].shifts[0].reason.contains("at least 7 are needed"), "\(few.cells[0].shifts[0].reason)")
         let enough = Comparison.paired(try InventedTrials.blocks(7, ratio: 0.5), options: try looking(at: "throughput"))
         #expect(enough.verdict == .regressed)
         // Two metrics and two cells halve the level twice: 2⁻⁷ is above a quarter of 1 %.
         let cells = try InventedTrials.blocks(7, ratio: 0.5) + InventedTrials.blocks(7, ratio: 0.5, cell: 2)
         let family = Comparison.paired(cells, options: try looking(at: "throughput", "p99"))
         #expect(family.cells.count == 2 && family.verdict == .inconclusive)
-        #expect(family.cells[0].shifts[0].reason.contains("at least 9 can"))
+        #expect(family.cells[0].shifts[0].reason.contains("at least 9 are needed"))
         #expect(Comparison.paired([]).verdict == .inconclusive)
     }
 
@@ -120,7 +120,7 @@ struct ComparisonTests {
         let records = try InventedTrials.blocks(12, ratio: 0.9).dropLast()
         let result = Comparison.paired(Array(records), options: try looking(at: "throughput"))
         #expect(result.verdict == .inconclusive)
-        #expect(result.cells[0].problems == ["1 of 12 blocks are not whole: block 12 lacks A'"])
+        #expect(result.cells[0].problems == ["1 of 12 blocks are incomplete: block 12 lacks A'"])
         #expect(result.cells[0].samples == 11)
 
         // A run that was stopped between two blocks may have been stopped because of its results.
@@ -146,7 +146,7 @@ struct ComparisonTests {
         #expect(result.cells[0].shifts[0].verdict == .inconclusive)
     }
 
-    @Test("bears a few trials that were disturbed, and no more, and none that is wrong")
+    @Test("tolerates a few disturbed trials, but no other invalid trial")
     func validity() throws {
         func verdict(_ marked: Int, _ reason: Validity.Reason, allowing isDebug: Bool = false) throws
             -> ComparisonVerdict
@@ -167,7 +167,7 @@ struct ComparisonTests {
         #expect(try verdict(1, .unbalanced, allowing: true) == .inconclusive)
     }
 
-    @Test("of trials in turns bears what befalls the machine, which falls on all alike, and says so")
+    @Test("tolerates and reports machine-wide noise if the trials took turns")
     func shared() throws {
         func outcome(_ reasons: [Validity.Reason]) throws -> ComparisonOutcome {
             var records = try InventedTrials.blocks(20)
@@ -179,7 +179,7 @@ struct ComparisonTests {
         }
         let noisy = try outcome([.noisyHost, .notSteady])
         #expect(noisy.verdict == .noChangeShown)
-        #expect(noisy.notes == ["the machine was disturbed during 30 of 60 trials, which fell on all sides alike"])
+        #expect(noisy.notes == ["the machine was disturbed during 30 of 60 trials, which affected all sides equally"])
         #expect(try outcome([]).notes.isEmpty)
         // A generator at its limit hides differences between the sides, in either side's trials.
         #expect(try outcome([.generatorLimited]).verdict == .inconclusive)
@@ -187,7 +187,7 @@ struct ComparisonTests {
         #expect(try outcome([.errors]).verdict == .inconclusive)
     }
 
-    @Test("of trials that nobody judged may regress, and never passes")
+    @Test("of unchecked trials can regress but never pass")
     func unjudged() throws {
         func verdict(_ ratio: Double, isJudged: Bool) throws -> ComparisonVerdict {
             var records = try InventedTrials.blocks(12, ratio: ratio)
@@ -203,7 +203,7 @@ struct ComparisonTests {
         #expect(try verdict(0.8, isJudged: true) == .inconclusive, "a vacuous trial is no trial")
     }
 
-    @Test("leaves what warmed the machine up out")
+    @Test("ignores warm-up trials")
     func warmUp() throws {
         let warm = try PairedPlace.Arm.allCases.map {
             try InventedTrials.record(arm: $0, block: 0, throughput: $0 == .b ? 1 : 1_000_000)
@@ -213,7 +213,7 @@ struct ComparisonTests {
         #expect(Comparison.paired(warm + records, options: options) == Comparison.paired(records, options: options))
     }
 
-    @Test("reads metrics by their names, with a kind before, and names the nearest of what is misspelt")
+    @Test("parses metric names with an optional kind, and suggests a correction for typos")
     func metrics() throws {
         #expect(try ComparedMetric(parsing: "put.p99").description == "put.latency_p99_ns")
         #expect(try ComparedMetric(parsing: "all.throughput") == ComparedMetric(parsing: "throughput_per_s"))

@@ -8,9 +8,9 @@ import Workload
 
 @testable import Analysis
 
-/// Records of trials that never ran.
+/// Synthetic trial records.
 enum InventedTrials {
-    /// A trial of `raft` in a place of a design, with these figures: operations a second, and processor time for each.
+    /// A `raft` trial at a position in a design, with the given throughput and CPU time per operation.
     static func record(
         arm: PairedPlace.Arm, block: Int, cell: Int = 1, throughput: UInt64 = 10_000, cpuMicroseconds: Double = 50
     ) throws -> TrialRecord {
@@ -58,7 +58,7 @@ enum InventedTrials {
 struct NoisyMachine {
     /// The standard deviation of a trial's noise, on the scale of logarithms.
     var deviation: Double
-    /// Whether tails are heavy, trials stumble now and then, and the machine drifts.
+    /// Whether to add heavy tails, occasional outliers and drift.
     var isWild = true
     var generator: SeededGenerator
 
@@ -83,7 +83,7 @@ struct NoisyMachine {
 
     private mutating func noise() -> Double {
         guard isWild else { return deviation * normal() }
-        // One trial in twenty is hit by something else, and then only ever slower.
+        // One trial in twenty is slowed by interference.
         if generator.chance(0.05) { return -0.3 * generator.unitInterval() }
         // Student's t with three degrees of freedom.
         let squares = (0..<3).reduce(0.0) { sum, _ in

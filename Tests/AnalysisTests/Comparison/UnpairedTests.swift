@@ -70,7 +70,7 @@ struct UnpairedTests {
         #expect(result.cells[0].shifts[0].shift.map { abs($0 + 0.9) < 0.02 } == true, "the ratio is shown")
     }
 
-    @Test("sets one variant beside another where each side has one, and refuses what has nothing in common")
+    @Test("compares different variants if each side has one, and refuses runs with no common settings")
     func variants() throws {
         let (a, b) = (
             try Self.results("a", repetitions: 10), try Self.results("b", repetitions: 10, variant: "zab")
@@ -83,7 +83,7 @@ struct UnpairedTests {
         }
     }
 
-    @Test("sets a system beside a server that runs elsewhere, under the same flags")
+    @Test("compares a system with an external server under the same load")
     func elsewhere() throws {
         var server = try Self.results("server", repetitions: 10, ratio: 3, variant: "redis")
         for index in server.records.indices {

@@ -23,7 +23,7 @@ struct ExactCheckTests {
         ).report(on: gate)
     }
 
-    @Test("holds what the simulator counts against the paper and against numbers, kind by kind")
+    @Test("compares each kind's simulated costs with the paper and with fixed numbers")
     func costs() throws {
         let report = try report(
             "systems: [unreplicated, 2pc], require: [message_delays == audit, messages_per_op == audit]")
@@ -32,7 +32,7 @@ struct ExactCheckTests {
         #expect(report.checks[0].findings.contains { $0.subject == "unreplicated, 1 node" })
     }
 
-    @Test("fails where a figure is another one, and says which")
+    @Test("fails if a figure differs, and names it")
     func wrong() throws {
         let report = try report(
             "systems: unreplicated, require: [put.message_delays == 2, put.message_delays == 3, put.bytes_per_op > 0]")
@@ -53,7 +53,7 @@ struct ExactCheckTests {
         #expect(other.checks[0].findings[0].reason.contains("--gate FILE"))
     }
 
-    @Test("finds its own figures in the baseline that it made, read back from the file, and any other not")
+    @Test("passes against its own saved baseline, and fails against an altered one")
     func baseline() throws {
         let check =
             "systems: [unreplicated], seeds: 1..2, operations: 40, require: "
@@ -87,7 +87,7 @@ struct ExactCheckTests {
         }
     }
 
-    /// An allocator of which every step takes as much.
+    /// A fake allocator for which every step allocates the same amount.
     private func allocator(bytesPerStep: UInt64) -> AllocatedBytes {
         final class Given: Sendable {
             let bytes = Atomic<UInt64>(0)
@@ -96,7 +96,7 @@ struct ExactCheckTests {
         return { given.bytes.wrappingAdd(bytesPerStep, ordering: .relaxed).newValue }
     }
 
-    @Test("holds what steps allocate against a baseline of the same toolchain, within a band")
+    @Test("compares step allocations with a baseline of the same toolchain, within a tolerance")
     func allocations() throws {
         let check = "systems: unreplicated, require: step_allocated_bytes_per_op <= baseline + 64"
         let exact = try GateFixtures.exact(check)
@@ -123,7 +123,7 @@ struct ExactCheckTests {
         let refused = try outcome(100, other)
         #expect(refused.outcome == .inconclusive && refused.reason.contains("swift: 5.0 before"))
 
-        // Figures of another toolchain go when new ones come, all others stay.
+        // An update removes the figures of another toolchain and keeps the rest.
         other.figures[.init(isExact: true, subject: "raft, 3 nodes", operation: "put", metric: "bytes_per_op")] =
             .init(value: .number(1))
         let stale = Baseline.Key(
@@ -133,17 +133,17 @@ struct ExactCheckTests {
         #expect(other.toolchain == .current && other.figures.count == 1)
     }
 
-    @Test("of what steps allocate needs a band")
+    @Test("of step allocations requires a tolerance")
     func band() throws {
         for condition in ["== baseline", "<= baseline", "!= baseline"] {
             let error = #expect(throws: ScenarioError.self) {
                 try GateFixtures.exact("systems: raft, require: step_allocated_bytes_per_op \(condition)")
             }
-            #expect("\(try #require(error))".contains("needs a band"))
+            #expect("\(try #require(error))".contains("needs a tolerance"))
         }
     }
 
-    @Test("says of a seed that breaks a promise how to see it again")
+    @Test("explains how to replay a failing seed")
     func judged() throws {
         // Judges made-up figures, since no sound system breaks its promise for a test.
         let check = try GateFixtures.exact("systems: raft, seeds: 1..2, require: verdict == correct")
@@ -158,7 +158,7 @@ struct ExactCheckTests {
         }
     }
 
-    @Test("fails where operations cost otherwise than most do, though most cost what the paper says")
+    @Test("fails if only some operations cost what the paper says")
     func uneven() throws {
         let check = try GateFixtures.exact("systems: raft, require: messages_per_op == audit")
         let figures = ExactFigures(

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("A gate file")
 struct GateFileTests {
-    @Test("gives its checks of three kinds")
+    @Test("is parsed into checks of all three kinds")
     func reads() throws {
         let gate = try GateFile.parse(
             """
@@ -56,7 +56,7 @@ struct GateFileTests {
         #expect(paired.scenario.matrices.count == 2)
     }
 
-    @Test("has usual values, and 'all' for every system with nodes")
+    @Test("has defaults, and expands 'all' to every cluster system")
     func usual() throws {
         let gate = try GateFile.parse(
             """
@@ -76,14 +76,14 @@ struct GateFileTests {
     }
 
     @Test(
-        "is refused at the place of what is wrong, with what would be right",
+        "with an error is refused with its location and a remedy",
         arguments: [
             ("", "g.yaml:1:1: the file is empty"),
             ("checks: []", "g.yaml:1:9: checks is empty"), ("checks: 5", "g.yaml:1:9: checks must be a list"),
             ("name: x", "g.yaml:1:1: checks: is missing"),
             ("cheks: []", "g.yaml:1:1: no key 'cheks' here; did you mean 'checks'?"),
             ("checks: [{kind: exakt}]", "g.yaml:1:17: no kind of check 'exakt'; did you mean 'exact'?"),
-            ("checks: [{systems: raft}]", "g.yaml:1:10: kind: is missing; it is exact, paired, stored"),
+            ("checks: [{systems: raft}]", "g.yaml:1:10: kind: is missing; expected one of exact, paired, stored"),
             (
                 "checks:\n  - kind: exact\n    sistems: raft",
                 "g.yaml:3:5: no key 'sistems' here; did you mean 'systems'?"
@@ -104,7 +104,7 @@ struct GateFileTests {
             ),
             (
                 "checks: [{kind: exact, systems: raft, require: latency_p99 < 5ms}]",
-                "latency_p99_ns isn't exact: kind: stored or paired"
+                "latency_p99_ns isn't exact: use kind: stored or paired"
             ),
             (
                 "checks: [{kind: exact, systems: raft, require: verdict == correct}]", "verdict needs seeds:"
@@ -147,7 +147,7 @@ struct GateFileTests {
             ("checks: [{kind: paired}]", "scenario: is missing"),
             (
                 "checks: [{kind: paired, trials: {systems: raft}, metrics: [troughput]}]",
-                "g.yaml:1:60: no metric 'troughput' that is better one way; did you mean 'throughput'?"
+                "g.yaml:1:60: no metric 'troughput' for which higher or lower is better; did you mean 'throughput'?"
             ),
             ("checks: [{kind: paired, trials: {systems: raft}, margin: 300%}]", "margin can't be '300%'"),
             ("checks: [{kind: paired, trials: {systems: raft}, budget: 5}]", "budget can't be '5'"),
@@ -169,7 +169,7 @@ struct GateFileTests {
         }
     }
 
-    @Test("finds its scenarios beside itself")
+    @Test("resolves scenario paths relative to itself")
     func scenarioPath() throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("coordbench-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -182,7 +182,7 @@ struct GateFileTests {
         #expect(GateFixtures.check(gate).scenario?.name == "load")
     }
 
-    @Test("of the project itself is read")
+    @Test("from this repository parses")
     func own() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent().deletingLastPathComponent()

@@ -39,7 +39,7 @@ enum GateFixtures {
         return check
     }
 
-    /// The results of a gate's first check, where every operation takes so long.
+    /// Synthetic results for a gate's first check, with the given latency for every operation.
     static func results(
         of gate: Gate, host: HostFacts? = host(), path: String = "results/here", started: Int64 = 1_740_832_205_250,
         latency: (PlannedTrial) -> UInt64 = { _ in 1_000_000 }, change: (inout TrialRecord) -> Void = { _ in }
@@ -66,7 +66,7 @@ enum GateFixtures {
         return LoadedResults(path: path, run: run, records: records)
     }
 
-    /// A second of operations that all take as long: 1,000 of a millisecond, 500 of two.
+    /// One second of operations with constant latency, such as 1,000 of 1 ms or 500 of 2 ms.
     static func record(_ plan: PlannedTrial, latency: UInt64) -> TrialRecord {
         var record = TrialRecord(
             plan: plan, programVersion: "0.1.0", started: WallTime(millisecondsSince1970: 1_740_832_205_250),
@@ -100,7 +100,7 @@ enum GateFixtures {
         return baseline
     }
 
-    /// Judges a gate by results that are there.
+    /// Judges a gate against existing results.
     static func report(
         on gate: Gate, _ results: LoadedResults, baseline: BaselineSource = .unusable("there is no baseline")
     ) throws -> GateReport {

@@ -34,7 +34,7 @@ struct PairedCheckTests {
     }
 
     @Test(
-        "fails by a change for the worse, passes where none is shown, and is inconclusive where nothing can be said",
+        "fails on a regression, passes without one, and is inconclusive if a metric is",
         arguments: [
             (ChangeVerdict.regressed, GateOutcome.failed), (.changed, .passed), (.improved, .passed),
             (.noChangeShown, .passed), (.inconclusive, .inconclusive),
@@ -46,7 +46,7 @@ struct PairedCheckTests {
         #expect(report.checks[0].findings[1].shift?.verdict == verdict)
     }
 
-    @Test("doesn't pass over a metric that was not compared, nor over a comparison of nothing")
+    @Test("is inconclusive if a metric or all cells are missing")
     func missing() throws {
         let half = try report([shift("throughput_per_s", .improved)])
         #expect(half.checks[0].findings.map(\.outcome) == [.passed, .inconclusive])
@@ -54,7 +54,7 @@ struct PairedCheckTests {
         #expect(try report(nil).outcome == .inconclusive)
     }
 
-    @Test("doesn't pass where only a larger change than it must see would have been seen")
+    @Test("is inconclusive if the minimum detectable change exceeds the required resolution")
     func resolution() throws {
         var seen = shift("throughput_per_s", .noChangeShown)
         seen.minimumDetectable = 0.08
@@ -63,10 +63,10 @@ struct PairedCheckTests {
         #expect(try report([seen, blind]).outcome == .passed)
         let report = try report([seen, blind], more: ", resolution: 10%")
         #expect(report.checks[0].findings.map(\.outcome) == [.passed, .inconclusive])
-        #expect(report.checks[0].findings[1].reason.contains("a change of 10 % must be seen"))
+        #expect(report.checks[0].findings[1].reason.contains("a change of 10 % must be detectable"))
     }
 
-    @Test("is no better than the comparison as a whole, whose broken promises, problems and doubts it shows")
+    @Test("reflects the comparison's overall verdict and problems")
     func whole() throws {
         let sound = [shift("throughput_per_s", .improved), shift("latency_p99_ns", .noChangeShown)]
         #expect(try report(sound).outcome == .passed)

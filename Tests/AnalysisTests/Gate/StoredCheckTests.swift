@@ -11,7 +11,7 @@ struct StoredCheckTests {
     private func finding(_ report: GateReport) -> GateFinding { report.checks[0].findings[0] }
 
     @Test(
-        "holds or doesn't by plain bounds",
+        "compares results with fixed bounds",
         arguments: [
             ("latency_p99 < 5ms", GateOutcome.passed), ("latency_p99 < 500us", .failed),
             ("throughput >= 900/s", .passed),
@@ -25,7 +25,7 @@ struct StoredCheckTests {
     }
 
     @Test(
-        "holds or doesn't beside its baseline",
+        "compares results with the baseline",
         arguments: [
             ("latency_p99 <= baseline * 1.5", 1_400_000 as UInt64, GateOutcome.passed),
             ("latency_p99 <= baseline * 1.5", 1_600_000, .failed),
@@ -45,7 +45,7 @@ struct StoredCheckTests {
         #expect(finding(report).bound != nil)
     }
 
-    @Test("takes the median of the repetitions, so that one slow trial is no alarm")
+    @Test("uses the median of the repetitions, so that one slow trial doesn't fail it")
     func medians() throws {
         let gate = try GateFixtures.stored("latency_p99 <= baseline * 1.5")
         let before = GateFixtures.baseline(of: try GateFixtures.results(of: gate))
@@ -135,7 +135,7 @@ struct StoredCheckTests {
         }
     }
 
-    @Test("is inconclusive where a trial is unknown, not valid, or not there")
+    @Test("is inconclusive if a trial is unknown, not valid, or not there")
     func unsound() throws {
         let gate = try GateFixtures.stored("latency_p99 < 5ms, verdict != violated")
         let unknown = try GateFixtures.results(
@@ -154,7 +154,7 @@ struct StoredCheckTests {
         #expect(try GateFixtures.report(on: gate, empty).checks[0].findings[0].reason.contains("no trial of it"))
     }
 
-    @Test("doesn't judge half of a run")
+    @Test("refuses an incomplete run")
     func cutOff() throws {
         let gate = try GateFixtures.stored("latency_p99 < 5ms")
         var results = try GateFixtures.results(of: gate)

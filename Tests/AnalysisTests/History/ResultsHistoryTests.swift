@@ -7,7 +7,7 @@ import Workload
 
 @Suite("A history of results")
 struct ResultsHistoryTests {
-    /// Runs whose latencies wobble by 2 %, and of one system are a quarter longer from the tenth on.
+    /// Runs with 2 % latency noise, in which raft's latency rises by a quarter from run 10.
     static func runs(_ count: Int, changed: Bool = true, host: (Int) -> Int = { _ in 2 }) throws -> [LoadedResults] {
         let gate = try GateFixtures.stored("p99 < 5ms", trials: "{systems: [raft, zab], repetitions: 3}")
         var generator = SeededGenerator(seed: 5)
@@ -29,7 +29,7 @@ struct ResultsHistoryTests {
         ResultsHistory(of: runs, metric: try #require(Metric.named(metric)), alpha: alpha)
     }
 
-    @Test("finds the run from which a system is slower, and leaves the other in peace")
+    @Test("finds the run at which one system slowed down, and no change in the other")
     func change() throws {
         let history = try history(try Self.runs(20))
         let raft = try #require(history.series.first { $0.cell.hasPrefix("raft") })
@@ -42,7 +42,7 @@ struct ResultsHistoryTests {
         #expect(history.sentence.hasPrefix("1 change in 2 series over 20 runs"))
     }
 
-    @Test("puts runs in the order of time, whatever order they are named in")
+    @Test("sorts runs by time, whatever order they are given in")
     func order() throws {
         let runs = try Self.runs(20)
         var generator = SeededGenerator(seed: 3)
@@ -50,7 +50,7 @@ struct ResultsHistoryTests {
         #expect(try history(mixed).series.map(\.points) == history(runs).series.map(\.points))
     }
 
-    @Test("finds nothing where nothing changed")
+    @Test("finds nothing if nothing changed")
     func quiet() throws {
         #expect(try history(try Self.runs(20, changed: false)).series.allSatisfy { $0.changes.isEmpty })
     }
@@ -74,14 +74,14 @@ struct ResultsHistoryTests {
         #expect(history.series.allSatisfy { $0.points.map(\.run) == ["runs/0", "runs/2"] })
     }
 
-    @Test("says when the machine is another one since a change")
+    @Test("reports a host change that coincides with a change point")
     func host() throws {
         let history = try history(try Self.runs(20) { $0 >= 10 ? 4 : 2 })
         let change = try #require(history.series.first { $0.cell.hasPrefix("raft") }?.changes.first)
-        #expect(change.sentence.contains("the machine is another one since then (processors: 2 before, 4 now"))
+        #expect(change.sentence.contains("the machine changed at that point (processors: 2 before, 4 now"))
     }
 
-    @Test("is better in one direction of a metric and worse in the other")
+    @Test("uses the metric's direction to call a change better or worse")
     func direction() throws {
         let history = try history(try Self.runs(20), metric: "latency_p99")
         let change = try #require(history.series.first { $0.cell.hasPrefix("raft") }?.changes.first)

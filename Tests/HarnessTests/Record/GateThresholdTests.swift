@@ -53,13 +53,13 @@ struct GateThresholdTests {
     @Test(
         "that makes no sense is refused with what would",
         arguments: [
-            ("p99 <= baseline * ", "after 'baseline' stands nothing"), ("p99 <= baseline * -1", "'* factor'"),
-            ("p99 <= baseline * 0", "'* factor'"), ("p99 <= baseline / 2", "after 'baseline'"),
+            ("p99 <= baseline * ", "'baseline' may only be followed by"), ("p99 <= baseline * -1", "'* factor'"),
+            ("p99 <= baseline * 0", "'* factor'"), ("p99 <= baseline / 2", "'baseline' may only"),
             ("p99 <= baseline + 5", "needs a unit"), ("p99 <= baseline + 5k/s", "is not in 'k/s'"),
             ("p99 <= basline * 1.1", "'basline * 1.1' is not a number"),
             ("p99 == audit", "no paper states latency_p99_ns"),
             ("messages_per_op == audit * 2", "no paper states"), ("simulated_digest < baseline", "compare it with =="),
-            ("verdict == baseline * 2", "after 'baseline'"), ("mesage_delays == 4", "did you mean message_delays?"),
+            ("verdict == baseline * 2", "'baseline' may only"), ("mesage_delays == 4", "did you mean message_delays?"),
             ("message_delays == 4ms", "is not in 'ms'"), ("verdict == corect", "is never 'corect'"),
         ])
     func refused(text: String, words: String) {
@@ -68,8 +68,8 @@ struct GateThresholdTests {
 
     @Test("has no baseline outside of gates")
     func failIf() {
-        #expect(message("p99 > baseline * 2", .failIf).contains("stands only in gate files"))
-        #expect(message("messages_per_op != audit", .failIf).contains("stands only in gate files"))
+        #expect(message("p99 > baseline * 2", .failIf).contains("is allowed only in gate files"))
+        #expect(message("messages_per_op != audit", .failIf).contains("is allowed only in gate files"))
         #expect(message("p99 > 2ms", .failIf) == "read")
     }
 }

@@ -48,7 +48,7 @@ import Verification
         #expect(throws: RecordError.truncated(path: "t/003.json")) {
             try TrialRecord.decode(Array(bytes.prefix(length)), path: "t/003.json")
         }
-        #expect(RecordError.truncated(path: "t/003.json").description.contains("t/003.json ends in the middle"))
+        #expect(RecordError.truncated(path: "t/003.json").description.contains("t/003.json is truncated"))
     }
 
     @Test("no single damaged byte traps; most are told") func damaged() throws {
