@@ -42,8 +42,7 @@ struct CalibrateTests {
             var other = Self.load
             other[other.firstIndex(of: "--key-count")! + 1] = "20"
             let refused = try await Command.run(other + ["--record", "1s"], in: folder, environment: Self.quick)
-            #expect(refused.status == 64, "\(refused.testDescription)")
-            #expect(refused.errors.contains("was recorded with another load"))
+            refused.expect(status: 64, error: "was recorded with another load")
         }
     }
 

@@ -87,14 +87,12 @@ struct CheckTests {
     func unreadable() async throws {
         try await check(Self.good + "\n{:process 1, :type :ok, :f :read, :value 1}", ["--model", "register"]) {
             result, _ in
-            #expect(result.status == 65, "\(result.testDescription)")
-            #expect(result.errors.contains("history:5: an :ok of process 1"), "\(result.testDescription)")
+            result.expect(status: 65, error: "history:5: an :ok of process 1")
             #expect(result.errors.contains("needs an :invoke"))
             #expect(result.output.isEmpty)
         }
         let result = try await Command.run(["check", "/nowhere/history.edn", "--model", "kv"])
-        #expect(result.status == 65, "\(result.testDescription)")
-        #expect(result.errors.contains("/nowhere/history.edn"))
+        result.expect(status: 65, error: "/nowhere/history.edn")
     }
 
     @Test(
@@ -107,8 +105,7 @@ struct CheckTests {
         ])
     func usage(arguments: [String], message: String) async throws {
         let result = try await Command.run(arguments)
-        #expect(result.status == 64, "\(result.testDescription)")
-        #expect(result.errors.contains(message), "\(result.testDescription)")
+        result.expect(status: 64, error: message)
     }
 }
 

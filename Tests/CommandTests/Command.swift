@@ -11,6 +11,12 @@ struct Command {
         var errors: String
 
         var testDescription: String { "exit \(status)\n--- output\n\(output)\n--- errors\n\(errors)" }
+
+        /// Expects this exit status, and `message` on standard error.
+        func expect(status expected: Int32, error message: String, sourceLocation: SourceLocation = #_sourceLocation) {
+            #expect(status == expected, "\(testDescription)", sourceLocation: sourceLocation)
+            #expect(errors.contains(message), "\(testDescription)", sourceLocation: sourceLocation)
+        }
     }
 
     /// The executable, which the build puts beside the test bundle.
@@ -23,6 +29,16 @@ struct Command {
     static var package: URL {
         URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
+    }
+
+    /// The arguments of a `coordbench` command line, split at spaces outside single quotes.
+    static func arguments(of line: String) -> [String] {
+        let words: [String] = line.split(separator: "'", omittingEmptySubsequences: false).enumerated().flatMap {
+            index, part in
+            index.isMultiple(of: 2) ? part.split(separator: " ").map(String.init) : [String(part)]
+        }
+        #expect(words.first == "coordbench")
+        return Array(words.dropFirst())
     }
 
     /// Runs the program to completion without blocking a thread of the test pool.
@@ -73,5 +89,12 @@ enum TemporaryFolder {
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
         return try await body(folder)
+    }
+}
+
+/// Runs blocking work on a thread of its own, outside the test pool.
+func onThread<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
+    try await withCheckedThrowingContinuation { continuation in
+        Thread.detachNewThread { continuation.resume(with: Result { try body() }) }
     }
 }

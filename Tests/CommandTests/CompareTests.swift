@@ -100,23 +100,21 @@ struct CompareTests {
                 single.status == 5 && single.output.contains("run with --repetitions 10"), "\(single.testDescription)")
             #expect(single.output.contains("throughput_per_s"))
             let same = try await Command.run(["compare", "r/one", "r/../r/one"], in: folder)
-            #expect(
-                same.status == 64 && same.errors.contains("can't be compared with itself"), "\(same.testDescription)")
+            same.expect(status: 64, error: "can't be compared with itself")
             let unpaired = try await Command.run(["compare", "r/one"], in: folder)
-            #expect(unpaired.status == 65 && unpaired.errors.contains("holds no paired comparison"))
+            unpaired.expect(status: 65, error: "holds no paired comparison")
             let nothing = try await Command.run(["compare", "r/one", "r/none"], in: folder)
-            #expect(nothing.status == 65 && nothing.errors.contains("holds no results"))
+            nothing.expect(status: 65, error: "holds no results")
 
             _ = try await Command.run(load + ["r/other", "--clients", "1"], in: folder)
             let other = try await Command.run(["compare", "r/one", "r/other"], in: folder)
-            #expect(
-                other.status == 64 && other.errors.contains("no trials of equal settings"), "\(other.testDescription)")
+            other.expect(status: 64, error: "no trials of equal settings")
             let trials = folder.appendingPathComponent("r/two/trials")
             for file in try FileManager.default.contentsOfDirectory(at: trials, includingPropertiesForKeys: nil) {
                 try FileManager.default.removeItem(at: file)
             }
             let cut = try await Command.run(["compare", "r/one", "r/two"], in: folder)
-            #expect(cut.status == 65 && cut.errors.contains("but is missing"), "\(cut.testDescription)")
+            cut.expect(status: 65, error: "but is missing")
         }
     }
 
@@ -156,8 +154,7 @@ struct CompareTests {
         ])
     func wrong(arguments: [String], status: Int, message: String) async throws {
         let result = try await Command.run(arguments)
-        #expect(result.status == Int32(status), "\(result.testDescription)")
-        #expect(result.errors.contains(message), "\(result.testDescription)")
+        result.expect(status: Int32(status), error: message)
         #expect(result.output.isEmpty)
     }
 

@@ -46,12 +46,7 @@ private struct CrashRun {
 
     func run() async throws -> Outcome {
         try await TemporaryFolder.with { folder in
-            // The waiting is done on a thread of its own, not in the tests' pool.
-            try await withCheckedThrowingContinuation { continuation in
-                Thread.detachNewThread {
-                    continuation.resume(with: Result { try blockingRun(folder.path) })
-                }
-            }
+            try await onThread { try blockingRun(folder.path) }
         }
     }
 

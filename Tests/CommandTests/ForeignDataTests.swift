@@ -45,21 +45,7 @@ private final class RedisServer: Sendable {
 
     /// Runs a shell command and returns its output.
     static func shell(_ command: String) async throws -> String {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/bin/sh")
-        process.arguments = ["-c", command]
-        process.standardInput = FileHandle.nullDevice
-        process.standardError = FileHandle.nullDevice
-        let output = Pipe()
-        process.standardOutput = output
-        return try await withCheckedThrowingContinuation { continuation in
-            process.terminationHandler = { _ in
-                let data = output.fileHandleForReading.readDataToEndOfFile()
-                let text = String(decoding: data, as: UTF8.self)
-                continuation.resume(returning: text.trimmingCharacters(in: .whitespacesAndNewlines))
-            }
-            do { try process.run() } catch { continuation.resume(throwing: error) }
-        }
+        try await Command.run([], shell: command).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
     private static func freePort() throws -> UInt16 {
@@ -116,11 +102,10 @@ struct ForeignDataTests {
             let address = "127.0.0.1:\(redis.port)"
             #expect(try await redis.ask("config set requirepass se:cret") == "OK")
             let none = try await Command.run(["run", "--connect", address], in: folder, environment: quick)
-            #expect(none.status == 69 && none.errors.contains("\(address) wants a password"), "\(none.testDescription)")
+            none.expect(status: 69, error: "\(address) wants a password")
             let wrong = try await Command.run(
                 ["run", "--connect", address], in: folder, environment: quick.merging(["REDISCLI_AUTH": "x"]) { $1 })
-            #expect(
-                wrong.status == 69 && wrong.errors.contains("refuses the login: WRONGPASS"), "\(wrong.testDescription)")
+            wrong.expect(status: 69, error: "refuses the login: WRONGPASS")
 
             let right = try await Command.run(
                 ["run", "--connect", "redis://:se%3Acret@\(address)/2", "--format", "csv"] + load, in: folder,

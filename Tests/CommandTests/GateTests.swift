@@ -82,8 +82,7 @@ struct GateTests {
     func usage(text: String, arguments: [String], message: String) async throws {
         try await TemporaryFolder.with { folder in
             let result = try await gate(text, arguments, in: folder)
-            #expect(result.status == 64, "\(result.testDescription)")
-            #expect(result.errors.contains(message), "\(result.testDescription)")
+            result.expect(status: 64, error: message)
             #expect(result.output.isEmpty)
         }
     }
@@ -95,8 +94,7 @@ struct GateTests {
             let text = "checks: [{kind: exact, systems: unreplicated, require: bytes_per_op == baseline}]"
             try "section,subject\n".write(to: file, atomically: true, encoding: .utf8)
             let damaged = try await gate(text, ["--baseline", folder.path], in: folder)
-            #expect(damaged.status == 65, "\(damaged.testDescription)")
-            #expect(damaged.errors.contains("baseline.csv:1: the baseline header is missing"))
+            damaged.expect(status: 65, error: "baseline.csv:1: the baseline header is missing")
             try """
             section,subject,operation,metric,value,lowest,highest,repetitions
             schema,,,,coordbench.baseline/9,,,
@@ -213,8 +211,7 @@ struct GateTests {
         try await TemporaryFolder.with { folder in
             let missing = try await gate(
                 Self.paired, ["--allow-debug", "--base", "path:nowhere/coordbench"], in: folder)
-            #expect(missing.status == 69, "\(missing.testDescription)")
-            #expect(missing.errors.contains("nowhere/coordbench"))
+            missing.expect(status: 69, error: "nowhere/coordbench")
         }
     }
 
@@ -249,13 +246,11 @@ struct BaselineCommandTests {
             try "checks: [{kind: exact, systems: raft, require: message_delays == audit}]".write(
                 to: folder.appendingPathComponent("gate.yaml"), atomically: true, encoding: .utf8)
             let unkept = try await Command.run(["baseline", "update", "--gate", "gate.yaml"], in: folder)
-            #expect(unkept.status == 64 && unkept.errors.contains("nothing to store"), "\(unkept.testDescription)")
+            unkept.expect(status: 64, error: "nothing to store")
             let unpaired = try await Command.run(["gate", "gate.yaml", "--candidate", "path:/nowhere"], in: folder)
-            #expect(unpaired.status == 64, "\(unpaired.testDescription)")
-            #expect(unpaired.errors.contains("--candidate: no check"), "\(unpaired.testDescription)")
+            unpaired.expect(status: 64, error: "--candidate: no check")
             let missing = try await Command.run(["baseline", "show"], in: folder)
-            #expect(missing.status == 65, "\(missing.testDescription)")
-            #expect(missing.errors.contains("make one with"))
+            missing.expect(status: 65, error: "make one with")
             let dry = try await Command.run(["baseline", "update", "run", "--dry-run"], in: folder)
             #expect(dry.status == 0 && dry.output.contains("new"))
             let file = folder.appendingPathComponent("results/baseline/baseline.csv")
@@ -264,12 +259,11 @@ struct BaselineCommandTests {
             let again = try await Command.run(["baseline", "update", "run"], in: folder)
             #expect(again.output == "nothing changed\n", "\(again.testDescription)")
             let bad = try await Command.run(["baseline", "update", "bad"], in: folder)
-            #expect(bad.status == 5, "\(bad.testDescription)")
-            #expect(bad.errors.contains("is left out"))
+            bad.expect(status: 5, error: "is left out")
             let show = try await Command.run(["baseline", "show"], in: folder)
             #expect(show.status == 0 && show.output.contains("throughput_per_s"), "\(show.testDescription)")
             let wrong = try await Command.run(["baseline", "update", "run", "--metric", "p98"], in: folder)
-            #expect(wrong.status == 64 && wrong.errors.contains("did you mean"), "\(wrong.testDescription)")
+            wrong.expect(status: 64, error: "did you mean")
             #expect(try await Command.run(["baseline", "update"], in: folder).status == 64)
         }
     }
@@ -291,18 +285,14 @@ struct BaselineCommandTests {
             #expect(drawing.contains("class=\"rule\""))
             try "{".write(to: folder.appendingPathComponent("runs/3/run.json"), atomically: true, encoding: .utf8)
             let damaged = try await Command.run(["history"] + names + ["--metric", "p99"], in: folder)
-            #expect(damaged.status == 65, "\(damaged.testDescription)")
-            #expect(damaged.errors.contains("runs/3/run.json"))
+            damaged.expect(status: 65, error: "runs/3/run.json")
             #expect(damaged.output.contains("over 13 runs"))
             let few = try await Command.run(["history", "runs/0", "runs/1"], in: folder)
             #expect(few.status == 0 && few.output.contains("fewer than the 10 runs"), "\(few.testDescription)")
             let twice = try await Command.run(["history", "runs/0", "runs/1", "runs/./0"], in: folder)
-            #expect(
-                twice.status == 64 && twice.errors.contains("runs/./0 is the same folder as runs/0"),
-                "\(twice.testDescription)")
+            twice.expect(status: 64, error: "runs/./0 is the same folder as runs/0")
             let wrong = try await Command.run(["history", "runs/0", "--metric", "troughput"], in: folder)
-            #expect(
-                wrong.status == 64 && wrong.errors.contains("did you mean 'throughput'"), "\(wrong.testDescription)")
+            wrong.expect(status: 64, error: "did you mean 'throughput'")
         }
     }
 }

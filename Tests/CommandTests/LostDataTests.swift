@@ -30,11 +30,10 @@ struct LostDataTests {
             let path = try log(folder, node: 0)
             try #require(truncate(path, 300) == 0)
             let result = try await Command.run(["serve"] + arguments)
-            #expect(result.status == 65, "\(result.testDescription)")
-            #expect(result.errors.contains("\(path) has lost what was written to it"), "\(result.testDescription)")
+            result.expect(status: 65, error: "\(path) has lost what was written to it")
             #expect(result.errors.contains("unreplicated keeps no other copy"), "\(result.testDescription)")
             let asked = try await Command.run(["serve"] + arguments + ["--replace", "0"])
-            #expect(asked.status == 64 && asked.errors.contains("can't replace a node"), "\(asked.testDescription)")
+            asked.expect(status: 64, error: "can't replace a node")
         }
     }
 
@@ -56,9 +55,7 @@ struct LostDataTests {
             #expect(
                 result.errors.contains("node-1") && result.errors.contains("--replace"), "\(result.testDescription)")
             let tooMany = try await Command.run(["serve"] + arguments + ["--replace", "1", "--replace", "2"])
-            #expect(
-                tooMany.status == 64 && tooMany.errors.contains("at most 1 can be replaced"),
-                "\(tooMany.testDescription)")
+            tooMany.expect(status: 64, error: "at most 1 can be replaced")
 
             try await ServedCluster.withNodes(arguments + ["--replace", "1"]) { nodes, _ in
                 let leader = try #require(nodes.first { $0.isLeader })
@@ -79,8 +76,7 @@ struct LostDataTests {
             try await write(["raft", "--nodes", "1", "--data", folder.path])
             for arguments in [["zab"], ["raft", "--nodes", "3"]] {
                 let result = try await Command.run(["serve"] + arguments + ["--data", folder.path])
-                #expect(result.status == 65, "\(result.testDescription)")
-                #expect(result.errors.contains("it holds raft on 1 node;"), "\(result.testDescription)")
+                result.expect(status: 65, error: "it holds raft on 1 node;")
             }
             try await ServedCluster.withNodes(["raft", "--data", folder.path]) { nodes, _ in
                 let answer = try await ServedFolderTests.ask(nodes[0].address, ["INCR", "n"])
@@ -96,8 +92,7 @@ struct LostDataTests {
             let result = try await Command.run(
                 ["serve", "unreplicated", "--data", folder.path, "--isolation", isolation],
                 shell: #"ulimit -f 2000; exec "$0" "$@""#)
-            #expect(result.status == 74, "\(result.testDescription)")
-            #expect(result.errors.contains("can't write"), "\(result.testDescription)")
+            result.expect(status: 74, error: "can't write")
         }
     }
 }

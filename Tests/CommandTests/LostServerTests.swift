@@ -82,8 +82,7 @@ struct LostServerTests {
                         kill(nodes[2], SIGKILL)
                     }
                 })
-            #expect(result.status == 5, "\(result.testDescription)")
-            #expect(result.errors.contains("is not valid: server lost: server "), "\(result.testDescription)")
+            result.expect(status: 5, error: "is not valid: server lost: server ")
             #expect(result.errors.contains("it was killed by signal 9"))
         }
     }

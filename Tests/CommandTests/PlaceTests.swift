@@ -66,8 +66,7 @@ struct PlaceTests {
         ])
     func wrong(arguments: [String], message: String) async throws {
         let result = try await place(Data("k\n".utf8), arguments)
-        #expect(result.status == 64, "\(result.testDescription)")
-        #expect(result.errors.contains(message), "\(result.testDescription)")
+        result.expect(status: 64, error: message)
         #expect(result.output.isEmpty)
     }
 
@@ -82,7 +81,6 @@ struct PlaceTests {
         ])
     func binary(keys: Data, type: String, message: String) async throws {
         let result = try await place(keys, ["--algorithm", "ring", "--nodes", "3", "--key-type", type])
-        #expect(result.status == 65, "\(result.testDescription)")
-        #expect(result.errors.contains(message), "\(result.testDescription)")
+        result.expect(status: 65, error: message)
     }
 }

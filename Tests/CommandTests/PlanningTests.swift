@@ -76,8 +76,7 @@ struct PlanningTests {
             let file = folder.appendingPathComponent("s.yaml")
             try "trials:\n  - systems: raft\n    cleints: 4\n".write(to: file, atomically: true, encoding: .utf8)
             let result = try await Command.run(["run", "s.yaml", "--dry-run"], in: folder)
-            #expect(result.status == 64)
-            #expect(result.errors.contains("s.yaml:3:5: no key 'cleints' here; did you mean 'clients'?"))
+            result.expect(status: 64, error: "s.yaml:3:5: no key 'cleints' here; did you mean 'clients'?")
         }
     }
 

@@ -30,13 +30,6 @@ struct ReadmeTests {
         return examples
     }
 
-    /// Splits a command as a shell does, as far as the README needs it: spaces, and single quotes.
-    private static func words(_ command: String) -> [String] {
-        command.split(separator: "'", omittingEmptySubsequences: false).enumerated().flatMap { index, part in
-            index.isMultiple(of: 2) ? part.split(separator: " ").map(String.init) : [String(part)]
-        }
-    }
-
     @Test("has commands that all run, in order, in quick mode", .timeLimit(.minutes(20)))
     func commandsRun() async throws {
         let examples = try Self.examples(in: "README.md")
@@ -70,23 +63,11 @@ struct ReadmeTests {
         try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
     }
 
-    @Test("every command on the page about placement runs", .timeLimit(.minutes(20)))
-    func placement() async throws {
-        let examples = try Self.examples(in: "Documentation/placement.md")
-        #expect(examples.count >= 4)
-        try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
-    }
-
-    @Test("every command on the page about comparing runs", .timeLimit(.minutes(20)))
-    func comparing() async throws {
-        let examples = try Self.examples(in: "Documentation/comparing.md")
-        #expect(examples.count >= 4)
-        try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
-    }
-
-    @Test("every command on the page about load runs", .timeLimit(.minutes(20)))
-    func load() async throws {
-        let examples = try Self.examples(in: "Documentation/load.md")
+    @Test(
+        "every command on the pages about placement, comparing and load runs", .timeLimit(.minutes(20)),
+        arguments: ["placement", "comparing", "load"])
+    func guides(name: String) async throws {
+        let examples = try Self.examples(in: "Documentation/\(name).md")
         #expect(examples.count >= 4)
         try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
     }
@@ -98,12 +79,10 @@ struct ReadmeTests {
                 withDestinationURL: Command.package.appendingPathComponent(name))
         }
         for example in examples {
-            let words = Self.words(example.command)
-            #expect(words.first == "coordbench")
-            let result = try await Command.run(
-                Array(words.dropFirst()), in: folder, environment: ["COORDBENCH_QUICK": "1"])
+            let words = Command.arguments(of: example.command)
+            let result = try await Command.run(words, in: folder, environment: ["COORDBENCH_QUICK": "1"])
             // Exit code 5 is expected, because a trial of a debug build is never valid.
-            let allowed = ["run", "compare"].contains(words[1]) ? [example.status, 5] : [example.status]
+            let allowed = ["run", "compare"].contains(words[0]) ? [example.status, 5] : [example.status]
             #expect(allowed.contains(result.status), "\(example.command): \(result.testDescription)")
             #expect(!result.output.isEmpty, "\(example.command)")
         }

@@ -7,8 +7,7 @@ struct ResultsTests {
     func noResults() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(["report", folder.path])
-            #expect(result.status == 65)
-            #expect(result.errors.contains("holds no results (no run.json)"))
+            result.expect(status: 65, error: "holds no results (no run.json)")
             #expect(result.output.isEmpty)
         }
     }
@@ -20,8 +19,7 @@ struct ResultsTests {
         try await TemporaryFolder.with { folder in
             try text.write(to: folder.appendingPathComponent("run.json"), atomically: true, encoding: .utf8)
             let result = try await Command.run(["report", folder.path])
-            #expect(result.status == 65, "\(result.testDescription)")
-            #expect(result.errors.contains("run.json"))
+            result.expect(status: 65, error: "run.json")
         }
     }
 
@@ -32,8 +30,7 @@ struct ResultsTests {
             try "".write(to: folder.appendingPathComponent("file"), atomically: true, encoding: .utf8)
             let result = try await Command.run(
                 ["run", "raft", "--allow-debug", "--output", "\(folder.path)/file/results"])
-            #expect(result.status == 73, "\(result.testDescription)")
-            #expect(result.errors.contains("choose another folder"))
+            result.expect(status: 73, error: "choose another folder")
             #expect(result.output.isEmpty)
         }
     }
@@ -73,16 +70,8 @@ struct ResultsTests {
 
     @Test("standard output that is full ends with 74")
     func fullOutput() async throws {
-        let process = Process()
-        process.executableURL = Command.executable
-        process.arguments = ["list"]
-        process.standardOutput = FileHandle(forWritingAtPath: "/dev/full")
-        process.standardError = FileHandle.nullDevice
-        let status: Int32 = try await withCheckedThrowingContinuation { continuation in
-            process.terminationHandler = { continuation.resume(returning: $0.terminationStatus) }
-            do { try process.run() } catch { continuation.resume(throwing: error) }
-        }
-        #expect(status == 74)
+        let result = try await Command.run(["list"], shell: #"exec "$0" "$@" >/dev/full"#)
+        #expect(result.status == 74)
     }
 
     @Test("the floor is measured and printed as JSON")

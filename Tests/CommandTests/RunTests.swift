@@ -36,8 +36,7 @@ struct RunTests {
             let result = try await Command.run(
                 ["run", "pthread", "--clients", "2", "--fail-if", "throughput > 1/s"], in: folder,
                 environment: Self.quick)
-            #expect(result.status == 3, "\(result.testDescription)")
-            #expect(result.errors.contains("failed: "))
+            result.expect(status: 3, error: "failed: ")
         }
     }
 
@@ -120,8 +119,7 @@ struct RunTests {
                     "--repetitions", "200",
                 ], in: folder,
                 whileRunning: Self.signalling(signal, trials: first))
-            #expect(result.status == 130, "\(result.testDescription)")
-            #expect(result.errors.contains("partial results are saved"))
+            result.expect(status: 130, error: "partial results are saved")
             let saved = try FileManager.default.contentsOfDirectory(atPath: first.path)
             #expect(!saved.isEmpty && saved.count < 200)
             let report = folder.appendingPathComponent("results/latest/report.md").path
@@ -176,8 +174,7 @@ struct RunTests {
             // Port 1 is reserved, and nothing listens on it.
             let result = try await Command.run(
                 ["run", "--connect", "127.0.0.1:1"], in: folder, environment: Self.quick)
-            #expect(result.status == 69, "\(result.testDescription)")
-            #expect(result.errors.contains("no server answers at 127.0.0.1:1"))
+            result.expect(status: 69, error: "no server answers at 127.0.0.1:1")
         }
     }
 }

@@ -8,14 +8,9 @@ import Testing
 struct ServedFolderTests {
     /// Asks a served node, on a thread of its own.
     static func ask(_ address: String, _ words: [String]) async throws -> RESPValue {
-        try await withCheckedThrowingContinuation { continuation in
-            Thread.detachNewThread {
-                continuation.resume(
-                    with: Result {
-                        try ControlConnection(to: try SocketAddress(parsing: address)).ask(
-                            words, timeoutNanoseconds: 30_000_000_000)
-                    })
-            }
+        try await onThread {
+            try ControlConnection(to: try SocketAddress(parsing: address)).ask(
+                words, timeoutNanoseconds: 30_000_000_000)
         }
     }
 
@@ -26,10 +21,7 @@ struct ServedFolderTests {
             try await ServedCluster.withNodes(arguments) { nodes, process in
                 #expect(try await Self.ask(nodes[0].address, ["SET", "k", "1"]) == .ok)
                 let second = try await Command.run(["serve"] + arguments)
-                #expect(second.status == 69, "\(second.testDescription)")
-                #expect(
-                    second.errors.contains("\(folder.path) is in use by process \(process.processIdentifier)"),
-                    "\(second.testDescription)")
+                second.expect(status: 69, error: "\(folder.path) is in use by process \(process.processIdentifier)")
                 #expect(second.errors.contains("name another data folder"))
                 #expect(try await Self.ask(nodes[0].address, ["INCR", "k"]) == .integer(2))
             }
@@ -49,10 +41,7 @@ struct ServedFolderTests {
                         "node", "--system", "unreplicated", "--id", "0", "--nodes", "1", "--data",
                         "\(folder.path)/node-0",
                     ])
-                #expect(second.status == 69, "\(second.testDescription)")
-                #expect(
-                    second.errors.contains("node 0 of unreplicated with clients at \(nodes[0].address)"),
-                    "\(second.testDescription)")
+                second.expect(status: 69, error: "node 0 of unreplicated with clients at \(nodes[0].address)")
             }
         }
     }

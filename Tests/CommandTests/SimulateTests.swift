@@ -24,10 +24,10 @@ struct SimulateTests {
         #expect(found.output.contains("shrunk in"), "\(found.testDescription)")
         let line = try #require(
             found.output.split(separator: "\n").last { $0.contains("coordbench simulate") && $0.contains("--fault") })
-        let replayed = try await Command.run(try Self.words(String(line)))
+        let replayed = try await Command.run(Command.arguments(of: String(line)))
         #expect(replayed.status == 4, "\(line)\n\(replayed.errors)")
         #expect(replayed.output.contains("** "), "the trace shows the faults")
-        let again = try await Command.run(try Self.words(String(line)))
+        let again = try await Command.run(Command.arguments(of: String(line)))
         #expect(again.output == replayed.output)
     }
 
@@ -103,8 +103,7 @@ struct SimulateTests {
         ])
     func wrong(arguments: [String], message: String) async throws {
         let result = try await Command.run(["simulate", "raft"] + arguments)
-        #expect(result.status == 64, "\(result.testDescription)")
-        #expect(result.errors.contains(message), "\(result.testDescription)")
+        result.expect(status: 64, error: message)
         #expect(result.output.isEmpty)
     }
 
@@ -126,24 +125,5 @@ struct SimulateTests {
         let line = status.split(separator: "\n").first { $0.hasPrefix("SigCgt:") }
         let caught = line.flatMap { UInt64($0.dropFirst(7).trimmingCharacters(in: .whitespaces), radix: 16) } ?? 0
         return caught & (1 << UInt64(SIGINT - 1)) != 0
-    }
-
-    /// Splits a printed command as a shell would, and drops the program's name.
-    private static func words(_ line: String) throws -> [String] {
-        var words: [String] = []
-        var word = ""
-        var isQuoted = false
-        for character in line + " " {
-            if character == "'" {
-                isQuoted.toggle()
-            } else if character == " ", !isQuoted {
-                if !word.isEmpty { words.append(word) }
-                word = ""
-            } else {
-                word.append(character)
-            }
-        }
-        #expect(words.first == "coordbench")
-        return Array(words.dropFirst())
     }
 }

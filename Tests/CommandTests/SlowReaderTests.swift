@@ -33,13 +33,6 @@ private final class SilentReader: Sendable {
 
 @Suite("A server process whose client doesn't read its answers", .serialized, .timeLimit(.minutes(20)))
 struct SlowReaderTests {
-    /// Runs blocking work on a thread of its own.
-    private func onThread<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
-        try await withCheckedThrowingContinuation { continuation in
-            Thread.detachNewThread { continuation.resume(with: Result { try body() }) }
-        }
-    }
-
     @Test(
         "bounds its memory and serves others",
         arguments: [["unreplicated"], ["raft", "--nodes", "3"]])

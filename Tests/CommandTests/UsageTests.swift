@@ -107,8 +107,7 @@ struct UsageTests {
         ])
     func wrong(arguments: [String], message: String) async throws {
         let result = try await Command.run(arguments)
-        #expect(result.status == 64, "\(result.testDescription)")
-        #expect(result.errors.contains(message), "\(result.testDescription)")
+        result.expect(status: 64, error: message)
         #expect(result.output.isEmpty, "\(result.testDescription)")
     }
 

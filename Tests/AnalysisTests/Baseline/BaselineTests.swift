@@ -94,13 +94,9 @@ struct BaselineTests {
     func damaged(line: Int, text: String, message: String) throws {
         var lines = try made().text.split(separator: "\n").map(String.init)
         lines[line] = text
-        #expect {
-            _ = try Baseline(parsing: lines.joined(separator: "\n") + "\n", path: "b.csv")
-        } throws: { error in
-            let isThere = "\(error)".contains("b.csv" + message)
-            if !isThere { Issue.record("\(error)") }
-            return isThere
-        }
+        let file = lines.joined(separator: "\n") + "\n"
+        let error = #expect(throws: BaselineError.self) { try Baseline(parsing: file, path: "b.csv") }
+        #expect(error?.description.contains("b.csv" + message) == true, "\(String(describing: error))")
     }
 
     @Test("parses the same with Windows line endings")

@@ -10,15 +10,6 @@ import Workload
 
 @Suite("A comparison of two runs")
 struct UnpairedTests {
-    private static func host(_ change: (inout [String: Any]) -> Void = { _ in }) throws -> HostFacts {
-        var facts: [String: Any] = [
-            "processorModel": "Example CPU", "processorCount": 2, "memoryBytes": 8_589_934_592, "kernel": "6.1",
-            "operatingSystem": "Debian", "fileSystem": "ext4", "swiftVersion": "6.3", "isOptimizedBuild": true,
-        ]
-        change(&facts)
-        return try JSONDecoder().decode(HostFacts.self, from: JSONSerialization.data(withJSONObject: facts))
-    }
-
     private static func results(
         _ path: String, repetitions: Int, ratio: Double = 1, variant: String = "raft", clients: [Int] = [1],
         host: HostFacts? = nil, seed: UInt64 = 1
@@ -26,7 +17,7 @@ struct UnpairedTests {
         var generator = SeededGenerator(seed: seed)
         var run = RunRecord(
             programVersion: "1", commandLine: [], plannedTrials: repetitions * clients.count, started: .now())
-        run.host = try host ?? Self.host()
+        run.host = host ?? GateFixtures.host()
         var records: [TrialRecord] = []
         for repetition in 1...repetitions {
             for count in clients {
@@ -102,8 +93,8 @@ struct UnpairedTests {
     func hosts() throws {
         let a = try Self.results("a", repetitions: 10)
         let b = try Self.results(
-            "b", repetitions: 10, ratio: 0.5, host: try Self.host { $0["processorModel"] = "Other CPU" })
-        #expect(throws: ComparisonError.otherHost(["processor: Example CPU before, Other CPU now"])) {
+            "b", repetitions: 10, ratio: 0.5, host: GateFixtures.host(model: "Other CPU"))
+        #expect(throws: ComparisonError.otherHost(["processor: Example CPU, 2 GHz before, Other CPU now"])) {
             try Comparison.unpaired(a, b, options: try options())
         }
         var lenient = try options()
@@ -112,7 +103,7 @@ struct UnpairedTests {
         #expect(result.verdict == .inconclusive && result.cells[0].shifts[0].verdict == .inconclusive)
         #expect(result.cells[0].shifts[0].shift != nil)
 
-        let newer = try Self.results("b", repetitions: 10, host: try Self.host { $0["kernel"] = "6.6" })
+        let newer = try Self.results("b", repetitions: 10, host: GateFixtures.host(kernel: "6.6"))
         let noted = try Comparison.unpaired(a, newer, options: try options())
         #expect(noted.verdict == .noChangeShown && noted.notes.contains("kernel: 6.1 before, 6.6 now"))
         var unknown = a

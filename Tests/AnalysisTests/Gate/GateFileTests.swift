@@ -160,13 +160,8 @@ struct GateFileTests {
             ),
         ])
     func refused(text: String, message: String) {
-        #expect {
-            _ = try GateFile.parse(text, path: "g.yaml")
-        } throws: { error in
-            let isThere = (error as? ScenarioError)?.description.contains(message) == true
-            if !isThere { Issue.record("\(error)") }
-            return isThere
-        }
+        let error = #expect(throws: ScenarioError.self) { try GateFile.parse(text, path: "g.yaml") }
+        #expect(error?.description.contains(message) == true, "\(String(describing: error))")
     }
 
     @Test("resolves scenario paths relative to itself")
