@@ -79,15 +79,17 @@ struct PairedRequest {
     /// - Throws: `BuildError`.
     func build(_ design: inout PairedDesign, in workshop: BuildWorkshop) throws(BuildError) {
         guard let builds else { return }
-        design.a = try side(of: builds.a, design, in: workshop)
-        design.b = try side(of: builds.b, design, in: workshop)
+        let trials = design.cells.map(\.a)
+        design.a = try Self.builtSide(builds.a, for: trials, in: workshop)
+        design.b = try Self.builtSide(builds.b, for: trials, in: workshop)
     }
 
-    private func side(
-        of source: BuildSource, _ design: PairedDesign, in workshop: BuildWorkshop
+    /// Builds one side if necessary, and checks that it supports the system of every trial.
+    static func builtSide(
+        _ source: BuildSource, for trials: [PlannedTrial], in workshop: BuildWorkshop
     ) throws(BuildError) -> PairedDesign.Side {
         var program: BuiltProgram?
-        for trial in design.cells.map(\.a) {
+        for trial in trials {
             if let program {
                 // Already built: only check that it supports this system too.
                 try NodeInterface.check(

@@ -48,7 +48,7 @@ extension CompareFolders {
             if word.hasPrefix("--metric=") { names.append(String(word.dropFirst("--metric=".count))) }
         }
         let parsed = try names.flatMap { $0.split(separator: ",") }.map { try ComparedMetric(parsing: String($0)) }
-        return parsed.reduce(into: []) { all, metric in if !all.contains(metric) { all.append(metric) } }
+        return parsed.uniqued()
     }
 }
 

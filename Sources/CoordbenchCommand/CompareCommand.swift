@@ -209,11 +209,8 @@ struct ComparisonFlags: ParsableArguments {
 
     var options: ComparisonOptions {
         get throws {
-            var metrics: [ComparedMetric] = []
-            for name in metric.flatMap({ $0.split(separator: ",").map(String.init) }) {
-                let parsed = try ComparedMetric(parsing: name)
-                if !metrics.contains(parsed) { metrics.append(parsed) }
-            }
+            let names = metric.flatMap { $0.split(separator: ",") }
+            let metrics = try names.map { try ComparedMetric(parsing: String($0)) }.uniqued()
             var options = try ComparisonOptions(
                 metrics: metrics, margin: try Self.share(margin, "--margin"), level: try Self.share(level, "--level"))
             options.allowsOtherHost = acrossHosts

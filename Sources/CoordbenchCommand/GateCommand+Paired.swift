@@ -33,8 +33,10 @@ struct GateComparison {
         if quick == nil, let shortage = design.shortage(for: options) {
             Terminal.note("note: '\(name)' will be inconclusive: \(shortage)")
         }
-        design.a = try built(sources.base, trials)
-        design.b = try built(sources.new, trials)
+        let workshop = BuildWorkshop(
+            repository: ".", executable: Terminal.executable, interruption: interruption, note: { Terminal.note($0) })
+        design.a = try PairedRequest.builtSide(sources.base, for: trials, in: workshop)
+        design.b = try PairedRequest.builtSide(sources.new, for: trials, in: workshop)
         let place = "\(folder)/\(GateMeasurement.folderName(name))"
         let run = try PairedRun(
             design: design, catalogue: .offered, folder: place,
@@ -60,22 +62,5 @@ struct GateComparison {
         try scenario.setUnlessGiven(PairedRequest.usual)
         if let quick { scenario.shorten(to: quick) }
         return try Plan([scenario], catalogue: .offered).trials
-    }
-
-    /// A side's program, built where it must be, which knows every system that it is to run.
-    private func built(_ source: BuildSource, _ trials: [PlannedTrial]) throws -> PairedDesign.Side {
-        let workshop = BuildWorkshop(
-            repository: ".", executable: Terminal.executable, interruption: interruption, note: { Terminal.note($0) })
-        var program: BuiltProgram?
-        for trial in trials {
-            if let program {
-                try NodeInterface.check(
-                    program.executable, title: program.title, system: trial.variant, nodes: trial.nodes)
-            } else {
-                program = try workshop.program(of: source, system: trial.variant, nodes: trial.nodes)
-            }
-        }
-        guard let program else { throw BuildError.unreadable("\(source)") }
-        return PairedDesign.Side(label: program.title, executable: program.executable)
     }
 }

@@ -160,11 +160,3 @@ struct RunCommand: ParsableCommand {
         if judgement != .passed { throw EndedWith(status: ExitStatus(judgement)) }
     }
 }
-
-extension Array where Element: Hashable {
-    /// Removes duplicates, keeping the first occurrence of each element.
-    fileprivate func uniqued() -> [Element] {
-        var seen: Set<Element> = []
-        return filter { seen.insert($0).inserted }
-    }
-}

@@ -47,7 +47,7 @@ struct SimulateCommand: ParsableCommand {
     var audit = false
 
     @Option(help: "The output format: text or json.")
-    var format = SimulateFormat.text
+    var format = ListFormat.text
 
     func validate() throws {
         guard flags.system == nil, !audit else { return }
@@ -105,11 +105,6 @@ struct SimulateCommand: ParsableCommand {
         let status = ExitStatus(result.outcome)
         if status != .done { throw EndedWith(status: status) }
     }
-}
-
-/// How a campaign's outcome is printed.
-enum SimulateFormat: String, ExpressibleByArgument, CaseIterable {
-    case text, json
 }
 
 extension ExitStatus {

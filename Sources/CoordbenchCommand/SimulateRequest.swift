@@ -209,8 +209,7 @@ struct SimulateRequest {
         }
         var omitted = wanted.compactMap { kind in world.objection(to: kind).map { (name: kind.name, reason: $0) } }
         if let reason = world.objectionToMishaps { omitted += mishaps.map { ($0, reason) } }
-        var reasons: [String] = []
-        for item in omitted where !reasons.contains(item.reason) { reasons.append(item.reason) }
+        let reasons = omitted.map { $0.reason }.uniqued()
         return notes
             + reasons.map { reason in
                 let names = omitted.filter { $0.reason == reason }.map(\.name)

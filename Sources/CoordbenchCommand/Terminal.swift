@@ -151,13 +151,7 @@ enum Terminal {
 
     /// The capabilities of standard output. UTF-8 is assumed if no locale is set, as in many containers.
     static var style: TextStyle {
-        let names = ["LC_ALL", "LC_CTYPE", "LANG"]
-        let locales = names.map { name in getenv(name).map { String(cString: $0).uppercased() } ?? "" }
-        let locale = locales.first { !$0.isEmpty }
-        return TextStyle(
-            width: width, isColoured: isColoured,
-            isUnicode: locale.map { $0.contains("UTF-8") || $0.contains("UTF8") } ?? true,
-            isWrapped: isatty(STDOUT_FILENO) == 1)
+        TextStyle(width: width, isColoured: isColoured, isUnicode: isUnicode, isWrapped: Stream.output.isTerminal)
     }
 
     /// Whether quick mode is on (`COORDBENCH_QUICK=1`).

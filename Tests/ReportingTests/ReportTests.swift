@@ -25,9 +25,11 @@ import Testing
             (.json, "results.json"),
         ] {
             let written = String(decoding: try AtomicFile.read("\(path)/\(file)"), as: UTF8.self)
-            #expect(try Report.render(folder: path, format: format) == written)
+            #expect(try Report.render(ResultsFolder.load(from: path), format: format) == written)
         }
-        #expect(try Report.render(folder: path, format: .csv) == CSVReport.text(of: Fixtures.results.records))
+        #expect(
+            try Report.render(ResultsFolder.load(from: path), format: .csv)
+                == CSVReport.text(of: Fixtures.results.records))
         let names = try FileManager.default.contentsOfDirectory(atPath: "\(path)/histograms").sorted()
         #expect(names.count == 10)
         #expect(names.first == "001-raft-batch-64-reads-lease-n3-synced-c16x16-r1.hgrm")
@@ -36,7 +38,7 @@ import Testing
         let drawing = String(
             decoding: try AtomicFile.read("\(path)/counterexamples/\(try #require(drawings.first))"), as: UTF8.self)
         #expect(drawing.hasPrefix("<svg"))
-        #expect(try Report.render(folder: path, format: .markdown).contains("(counterexamples/"))
+        #expect(try Report.render(ResultsFolder.load(from: path), format: .markdown).contains("(counterexamples/"))
         // Replacing the run removes its drawings.
         _ = try ResultsFolder.create(at: path, run: run, replacing: true)
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(path)/counterexamples") == [])
@@ -94,8 +96,8 @@ import Testing
             (HumanUnits.rate(950), "950 /s"), (HumanUnits.rate(12_345), "12.3 k/s"),
             (HumanUnits.rate(1_254_000), "1.25 M/s"), (HumanUnits.bytes(1_536), "1.50 KiB"),
             (HumanUnits.count(1_204_331), "1,204,331"), (HumanUnits.count(-1_000), "-1,000"),
-            (HumanUnits.number(0.3), "0.300"), (HumanUnits.exactDuration(1_500_000_000), "1500ms"),
-            (HumanUnits.exactDuration(5_000_000_000), "5s"), (HumanUnits.exactDuration(17), "17ns"),
+            (HumanUnits.number(0.3), "0.300"), (DurationText.write(1_500_000_000), "1500ms"),
+            (DurationText.write(5_000_000_000), "5s"), (DurationText.write(17), "17ns"),
         ])
     func units(text: String, expected: String) {
         #expect(text == expected)

@@ -33,22 +33,13 @@ package struct CellTrials: Sendable {
 
     /// Groups trials by cell in order of first appearance, skipping warm-up trials.
     package static func of(_ records: [TrialRecord]) -> [CellTrials] {
-        var order: [Cell] = []
-        var members: [Cell: [TrialRecord]] = [:]
-        for record in records where record.plan.pairing?.isWarmUp != true {
-            let cell = Cell(record.plan)
-            if members[cell] == nil { order.append(cell) }
-            members[cell, default: []].append(record)
-        }
-        return order.map { CellTrials(cell: $0, records: members[$0] ?? []) }
+        let measured = records.filter { $0.plan.pairing?.isWarmUp != true }
+        return measured.orderedGroups { Cell($0.plan) }.map { CellTrials(cell: $0.key, records: $0.members) }
     }
 
     /// The operation kinds followed by their aggregate, or only the aggregate if there is one kind.
     package var operations: [String] {
-        var kinds: [String] = []
-        for record in records {
-            for operation in record.operations where !kinds.contains(operation.kind) { kinds.append(operation.kind) }
-        }
+        let kinds = records.flatMap(\.operations).map(\.kind).uniqued()
         return kinds.count > 1 ? kinds + [OperationRecord.all] : [OperationRecord.all]
     }
 

@@ -121,9 +121,7 @@ enum CellWords {
         if let differing = cell.control.first(where: \.verdict.isDifference) {
             return "no conclusion: A differs from itself \(over): \(differing.reason)"
         }
-        let told = cell.shifts.filter { $0.verdict != .noChangeShown }
-        var sentences: [String] = []
-        for shift in told where !sentences.contains(shift.reason) { sentences.append(shift.reason) }
+        var sentences = cell.shifts.filter { $0.verdict != .noChangeShown }.map(\.reason).uniqued()
         let same = cell.shifts.filter { $0.verdict == .noChangeShown }
         if !same.isEmpty {
             let seen = same.map { shift in

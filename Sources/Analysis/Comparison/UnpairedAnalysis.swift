@@ -54,19 +54,8 @@ struct UnpairedAnalysis {
 
     /// A run's trials by their settings, in the run's order.
     private static func sorted(_ records: [TrialRecord]) -> [(plan: PlannedTrial, records: [TrialRecord])] {
-        var cells: [(plan: PlannedTrial, records: [TrialRecord])] = []
-        var places: [PlannedTrial: Int] = [:]
-        for record in records {
-            guard record.plan.pairing.map({ $0.arm != .control && !$0.isWarmUp }) ?? true else { continue }
-            let key = key(of: record.plan)
-            if let place = places[key] {
-                cells[place].records.append(record)
-            } else {
-                places[key] = cells.count
-                cells.append((key, [record]))
-            }
-        }
-        return cells
+        let compared = records.filter { $0.plan.pairing?.arm != .control && $0.plan.pairing?.isWarmUp != true }
+        return compared.orderedGroups { Self.key(of: $0.plan) }.map { (plan: $0.key, records: $0.members) }
     }
 
     /// The settings of a trial, without the fields that differ between repetitions.

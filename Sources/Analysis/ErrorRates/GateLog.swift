@@ -72,18 +72,15 @@ extension ErrorRateRun {
     package func gates(
         each count: Int, nanoseconds: UInt64, interruption: Interruption, progress: some ErrorRateProgress
     ) throws {
-        var isNew = false
         var subject: ErrorRateSubject?
         do {
             let environment = try environment(interruption)
             defer { FileTree.remove(dataFolder) }
             subject = try self.subject(environment, progress)
-            isNew = !AtomicFile.exists(gatesPath)
         }
         guard let subject else { return }
-        if isNew { try AtomicFile.write(GateLog.header(subject.metrics), to: gatesPath) }
-        var log = try GateLog(
-            parsing: String(decoding: try AtomicFile.read(gatesPath), as: UTF8.self), path: gatesPath)
+        if !AtomicFile.exists(gatesPath) { try AtomicFile.write(GateLog.header(subject.metrics), to: gatesPath) }
+        var log = try ErrorRateFiles.gates(in: folder)
         while !interruption.isRequested {
             let counts = Self.gateCandidates.map { candidate in log.runs.count { $0.candidate == candidate } }
             guard let fewest = counts.min(), fewest < count, let place = counts.firstIndex(of: fewest) else { return }

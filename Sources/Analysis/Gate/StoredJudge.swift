@@ -14,10 +14,7 @@ struct StoredJudge {
     /// A finding for each condition and each cell; cells that were expected and aren't there come last.
     func findings(_ check: StoredCheck, _ cells: [CellTrials], expected: [Cell]) -> [GateFinding] {
         let wanted = expected.isEmpty ? cells : cells.filter { expected.contains($0.cell) }
-        var missing: [Cell] = []
-        for cell in expected where !missing.contains(cell) && !cells.contains(where: { $0.cell == cell }) {
-            missing.append(cell)
-        }
+        let missing = expected.uniqued().filter { cell in !cells.contains { $0.cell == cell } }
         return wanted.flatMap { findings(check, $0) }
             + missing.map {
                 GateFinding(

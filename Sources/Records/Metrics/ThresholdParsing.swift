@@ -65,16 +65,14 @@ extension Threshold {
         guard !left.isEmpty, !right.isEmpty else { throw .malformed(text: text) }
         let (operation, metric) = try Self.metric(left, in: text)
         guard metric.nature != .setting else { throw .notAFigure(metric: metric.name, text: text) }
+        let reference = try Self.reference(right, for: metric, purpose, in: text)
+        guard metric.unit != .text || comparison == .equal || comparison == .notEqual else {
+            throw .notOrdered(metric: metric.name, text: text)
+        }
         let bound: Bound
-        if let reference = try Self.reference(right, for: metric, purpose, in: text) {
-            guard metric.unit != .text || comparison == .equal || comparison == .notEqual else {
-                throw .notOrdered(metric: metric.name, text: text)
-            }
+        if let reference {
             bound = reference
         } else if metric.unit == .text {
-            guard comparison == .equal || comparison == .notEqual else {
-                throw .notOrdered(metric: metric.name, text: text)
-            }
             guard metric.words.isEmpty || metric.words.contains(right) else {
                 throw .wrongWord(word: right, metric: metric.name, valid: metric.words, text: text)
             }

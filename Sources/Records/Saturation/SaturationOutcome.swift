@@ -23,16 +23,8 @@ package struct SaturationOutcome: Sendable {
 
     /// The searches that some records belong to, in order.
     package static func all(in records: [TrialRecord]) -> [SaturationOutcome] {
-        var groups: [(key: PlannedTrial, records: [TrialRecord])] = []
-        for record in records where record.plan.search != nil {
-            let key = Self.key(of: record.plan)
-            if let place = groups.firstIndex(where: { $0.key == key }) {
-                groups[place].records.append(record)
-            } else {
-                groups.append((key, [record]))
-            }
-        }
-        return groups.compactMap { SaturationOutcome($0.records) }
+        let searched = records.filter { $0.plan.search != nil }
+        return searched.orderedGroups { Self.key(of: $0.plan) }.compactMap { SaturationOutcome($0.members) }
     }
 
     /// The settings that all trials of one search share.

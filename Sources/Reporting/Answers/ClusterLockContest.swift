@@ -47,23 +47,16 @@ struct ClusterLockContest {
     ///
     /// - Parameter isOnAnyNodes: whether locks on different numbers of nodes are compared.
     static func all(of trials: [TrialRecord], isOnAnyNodes: Bool = false) -> [ClusterLockContest] {
-        var loads: [String] = []
-        var members: [String: [TrialRecord]] = [:]
-        for trial in trials {
+        let loads = trials.orderedGroups { trial -> String in
             let plan = trial.plan
-            let load =
+            return
                 "\(plan.group) \(isOnAnyNodes ? 0 : plan.nodes) \(plan.clients) \(plan.inFlight) \(plan.arrival) \(plan.durability) "
                 + "\(plan.workload.keyCount) \(plan.workload.keys) \(plan.workload.holdNanoseconds)"
-            if members[load] == nil { loads.append(load) }
-            members[load, default: []].append(trial)
         }
-        return loads.compactMap { load in
-            guard let trials = members[load] else { return nil }
-            var names: [String] = []
-            for trial in trials where !names.contains(trial.plan.variant) { names.append(trial.plan.variant) }
-            let rows = names.compactMap { name in ClusterLockRow(trials.filter { $0.plan.variant == name }) }
+        return loads.compactMap { load -> ClusterLockContest? in
+            let rows = load.members.orderedGroups { $0.plan.variant }.compactMap { ClusterLockRow($0.members) }
             guard rows.count > 1 else { return nil }
-            let plan = trials[0].plan
+            let plan = load.members[0].plan
             return ClusterLockContest(
                 nodes: isOnAnyNodes ? nil : plan.nodes, clients: plan.clients, keyCount: plan.workload.keyCount,
                 durability: plan.durability, rows: rows)

@@ -81,6 +81,6 @@ extension ResultRow {
         let all = records.compactMap { record in
             record.operations.first { $0.kind == kind }?.latency(atQuantile: 0.5).map { Double($0.nanoseconds) }
         }.sorted()
-        return all.isEmpty ? nil : (all[(all.count - 1) / 2] + all[all.count / 2]) / 2
+        return all.median
     }
 }

@@ -61,10 +61,7 @@ struct CoordinatorCrash {
     private init(
         _ variant: String, without shared: VariantOptions, _ point: String, _ records: [TrialRecord]
     ) {
-        func median(_ figure: (TrialRecord) -> Double?) -> Double? {
-            let all = records.compactMap(figure).sorted()
-            return all.isEmpty ? nil : (all[(all.count - 1) / 2] + all[all.count / 2]) / 2
-        }
+        func median(_ figure: (TrialRecord) -> Double?) -> Double? { records.compactMap(figure).sorted().median }
         func events(_ event: ProtocolEvent) -> Double { median { Double($0.count(of: event)) } ?? 0 }
         /// Converts a total in milliseconds to nanoseconds per blocked participant.
         func share(_ event: ProtocolEvent) -> Double {
@@ -136,11 +133,8 @@ struct CoordinatorCrash {
 
     /// Describes each protocol's worst crash point.
     static func sentences(of crashes: [CoordinatorCrash]) -> [String] {
-        var systems: [String] = []
-        for crash in crashes where crash.isReached && !systems.contains(crash.system) { systems.append(crash.system) }
-        return systems.compactMap { system in
-            crashes.filter { $0.system == system && $0.isReached }.max { $0.wait < $1.wait }?.sentence
-        }
+        let systems = crashes.filter(\.isReached).orderedGroups { $0.system }
+        return systems.compactMap { system in system.members.max { $0.wait < $1.wait }?.sentence }
     }
 
     private var sentence: String {

@@ -21,8 +21,7 @@ enum FaultAnswers {
             !trial.plan.faults.isEmpty && trial.plan.repetition == 1 && !trial.availability.isEmpty
                 && CoordinatorCrash.point(of: trial) == nil
         }
-        var schedules: [[TimedFault]] = []
-        for record in struck where !schedules.contains(record.plan.faults) { schedules.append(record.plan.faults) }
+        let schedules = struck.map(\.plan.faults).uniqued()
         return schedules.flatMap { schedule -> [String] in
             let costs = struck.filter { $0.plan.faults == schedule }.compactMap(cost)
             guard let fault = schedule.first, !costs.isEmpty else { return [] }

@@ -31,8 +31,7 @@ enum MessageLockAnswers {
         }
         guard !stopped.isEmpty || !served.isEmpty else { return nil }
         func list(_ names: [String]) -> String {
-            var seen: [String] = []
-            for name in names where !seen.contains(name) { seen.append(name) }
+            let seen = names.uniqued()
             return seen.count < 2
                 ? seen.joined() : "\(seen.dropLast().joined(separator: ", ")) and \(seen[seen.count - 1])"
         }

@@ -46,18 +46,13 @@ enum PlacementAnswers {
     private static func contenders(in trials: [TrialRecord]) -> [Contender] {
         let sound = trials.filter { $0.plan.subject == .function && !$0.isInterrupted && $0.extra("lookup_ns") != nil }
         var widest: (functions: Int, records: [TrialRecord]) = (0, [])
-        var seen: Set<Conditions> = []
-        for conditions in sound.map({ Conditions($0.plan) }) where seen.insert(conditions).inserted {
-            let records = sound.filter { Conditions($0.plan) == conditions }
+        for (conditions, records) in sound.orderedGroups(by: { Conditions($0.plan) }) {
             let functions = Set(records.map(\.plan.variant)).count
             // Break ties by cluster size, since larger clusters show larger differences, then by plan order.
             let nodes = widest.records.first?.plan.nodes ?? 0
             if (functions, conditions.nodes) > (widest.functions, nodes) { widest = (functions, records) }
         }
-        let records = widest.records
-        var names: [String] = []
-        for record in records where !names.contains(record.plan.variant) { names.append(record.plan.variant) }
-        return names.map { name in Contender(name, records.filter { $0.plan.variant == name }) }
+        return widest.records.orderedGroups { $0.plan.variant }.map { Contender($0.key, $0.members) }
     }
 
     private static func fastest(of contenders: [Contender], _ place: String) -> String? {

@@ -17,10 +17,8 @@ enum SagaAnswers {
 
     /// Compares each protocol's throughput with two-phase commit, for every load under which both ran.
     private static func comparisons(_ rows: [ResultRow]) -> [String] {
-        var groups: [String] = []
-        for row in rows where !groups.contains(row.plan.group) { groups.append(row.plan.group) }
-        return groups.flatMap { group in
-            let table = ResultTable(rows.filter { $0.plan.group == group })
+        rows.orderedGroups { $0.plan.group }.flatMap { group -> [String] in
+            let table = ResultTable(group.members)
             return table.parts(by: table.independent).compactMap { part in
                 comparison(part.rows).map { part.rows[0].place(part.title) + $0 }
             }

@@ -7,14 +7,7 @@ enum ThreadLockAnswers {
     /// The sentences; nothing if no two locks ran under the same load.
     static func sentences(for trials: [TrialRecord]) -> [String] {
         let rows = LockRow.all(of: trials)
-        var loads: [[LockRow]] = []
-        for row in rows {
-            if let place = loads.firstIndex(where: { $0[0].load == row.load }) {
-                loads[place].append(row)
-            } else {
-                loads.append([row])
-            }
-        }
+        let loads: [[LockRow]] = rows.orderedGroups { $0.load }.map { $0.members }
         let names = LoadNames(loads.map { $0[0].load })
         let sentences = loads.flatMap { rows in
             let contests = Dictionary(grouping: rows, by: \.threads).sorted { $0.key < $1.key }.map {
@@ -65,14 +58,9 @@ private struct LockRow {
     ///
     /// A single thread can't demonstrate mutual exclusion, so any verdict but a violation is accepted for it.
     static func all(of trials: [TrialRecord]) -> [LockRow] {
-        var order: [String] = []
-        var members: [String: [TrialRecord]] = [:]
-        for trial in trials where trial.plan.subject == .threads && trial.operations.contains(where: isOfLock) {
-            let key = "\(trial.plan.variant) \(trial.plan.clients) \(LockLoad(trial.plan))"
-            if members[key] == nil { order.append(key) }
-            members[key, default: []].append(trial)
-        }
-        return order.compactMap { members[$0].flatMap(LockRow.init) }
+        let locks = trials.filter { $0.plan.subject == .threads && $0.operations.contains(where: isOfLock) }
+        return locks.orderedGroups { "\($0.plan.variant) \($0.plan.clients) \(LockLoad($0.plan))" }
+            .compactMap { LockRow($0.members) }
     }
 
     private static func isOfLock(_ operation: OperationRecord) -> Bool { ["acquire", "read"].contains(operation.kind) }
@@ -158,7 +146,7 @@ private struct LockContest {
 }
 
 /// The workload of a lock trial, apart from the number of threads.
-private struct LockLoad: Equatable, CustomStringConvertible {
+private struct LockLoad: Hashable, CustomStringConvertible {
     let group: String
     let settings: [String]
 
@@ -167,7 +155,7 @@ private struct LockLoad: Equatable, CustomStringConvertible {
         group = plan.group
         settings = [
             plan.population.map { groups in groups.map { "\($0)" }.joined(separator: " + ") } ?? "\(load.mix)",
-            "hold \(HumanUnits.exactDuration(load.holdNanoseconds))", "think \(plan.think)", "\(load.valueSize) bytes",
+            "hold \(DurationText.write(load.holdNanoseconds))", "think \(plan.think)", "\(load.valueSize) bytes",
             "\(load.keyCount) locks", "\(load.keys)",
         ]
     }

@@ -65,8 +65,8 @@ struct Section: Sendable {
     var blocks: [Block]
 }
 
-/// The severity of an item, which selects its colour and mark.
-enum Tone: Sendable, Hashable {
+/// The severity of an item, which selects its colour and mark. The raw value is its CSS class.
+enum Tone: String, Sendable, Hashable {
     case plain, good, doubt, bad
 }
 

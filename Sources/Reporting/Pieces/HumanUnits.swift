@@ -48,15 +48,6 @@ package enum HumanUnits {
         }
     }
 
-    /// Nanoseconds as flags take them, exactly: `5s`, `1500ms`, `250us`, `17ns`.
-    package static func exactDuration(_ nanoseconds: UInt64) -> String {
-        for (size, unit) in [(1_000_000_000, "s"), (1_000_000, "ms"), (1_000, "us")] as [(UInt64, String)]
-        where nanoseconds >= size && nanoseconds % size == 0 {
-            return "\(nanoseconds / size)\(unit)"
-        }
-        return "\(nanoseconds)ns"
-    }
-
     private static func scaled(_ number: Double, _ units: [(size: Double, name: String)]) -> String {
         // Use the next unit for 999.6, which would otherwise round to 1000.
         let unit = units.first { abs(number) >= $0.size * 0.9995 } ?? units[units.count - 1]

@@ -23,14 +23,9 @@ struct Table: Sendable {
     var rows: [[Cell]]
     /// Whether a chart shows the same data, so that HTML collapses the table.
     var isBehindChart = false
+}
 
-    init(caption: String = "", columns: [Column], rows: [[Cell]], isBehindChart: Bool = false) {
-        self.caption = caption
-        self.columns = columns
-        self.rows = rows
-        self.isBehindChart = isBehindChart
-    }
-
+extension Table {
     /// Creates a table of plain text. A `#` before a title marks a numeric column.
     init(caption: String = "", _ titles: [String], _ rows: [[String]], isBehindChart: Bool = false) {
         self.init(

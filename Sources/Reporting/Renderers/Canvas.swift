@@ -102,11 +102,11 @@ enum ChartPicture {
         var body: [String] = []
         for chart in charts {
             var head = Canvas(height: 0)
-            for line in wrapped(chart.title, to: 92) {
+            for line in WrappedText.lines(of: chart.title, width: 92) {
                 y += 18
                 head.text(line, margin / width, y, "n")
             }
-            for line in wrapped(chart.remark, to: 104) where !line.isEmpty {
+            for line in WrappedText.lines(of: chart.remark, width: 104) where !line.isEmpty {
                 y += 17
                 head.text(line, margin / width, y, "t")
             }
@@ -140,8 +140,6 @@ enum ChartPicture {
 
             """
     }
-
-    private static func wrapped(_ text: String, to width: Int) -> [String] { WrappedText.lines(of: text, width: width) }
 }
 
 extension Chart {

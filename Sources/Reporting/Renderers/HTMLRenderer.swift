@@ -119,14 +119,7 @@ struct HTMLRenderer {
         title.lowercased().split { !($0.isASCII && ($0.isLetter || $0.isNumber)) }.joined(separator: "-")
     }
 
-    private static func style(_ tone: Tone) -> String {
-        switch tone {
-        case .plain: ""
-        case .good: "good"
-        case .doubt: "doubt"
-        case .bad: "bad"
-        }
-    }
+    private static func style(_ tone: Tone) -> String { tone == .plain ? "" : tone.rawValue }
 }
 
 /// The page's style sheet and its script for sorting tables.

@@ -59,12 +59,5 @@ extension RowChart {
         }
     }
 
-    private static func style(_ tone: Tone) -> String {
-        switch tone {
-        case .plain: ""
-        case .good: " good"
-        case .doubt: " doubt"
-        case .bad: " bad"
-        }
-    }
+    private static func style(_ tone: Tone) -> String { tone == .plain ? "" : " \(tone.rawValue)" }
 }

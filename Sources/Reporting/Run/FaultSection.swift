@@ -9,8 +9,7 @@ enum FaultSection {
     static func blocks(of records: [TrialRecord]) -> [Block] {
         // Coordinators that were killed at a point have a table of their own.
         let struck = records.filter { !$0.plan.faults.isEmpty && CoordinatorCrash.point(of: $0) == nil }
-        var schedules: [[TimedFault]] = []
-        for record in struck where !schedules.contains(record.plan.faults) { schedules.append(record.plan.faults) }
+        let schedules = struck.map(\.plan.faults).uniqued()
         let sections = schedules.map { schedule in
             let members = struck.filter { $0.plan.faults == schedule }
             let timelines = members.prefix(mostTimelines).compactMap { record in
@@ -44,10 +43,7 @@ enum FaultSection {
         let titles = ["system", "side"] + names.prefix(periods) + ["verdict", "earned", "stale reads"]
         var rows: [[String]] = []
         for record in records {
-            var sides: [String] = []
-            for period in record.availability where !sides.contains(period.side) { sides.append(period.side) }
-            for side in sides {
-                let own = record.availability.filter { $0.side == side }
+            for (side, own) in record.availability.orderedGroups(by: { $0.side }) {
                 let promise = record.verdicts.map(\.property).joined(separator: ", ")
                 rows.append(
                     [record.plan.variant, side] + (0..<periods).map { $0 < own.count ? cell(own[$0]) : "" }

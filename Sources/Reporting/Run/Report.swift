@@ -25,11 +25,6 @@ package enum Report {
         }
     }
 
-    /// Renders a results folder again, from its records alone.
-    package static func render(folder: String, format: ReportFormat) throws(RecordError) -> String {
-        try render(try ResultsFolder.load(from: folder), format: format)
-    }
-
     /// The answers and the tables for a terminal.
     package static func summary(of results: LoadedResults, in style: TextStyle) -> String {
         TextRenderer(style: style).text(RunDocument.summary(of: results))

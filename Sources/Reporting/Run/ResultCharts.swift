@@ -124,7 +124,7 @@ struct ResultCharts {
         let others = table.independent.filter { $0.name != axis.name }
         let isOffered = axis.name == "offered"
         return table.parts(by: others).prefix(Self.mostCharts).map { part in
-            let names = part.rows.reduce(into: [String]()) { if !$0.contains($1.name) { $0.append($1.name) } }
+            let names = part.rows.map(\.name).uniqued()
             func panel(_ title: String, _ metricName: String, isPower: Bool) -> Plot.Panel? {
                 guard let metric = Metric.named(metricName) else { return nil }
                 let lines = names.enumerated().map { colour, name in

@@ -19,11 +19,8 @@ struct ResultRow: Sendable {
     /// The records by setting, in the order in which the settings first ran. Trials under different headings stay
     /// apart.
     static func all(of records: [TrialRecord]) -> [ResultRow] {
-        var groups: [String] = []
-        for record in records where !groups.contains(record.plan.group) { groups.append(record.plan.group) }
-        return groups.flatMap { group in
-            CellTrials.of(records.filter { $0.plan.group == group })
-                .map { ResultRow(repetitions: $0.records.map(MetricRow.whole)) }
+        records.orderedGroups { $0.plan.group }.flatMap { group -> [ResultRow] in
+            CellTrials.of(group.members).map { ResultRow(repetitions: $0.records.map(MetricRow.whole)) }
         }
     }
 
@@ -56,13 +53,7 @@ struct ResultRow: Sendable {
     var verdict: Verdict { Verdict.combined(records.map(\.verdict)) }
 
     /// The distinct reasons why repetitions are invalid, if any.
-    var objections: [String] {
-        var reasons: [String] = []
-        for reason in records.flatMap(\.validity.refusals) where !reasons.contains(reason.rawValue) {
-            reasons.append(reason.rawValue)
-        }
-        return reasons
-    }
+    var objections: [String] { records.flatMap(\.validity.refusals).map(\.rawValue).uniqued() }
 
     /// How bad the row's verdict and validity are.
     var tone: Tone {

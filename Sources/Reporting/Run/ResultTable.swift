@@ -40,16 +40,10 @@ struct ResultTable {
 
     /// Groups the rows by their values of `settings`, with a title for each group.
     func parts(by settings: [Setting]) -> [(title: String, rows: [ResultRow])] {
-        var parts: [(title: String, rows: [ResultRow])] = []
-        for row in rows {
-            let title = settings.compactMap { $0.phrase(row.plan) ?? $0.cell(row.plan) }.joined(separator: ", ")
-            if let place = parts.firstIndex(where: { $0.title == title }) {
-                parts[place].rows.append(row)
-            } else {
-                parts.append((title, [row]))
-            }
+        let groups = rows.orderedGroups { row -> String in
+            settings.compactMap { $0.phrase(row.plan) ?? $0.cell(row.plan) }.joined(separator: ", ")
         }
-        return parts
+        return groups.map { (title: $0.key, rows: $0.members) }
     }
 
     /// Whether rows of one system differ in a setting, so that its name alone doesn't tell them apart.

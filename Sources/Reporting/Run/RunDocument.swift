@@ -33,9 +33,7 @@ enum RunDocument {
     // MARK: Header
 
     private static func title(of records: [TrialRecord]) -> String {
-        let systems = records.reduce(into: [String]()) {
-            if !$0.contains($1.plan.systemName) { $0.append($1.plan.systemName) }
-        }
+        let systems = records.map(\.plan.systemName).uniqued()
         switch systems.count {
         case 0: return "Nothing was measured"
         case 1: return systems[0]
@@ -87,7 +85,7 @@ enum RunDocument {
         let topics = Answers.byTopic(records.filter { $0.plan.search == nil })
         return topics.map { topic, records in
             let rows = ResultRow.all(of: records)
-            let groups = rows.reduce(into: [String]()) { if !$0.contains($1.plan.group) { $0.append($1.plan.group) } }
+            let groups = rows.map(\.plan.group).uniqued()
             let sections = groups.flatMap { group -> [Block] in
                 let members = rows.filter { $0.plan.group == group }
                 let table = ResultTable(members)

@@ -119,7 +119,7 @@ struct Setting: Sendable {
 
     private static let course = [
         Setting(
-            "window", cell: { HumanUnits.exactDuration($0.windowNanoseconds) },
+            "window", cell: { DurationText.write($0.windowNanoseconds) },
             phrase: { "\(Quantity.describe(nanoseconds: $0.windowNanoseconds)) long" }),
         Setting(
             "requests", cell: { $0.requests.map { HumanUnits.count($0) } },
@@ -161,7 +161,7 @@ extension PlannedTrial {
     fileprivate var thinkText: String {
         guard case .closed(let think) = arrival else { return "0" }
         if let thinkLaw { return "\(thinkLaw)" }
-        return think == 0 ? "0" : HumanUnits.exactDuration(think)
+        return think == 0 ? "0" : DurationText.write(think)
     }
 }
 
