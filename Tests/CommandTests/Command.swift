@@ -4,13 +4,19 @@ import Testing
 
 /// The built `coordbench`, run as a user runs it: a process of its own, arguments in, output and exit code out.
 struct Command {
-    /// What a finished process left behind.
+    /// The exit status and output of a finished process.
     struct Result: CustomTestStringConvertible {
         var status: Int32
         var output: String
         var errors: String
 
         var testDescription: String { "exit \(status)\n--- output\n\(output)\n--- errors\n\(errors)" }
+
+        /// Expects this exit status, and `message` on standard error.
+        func expect(status expected: Int32, error message: String, sourceLocation: SourceLocation = #_sourceLocation) {
+            #expect(status == expected, "\(testDescription)", sourceLocation: sourceLocation)
+            #expect(errors.contains(message), "\(testDescription)", sourceLocation: sourceLocation)
+        }
     }
 
     /// The executable, which the build puts beside the test bundle.
@@ -25,8 +31,19 @@ struct Command {
             .deletingLastPathComponent()
     }
 
-    /// Runs it to its end, without blocking a thread of the test's pool; through a shell's command where one is given, in
-    /// which `exec "$0" "$@"` stands for it.
+    /// The arguments of a `coordbench` command line, split at spaces outside single quotes.
+    static func arguments(of line: String) -> [String] {
+        let words: [String] = line.split(separator: "'", omittingEmptySubsequences: false).enumerated().flatMap {
+            index, part in
+            index.isMultiple(of: 2) ? part.split(separator: " ").map(String.init) : [String(part)]
+        }
+        #expect(words.first == "coordbench")
+        return Array(words.dropFirst())
+    }
+
+    /// Runs the program to completion without blocking a thread of the test pool.
+    ///
+    /// If `shell` is given, that script runs instead and can start the program with `exec "$0" "$@"`.
     static func run(
         _ arguments: [String], in folder: URL = package, environment: [String: String] = [:], shell: String? = nil,
         whileRunning: (@Sendable (Process) -> Void)? = nil
@@ -39,7 +56,7 @@ struct Command {
             process.arguments = (shell.map { ["-c", $0, executable.path] } ?? []) + arguments
             process.currentDirectoryURL = folder
             var variables = ProcessInfo.processInfo.environment
-            // A width of its own, so that help wraps the same everywhere.
+            // Fix the width, so that help wraps the same everywhere.
             variables["COLUMNS"] = "80"
             process.environment = variables.merging(environment) { $1 }
             process.standardInput = FileHandle.nullDevice
@@ -65,12 +82,19 @@ struct Command {
     }
 }
 
-/// A folder that is there for the length of a closure.
+/// A folder that exists while a closure runs.
 enum TemporaryFolder {
     static func with<Value>(_ body: (URL) async throws -> Value) async throws -> Value {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("coordbench-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
         return try await body(folder)
+    }
+}
+
+/// Runs blocking work on a thread of its own, outside the test pool.
+func onThread<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
+    try await withCheckedThrowingContinuation { continuation in
+        Thread.detachNewThread { continuation.resume(with: Result { try body() }) }
     }
 }

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Testing
 
-/// A Redis of its own on a free port, with some data in it that no load may touch.
+/// A private Redis server on a free port, holding data that no load may touch.
 private final class RedisServer: Sendable {
     let port: UInt16
     let process: Process
@@ -43,23 +43,9 @@ private final class RedisServer: Sendable {
 
     func ask(_ command: String) async throws -> String { try await Self.shell("redis-cli -p \(port) \(command)") }
 
-    /// What a shell command prints.
+    /// Runs a shell command and returns its output.
     static func shell(_ command: String) async throws -> String {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/bin/sh")
-        process.arguments = ["-c", command]
-        process.standardInput = FileHandle.nullDevice
-        process.standardError = FileHandle.nullDevice
-        let output = Pipe()
-        process.standardOutput = output
-        return try await withCheckedThrowingContinuation { continuation in
-            process.terminationHandler = { _ in
-                let data = output.fileHandleForReading.readDataToEndOfFile()
-                let text = String(decoding: data, as: UTF8.self)
-                continuation.resume(returning: text.trimmingCharacters(in: .whitespacesAndNewlines))
-            }
-            do { try process.run() } catch { continuation.resume(throwing: error) }
-        }
+        try await Command.run([], shell: command).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
     private static func freePort() throws -> UInt16 {
@@ -108,7 +94,7 @@ struct ForeignDataTests {
         }
     }
 
-    @Test("with a password is told what it lacks, names the row after the server, and writes the password nowhere")
+    @Test("reports a missing or wrong password, names the row after the server, and never stores the password")
     func password() async throws {
         try await withRedis { redis, folder in
             let quick = ["COORDBENCH_QUICK": "1"]
@@ -116,11 +102,10 @@ struct ForeignDataTests {
             let address = "127.0.0.1:\(redis.port)"
             #expect(try await redis.ask("config set requirepass se:cret") == "OK")
             let none = try await Command.run(["run", "--connect", address], in: folder, environment: quick)
-            #expect(none.status == 69 && none.errors.contains("\(address) wants a password"), "\(none.testDescription)")
+            none.expect(status: 69, error: "\(address) wants a password")
             let wrong = try await Command.run(
                 ["run", "--connect", address], in: folder, environment: quick.merging(["REDISCLI_AUTH": "x"]) { $1 })
-            #expect(
-                wrong.status == 69 && wrong.errors.contains("refuses the login: WRONGPASS"), "\(wrong.testDescription)")
+            wrong.expect(status: 69, error: "refuses the login: WRONGPASS")
 
             let right = try await Command.run(
                 ["run", "--connect", "redis://:se%3Acret@\(address)/2", "--format", "csv"] + load, in: folder,
@@ -136,14 +121,14 @@ struct ForeignDataTests {
             let both = try await Command.run(
                 ["compare", "unreplicated", "--connect", address] + load, in: folder,
                 environment: quick.merging(["REDISCLI_AUTH": "se:cret"]) { $1 })
-            // Two blocks are no evidence.
+            // Two blocks are too few for a verdict.
             #expect(both.status == 5, "\(both.testDescription)")
             #expect(both.output.contains("unreplicated and redis 7"), "\(both.testDescription)")
             #expect(both.output.contains("unreplicated, 1 node, memory"), "as durable as the server")
         }
     }
 
-    /// Waits until a load has written, on a thread of its own, and then does something.
+    /// Returns a hook that runs `action` in the background once the load has written some keys.
     private static func onceWritten(
         _ redis: RedisServer, _ action: @escaping @Sendable (Process) -> Void
     ) -> @Sendable (Process) -> Void {
@@ -170,7 +155,7 @@ struct ForeignDataTests {
         }
     }
 
-    @Test("says what it couldn't remove, with a command that does")
+    @Test("prints a command that removes any keys it left behind")
     func leftOver() async throws {
         try await withRedis { redis, folder in
             let before = try await redis.digest()

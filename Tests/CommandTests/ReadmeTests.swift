@@ -8,8 +8,7 @@ struct ReadmeTests {
         var status: Int32
     }
 
-    /// The commands of the fenced blocks that stand under a `<!-- tested -->` mark, or one that names the exit code, in
-    /// order.
+    /// The commands in the code blocks marked `<!-- tested -->` or `<!-- tested: exits with N -->`, in order.
     private static func examples(in page: String) throws -> [Example] {
         let text = try String(contentsOf: Command.package.appendingPathComponent(page), encoding: .utf8)
         var examples: [Example] = []
@@ -31,14 +30,7 @@ struct ReadmeTests {
         return examples
     }
 
-    /// Splits a command as a shell does, as far as the README needs it: spaces, and single quotes.
-    private static func words(_ command: String) -> [String] {
-        command.split(separator: "'", omittingEmptySubsequences: false).enumerated().flatMap { index, part in
-            index.isMultiple(of: 2) ? part.split(separator: " ").map(String.init) : [String(part)]
-        }
-    }
-
-    @Test("has commands that all run, in order, in a quick form", .timeLimit(.minutes(20)))
+    @Test("has commands that all run, in order, in quick mode", .timeLimit(.minutes(20)))
     func commandsRun() async throws {
         let examples = try Self.examples(in: "README.md")
         #expect(examples.count >= 8)
@@ -71,23 +63,11 @@ struct ReadmeTests {
         try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
     }
 
-    @Test("every command on the page about placement runs", .timeLimit(.minutes(20)))
-    func placement() async throws {
-        let examples = try Self.examples(in: "Documentation/placement.md")
-        #expect(examples.count >= 4)
-        try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
-    }
-
-    @Test("every command on the page about comparing runs", .timeLimit(.minutes(20)))
-    func comparing() async throws {
-        let examples = try Self.examples(in: "Documentation/comparing.md")
-        #expect(examples.count >= 4)
-        try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
-    }
-
-    @Test("every command on the page about load runs", .timeLimit(.minutes(20)))
-    func load() async throws {
-        let examples = try Self.examples(in: "Documentation/load.md")
+    @Test(
+        "every command on the pages about placement, comparing and load runs", .timeLimit(.minutes(20)),
+        arguments: ["placement", "comparing", "load"])
+    func guides(name: String) async throws {
+        let examples = try Self.examples(in: "Documentation/\(name).md")
         #expect(examples.count >= 4)
         try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
     }
@@ -99,18 +79,16 @@ struct ReadmeTests {
                 withDestinationURL: Command.package.appendingPathComponent(name))
         }
         for example in examples {
-            let words = Self.words(example.command)
-            #expect(words.first == "coordbench")
-            let result = try await Command.run(
-                Array(words.dropFirst()), in: folder, environment: ["COORDBENCH_QUICK": "1"])
-            // 5: so short a trial of a debug build is never valid.
-            let allowed = ["run", "compare"].contains(words[1]) ? [example.status, 5] : [example.status]
+            let words = Command.arguments(of: example.command)
+            let result = try await Command.run(words, in: folder, environment: ["COORDBENCH_QUICK": "1"])
+            // Exit code 5 is expected, because a trial of a debug build is never valid.
+            let allowed = ["run", "compare"].contains(words[0]) ? [example.status, 5] : [example.status]
             #expect(allowed.contains(result.status), "\(example.command): \(result.testDescription)")
             #expect(!result.output.isEmpty, "\(example.command)")
         }
     }
 
-    @Test("lists every exit code that there is")
+    @Test("lists every exit code")
     func exitCodes() throws {
         let text = try String(contentsOf: Command.package.appendingPathComponent("README.md"), encoding: .utf8)
         for code in [

@@ -3,14 +3,14 @@ import Testing
 
 @Suite("simulate")
 struct SimulateTests {
-    @Test("says what was covered and how fast, and ends with 0 when everything held")
+    @Test("reports coverage and speed, and exits with 0 if all runs pass")
     func passes() async throws {
         let result = try await Command.run(["simulate", "raft", "--seeds", "1..4", "--operations", "100"])
         #expect(result.status == 0, "\(result.testDescription)")
         for text in ["4 runs of raft: 4 passed", "steps checked", "on each", "messages sent", "leader elected"] {
             #expect(result.output.contains(text), "\(text): \(result.testDescription)")
         }
-        // Progress belongs to terminals.
+        // Progress is shown only on terminals.
         #expect(!result.errors.contains("seeds,"))
     }
 
@@ -24,10 +24,10 @@ struct SimulateTests {
         #expect(found.output.contains("shrunk in"), "\(found.testDescription)")
         let line = try #require(
             found.output.split(separator: "\n").last { $0.contains("coordbench simulate") && $0.contains("--fault") })
-        let replayed = try await Command.run(try Self.words(String(line)))
+        let replayed = try await Command.run(Command.arguments(of: String(line)))
         #expect(replayed.status == 4, "\(line)\n\(replayed.errors)")
         #expect(replayed.output.contains("** "), "the trace shows the faults")
-        let again = try await Command.run(try Self.words(String(line)))
+        let again = try await Command.run(Command.arguments(of: String(line)))
         #expect(again.output == replayed.output)
     }
 
@@ -91,7 +91,7 @@ struct SimulateTests {
     }
 
     @Test(
-        "lists what is possible where it isn't understood",
+        "lists the valid values for an invalid argument",
         arguments: [
             (["--mutation", "nonsense"], "announce-before-sync, ignore-checksum"),
             (["--region-matrix", "mars"], "lan, three-regions, five-regions"),
@@ -103,12 +103,11 @@ struct SimulateTests {
         ])
     func wrong(arguments: [String], message: String) async throws {
         let result = try await Command.run(["simulate", "raft"] + arguments)
-        #expect(result.status == 64, "\(result.testDescription)")
-        #expect(result.errors.contains(message), "\(result.testDescription)")
+        result.expect(status: 64, error: message)
         #expect(result.output.isEmpty)
     }
 
-    @Test("audits costs with the numbers of nodes that the options take, and refuses those that go with none")
+    @Test("audits the cluster sizes that the options allow, and refuses options that allow none")
     func audit() async throws {
         let weak = "voting[weights=2/1/1/0,r=2,write-back=on]"
         let fitting = try await Command.run(["simulate", "--audit", weak])
@@ -126,24 +125,5 @@ struct SimulateTests {
         let line = status.split(separator: "\n").first { $0.hasPrefix("SigCgt:") }
         let caught = line.flatMap { UInt64($0.dropFirst(7).trimmingCharacters(in: .whitespaces), radix: 16) } ?? 0
         return caught & (1 << UInt64(SIGINT - 1)) != 0
-    }
-
-    /// The words of a printed command as a shell takes them, the program's name left out.
-    private static func words(_ line: String) throws -> [String] {
-        var words: [String] = []
-        var word = ""
-        var isQuoted = false
-        for character in line + " " {
-            if character == "'" {
-                isQuoted.toggle()
-            } else if character == " ", !isQuoted {
-                if !word.isEmpty { words.append(word) }
-                word = ""
-            } else {
-                word.append(character)
-            }
-        }
-        #expect(words.first == "coordbench")
-        return Array(words.dropFirst())
     }
 }

@@ -3,7 +3,7 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// Sorts the records of two runs into cells of equal settings and has them judged.
+/// Groups the records of two runs into cells with equal settings, and judges them.
 struct UnpairedAnalysis {
     let result: ComparisonOutcome
 
@@ -28,7 +28,9 @@ struct UnpairedAnalysis {
         result = ComparisonOutcome(
             a: a.path, b: b.path, isPaired: false, options: options,
             cells: FamilyJudgement(options: options, isPaired: false, cells: cells).judged(),
-            notes: hosts.notes + ["two runs one after the other: what changed on the machine between them shows too"],
+            notes: hosts.notes + [
+                "two runs one after the other: changes on the machine between them affect the result"
+            ],
             isViolated: pairs.contains { ($0 + $1).contains { $0.verdict.isViolated } })
     }
 
@@ -52,27 +54,16 @@ struct UnpairedAnalysis {
 
     /// A run's trials by their settings, in the run's order.
     private static func sorted(_ records: [TrialRecord]) -> [(plan: PlannedTrial, records: [TrialRecord])] {
-        var cells: [(plan: PlannedTrial, records: [TrialRecord])] = []
-        var places: [PlannedTrial: Int] = [:]
-        for record in records {
-            guard record.plan.pairing.map({ $0.arm != .control && !$0.isWarmUp }) ?? true else { continue }
-            let key = key(of: record.plan)
-            if let place = places[key] {
-                cells[place].records.append(record)
-            } else {
-                places[key] = cells.count
-                cells.append((key, [record]))
-            }
-        }
-        return cells
+        let compared = records.filter { $0.plan.pairing?.arm != .control && $0.plan.pairing?.isWarmUp != true }
+        return compared.orderedGroups { Self.key(of: $0.plan) }.map { (plan: $0.key, records: $0.members) }
     }
 
-    /// The settings of a trial without what tells repetitions apart.
+    /// The settings of a trial, without the fields that differ between repetitions.
     private static func key(of plan: PlannedTrial) -> PlannedTrial {
         var key = plan
         (key.number, key.repetition, key.group, key.seed, key.workload.seed) = (0, 0, "", 0, 0)
         key.connect = []
-        // Two builds take turns under one variant.
+        // Keep the arm, because the sides of a build comparison have the same variant.
         key.pairing = plan.pairing.map { PairedPlace(arm: $0.arm, label: "", block: 1, cell: 1) }
         return key
     }

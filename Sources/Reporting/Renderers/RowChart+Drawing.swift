@@ -19,7 +19,7 @@ extension RowChart {
         for tick in track.axis.ticks {
             let place = track.axis.place(tick.value)
             drawing.line(place, Self.top, place, bottom, tick.value == 0 ? "z" : "g")
-            // Ticks are in order: one that would touch the last has no text.
+            // Skip a label that would overlap the previous one.
             guard place >= free else { continue }
             drawing.mark(tick.text, place, bottom + 15, "t")
             free = place + 0.16
@@ -59,12 +59,5 @@ extension RowChart {
         }
     }
 
-    private static func style(_ tone: Tone) -> String {
-        switch tone {
-        case .plain: ""
-        case .good: " good"
-        case .doubt: " doubt"
-        case .bad: " bad"
-        }
-    }
+    private static func style(_ tone: Tone) -> String { tone == .plain ? "" : " \(tone.rawValue)" }
 }

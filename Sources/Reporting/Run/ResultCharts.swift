@@ -4,13 +4,13 @@ import Records
 struct ResultCharts {
     private let table: ResultTable
 
-    /// More charts than this don't help: the table has everything.
+    /// The limit on charts per group; the table has all the data.
     private static let mostCharts = 6
     private static let mostRows = 40
     /// A line needs a few points.
     private static let fewestPoints = 3
 
-    /// Whether every row is doubtful, as on a busy machine: then a colour would say nothing of any.
+    /// Whether every row is invalid, as on a busy machine, so that colouring them would convey nothing.
     private let isAllDoubtful: Bool
 
     init(_ table: ResultTable) {
@@ -124,7 +124,7 @@ struct ResultCharts {
         let others = table.independent.filter { $0.name != axis.name }
         let isOffered = axis.name == "offered"
         return table.parts(by: others).prefix(Self.mostCharts).map { part in
-            let names = part.rows.reduce(into: [String]()) { if !$0.contains($1.name) { $0.append($1.name) } }
+            let names = part.rows.map(\.name).uniqued()
             func panel(_ title: String, _ metricName: String, isPower: Bool) -> Plot.Panel? {
                 guard let metric = Metric.named(metricName) else { return nil }
                 let lines = names.enumerated().map { colour, name in
@@ -162,7 +162,7 @@ struct ResultCharts {
         }
     }
 
-    /// Whether throughputs differ so much that small ones need a scale of powers.
+    /// Whether the throughputs span enough to need a logarithmic scale.
     private func isWide(_ rows: [ResultRow]) -> Bool {
         let rates = rows.compactMap { $0.spread("throughput_per_s")?.middle }.filter { $0 > 0 }
         return (rates.max() ?? 1) > 20 * (rates.min() ?? 1)
@@ -170,6 +170,6 @@ struct ResultCharts {
 }
 
 extension Setting {
-    /// The setting as an axis is labelled.
+    /// The setting's axis label.
     fileprivate var title: String { name == "offered" ? "operations offered a second" : name }
 }
