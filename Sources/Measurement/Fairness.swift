@@ -29,23 +29,10 @@ public struct Fairness: Sendable, Codable, Equatable {
 }
 
 /// How a lock treated its waiters.
-public struct WaiterFairness: Sendable, Codable, Equatable {
-    /// Pairs in which the later request was served first. 0 is first come, first served.
-    public let overtakes: UInt64
-    /// The longest time from request to grant, nanoseconds.
-    public let longestWaitNanoseconds: UInt64
-    /// Median number of grants between a client's consecutive acquisitions (Dice, EuroSys 2015: "time to reacquire");
-    /// the number of clients when they take turns, 1 when one keeps the lock. Nil if no client had it twice.
-    public let medianAcquisitionsToReacquire: Double?
-
-    /// The figures of a run.
-    public init(overtakes: UInt64, longestWaitNanoseconds: UInt64, medianAcquisitionsToReacquire: Double?) {
-        self.overtakes = overtakes
-        self.longestWaitNanoseconds = longestWaitNanoseconds
-        self.medianAcquisitionsToReacquire = medianAcquisitionsToReacquire
-    }
-
-    /// ``medianAcquisitionsToReacquire`` from the clients in the order in which they were served.
+public enum WaiterFairness {
+    /// Median number of grants between a client's consecutive acquisitions (Dice, EuroSys 2015: "time to reacquire").
+    ///
+    /// It is the number of clients if they take turns, 1 if one keeps the lock, and nil if none had it twice.
     public static func medianToReacquire(clientsInGrantOrder clients: [Int]) -> Double? {
         guard let last = clients.max() else { return nil }
         var lastGrant = [Int](repeating: -1, count: last + 1)

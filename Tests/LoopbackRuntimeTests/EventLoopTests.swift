@@ -48,7 +48,7 @@ struct EventLoopTests {
     func timers() async throws {
         let loop = try EventLoop(label: "test.timers")
         let gathered = Gathered()
-        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+        let elapsed = await withCheckedContinuation { (continuation: CheckedContinuation<UInt64, Never>) in
             loop.perform {
                 let start = MonotonicClock.now()
                 for (timer, delay) in [(1, 9), (2, 1), (3, 5), (4, 3), (5, 7)] {
@@ -56,12 +56,14 @@ struct EventLoopTests {
                 }
                 loop.onTimer(next: { gathered.timers.next }) { now in
                     while let timer = gathered.timers.popDue(now) { gathered.numbers.append(Int(timer.rawValue)) }
-                    if gathered.numbers.count == 5 { continuation.resume() }
+                    guard gathered.numbers.count == 5 else { return }
+                    continuation.resume(returning: MonotonicClock.now() - start)
                 }
             }
         }
         let numbers = try await onThread { loop.queue.sync { gathered.numbers } }
         #expect(numbers == [2, 4, 3, 5, 1])
+        #expect(elapsed >= .milliseconds(9))
         try await onThread { loop.queue.sync { loop.stop() } }
     }
 

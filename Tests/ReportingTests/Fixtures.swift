@@ -176,8 +176,9 @@ enum Fixtures {
         ]
         record.arrivals = ArrivalAccount(offered: 100_000, completed: 100_000)
         record.setCompletedPerClient([UInt64](repeating: 12_500, count: 8))
-        record.waiterFairness = WaiterFairness(
-            overtakes: 0, longestWaitNanoseconds: 7_250, medianAcquisitionsToReacquire: 8)
+        record.setExtra("overtakes", 0)
+        record.setExtra("longest_wait_ns", 7_250)
+        record.setExtra("acquisitions_to_reacquire", 8)
         record.verdicts = [
             JudgedProperty(property: "mutual-exclusion", verdict: .correct, basis: "100,000 entries by 8 threads"),
             JudgedProperty(property: "first-come-first-served", verdict: .correct, basis: "0 overtakes"),

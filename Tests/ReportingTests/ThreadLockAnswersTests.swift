@@ -25,7 +25,6 @@ struct ThreadLockAnswersTests {
         record.windowNanoseconds = 1_000_000_000
         let count = acquisitions.reduce(0, +)
         record.operations = [OperationRecord(kind: "acquire", completed: count, latency: LatencyHistogram())]
-        record.waiterFairness = nil
         record.setExtra("overtakes", overtakes)
         record.setCompletedPerClient(acquisitions)
         if isViolated {

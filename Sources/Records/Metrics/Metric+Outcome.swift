@@ -114,23 +114,12 @@ extension Metric {
         .number(
             "overtakes", .number, .lower, .measured,
             "Pairs of lock requests of which the later was served first: 0 is first come, first served."
-        ) { row in
-            row.ofTrial(row.record.waiterFairness.map { Double($0.overtakes) } ?? row.record.extra("overtakes"))
-        },
-        .number("longest_wait_ns", .nanoseconds, .lower, .measured, "The longest time from lock request to grant.") {
-            row in
-            row.ofTrial(
-                row.record.waiterFairness.map { Double($0.longestWaitNanoseconds) }
-                    ?? row.record.extra("longest_wait_ns"))
-        },
+        ) { $0.ofTrial($0.record.extra("overtakes")) },
+        .number("longest_wait_ns", .nanoseconds, .lower, .measured, "The longest time from lock request to grant.") { $0.ofTrial($0.record.extra("longest_wait_ns")) },
         .number(
             "acquisitions_to_reacquire", .number, .neither, .measured,
             "Median number of grants between two grants to the same client: the number of clients when they take turns."
-        ) { row in
-            row.ofTrial(
-                row.record.waiterFairness?.medianAcquisitionsToReacquire
-                    ?? row.record.extra("acquisitions_to_reacquire"))
-        },
+        ) { $0.ofTrial($0.record.extra("acquisitions_to_reacquire")) },
         .number(
             "hand_over_ns", .nanoseconds, .lower, .measured,
             "Median time from the release of a lock to the critical section of a thread or user that was waiting."

@@ -105,7 +105,6 @@ package enum MetricDocumentation {
         ("timeline", "Completions, errors and latencies by interval from the window's start, all kinds together."),
         ("validity", "Whether the figures may be relied upon, and why not."),
         ("verdicts", "Each judged property: verdict, basis, and the counter-example of a violation."),
-        ("waiterFairness", "How fairly a lock treated its waiters."),
         ("warnings", "Anything else that a reader should know."),
         ("windowNanoseconds", "The actual length of the measured window."),
     ]

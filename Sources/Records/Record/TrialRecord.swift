@@ -38,8 +38,6 @@ package struct TrialRecord: Sendable, Codable {
     package var completedPerClient: [UInt64] = []
     /// How evenly ``completedPerClient`` is spread; nil if there are no clients to compare.
     package var fairness: Fairness?
-    /// How a lock treated its waiters; nil unless locks are the subject.
-    package var waiterFairness: WaiterFairness?
     /// The resources that all servers together used over the window.
     package var server = ProcessCost()
     /// The resources that the load generator used over the window.

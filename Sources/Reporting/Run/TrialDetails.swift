@@ -91,10 +91,8 @@ enum TrialDetails {
                     + " least share \(HumanUnits.fixed(fairness.minimumShare, 3)),"
                     + " better half \(HumanUnits.fixed(fairness.topHalfShare, 3)).")
         }
-        if let waiters = record.waiterFairness {
-            lines.append(
-                "Waiters: \(HumanUnits.count(waiters.overtakes)) overtakes,"
-                    + " longest wait \(HumanUnits.duration(Double(waiters.longestWaitNanoseconds))).")
+        if let overtakes = record.extra("overtakes"), let wait = record.extra("longest_wait_ns") {
+            lines.append("Waiters: \(HumanUnits.number(overtakes)) overtakes, longest wait \(HumanUnits.duration(wait)).")
         }
         for (name, histogram) in [
             ("Wake lateness", record.generator.wakeLateness), ("Back-pressure wait", record.generator.backPressureWait),

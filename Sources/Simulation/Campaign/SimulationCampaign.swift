@@ -162,7 +162,7 @@ func onThreads(_ count: Int, _ body: @escaping @Sendable () -> Void) {
     group.wait()
 }
 
-/// Number of cores that this process may use.
+/// Number of cores that are online.
 func activeCores() -> Int {
     max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
 }

@@ -24,7 +24,7 @@ import Verification
             windowNanoseconds: 1)
         let bytes = try record.encoded()
         let object = try #require(try JSONSerialization.jsonObject(with: Data(bytes)) as? [String: Any])
-        for field in ["host", "floor", "timeline", "fairness", "waiterFairness", "steadiness", "hostActivity"] {
+        for field in ["host", "floor", "timeline", "fairness", "steadiness", "hostActivity"] {
             #expect(object[field] == nil, "\(field)")
         }
         #expect((object["counters"] as? [String: Any])?.isEmpty == true)
