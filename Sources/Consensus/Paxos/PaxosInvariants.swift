@@ -180,9 +180,8 @@ struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
 
     /// Finds a slot's proposal for a ballot, using a loop because a closure would copy each proposal.
     private func position(of ballot: Ballot, at place: Int) -> Int? {
-        for position in slots[place].proposals.indices where slots[place].proposals[position].ballot == ballot {
-            return position
-        }
+        let proposals = slots[place].proposals
+        for position in proposals.indices where proposals[position].ballot == ballot { return position }
         return nil
     }
 

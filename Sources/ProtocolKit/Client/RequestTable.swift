@@ -137,7 +137,8 @@ public struct RequestTable<Content: Sendable>: Sendable {
     /// Sets the patrol's timer again while operations are in flight.
     mutating func endPatrol<Client>(_ now: Now, _ effects: inout ClientEffects<Client>) {
         isPatrolSet = false
-        if entries.contains(where: \.isUnderWay) { setPatrol(now, &effects) }
+        // A key path into a generic type would be built at run time, on every call.
+        if entries.contains(where: { $0.isUnderWay }) { setPatrol(now, &effects) }
     }
 
     /// Starts the timer that resends waiting operations.

@@ -15,10 +15,9 @@ public struct GrowingArray<Element: Sendable>: Sendable {
     /// The element at a non-negative index.
     @inlinable
     public subscript(place: Int) -> Element {
-        _read {
-            if place < elements.count { yield elements[place] } else { yield initial }
-        }
-        _modify {
+        // A coroutine that isn't inlined allocates its frame, and one with two yields is never inlined.
+        @inline(__always) get { place < elements.count ? elements[place] : initial }
+        @inline(__always) _modify {
             while elements.count <= place { elements.append(initial) }
             yield &elements[place]
         }
