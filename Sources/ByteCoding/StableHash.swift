@@ -4,6 +4,19 @@
 public func stableHash(_ region: UnsafeRawBufferPointer) -> UInt64 {
     var hash = 0x9E37_79B9_7F4A_7C15 ^ UInt64(region.count)
     var offset = 0
+    // Four independent chains, so that a long value doesn't wait for one multiplication after the other.
+    if region.count >= 64 {
+        var lanes = (hash, hash &+ 1, hash &+ 2, hash &+ 3)
+        while offset + 32 <= region.count {
+            let words = region.loadUnaligned(fromByteOffset: offset, as: (UInt64, UInt64, UInt64, UInt64).self)
+            lanes = (
+                multiplyAndFold(lanes.0 ^ words.0), multiplyAndFold(lanes.1 ^ words.1),
+                multiplyAndFold(lanes.2 ^ words.2), multiplyAndFold(lanes.3 ^ words.3)
+            )
+            offset += 32
+        }
+        hash = multiplyAndFold(multiplyAndFold(multiplyAndFold(multiplyAndFold(lanes.0) ^ lanes.1) ^ lanes.2) ^ lanes.3)
+    }
     while offset + 8 <= region.count {
         hash = multiplyAndFold(hash ^ region.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
         offset += 8

@@ -103,4 +103,10 @@ struct KeyValueTableTests {
     func hashes(text: String, hash: UInt64) {
         #expect(Bytes(text).withUnsafeBytes { stableHash($0) } == hash)
     }
+
+    @Test("every byte of a long value changes its hash", arguments: [64, 109])
+    func longValues(length: Int) {
+        let values = (0...length).map { changed in (0..<length).map { UInt8($0 == changed ? 1 : 0) } }
+        #expect(Set(values.map { $0.withUnsafeBytes { stableHash($0) } }).count == values.count)
+    }
 }

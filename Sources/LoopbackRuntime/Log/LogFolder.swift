@@ -83,7 +83,8 @@ enum LogFolder {
     static func makeZeroFilled(_ path: String, bytes: Int, isSynced: Bool) throws(RuntimeError) {
         let fd = try open(writing: path, flags: O_CREAT | O_TRUNC)
         defer { close(fd) }
-        let zeros = [UInt8](repeating: 0, count: 1 << 20)
+        // The page cache makes folios as large as the writes, and each later sync walks through a whole folio.
+        let zeros = [UInt8](repeating: 0, count: 64 << 10)
         var offset = 0
         while offset < bytes {
             try zeros[..<min(zeros.count, bytes - offset)].withUnsafeBufferPointer { (region) throws(RuntimeError) in

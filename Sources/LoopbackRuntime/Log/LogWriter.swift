@@ -13,6 +13,8 @@ final class LogWriter {
     private let mark: SyncedMark
     private let preparer: DispatchQueue
     private var fd: Int32 = -1
+    /// The path of the open segment.
+    private var path = ""
     private var epoch: UInt64 = 0
     private var end = 0
     private var hasUnsynced = false
@@ -68,7 +70,6 @@ final class LogWriter {
 
     private func write(_ batch: WriteAheadLog.Batch, _ range: Range<Int>, at offset: Int) throws(RuntimeError) {
         let region = UnsafeRawBufferPointer(rebasing: batch.buffer.readable[range])
-        let path = "\(folder)/\(LogFolder.segmentName(epoch))"
         if let most = faults.writesUntilFull, counters.writes >= most {
             // A write is cut short where a sector ends, never within one.
             let sector = LogFormat.sectorBytes
@@ -86,7 +87,6 @@ final class LogWriter {
 
     private func sync() throws(RuntimeError) {
         guard isSynced, hasUnsynced, !faults.skipsSync else { return }
-        let path = "\(folder)/\(LogFolder.segmentName(epoch))"
         if let most = faults.syncsUntilFailure, counters.syncs >= most {
             throw .cannotWrite(path: path, reason: "sync failed: \(String(cString: strerror(EIO)))")
         }
@@ -104,7 +104,7 @@ final class LogWriter {
             fd = -1
         }
         preparer.sync {}
-        let path = "\(folder)/\(LogFolder.segmentName(epoch))"
+        path = "\(folder)/\(LogFolder.segmentName(epoch))"
         if access(sparePath, F_OK) != 0 {
             try LogFolder.makeZeroFilled(sparePath, bytes: segmentBytes, isSynced: isSynced)
         }
