@@ -98,13 +98,16 @@ struct AvailabilityLedgerTests {
         #expect(records[3].kinds[0].availability == 1)
     }
 
-    @Test("there is one side if no partition separates clients")
+    @Test("a kill leaves one side, and is charged with the operations that it cut off")
     func oneSide() throws {
         var plan = try RecordExamples.plan()
         plan.faults = [try TimedFault(parsing: "1s kill leader")]
         var ledger = AvailabilityLedger(plan, kinds: ["get"])
         ledger.begin(at: 0)
         ledger.strike(.kill(NodeID(0)), at: Self.second)
-        #expect(ledger.records(windowEnd: 2 * Self.second).map(\.side) == ["all", "all"])
+        ledger.ended(kind: 0, client: 0, ending: .indeterminate(.disconnected), sent: 1, received: Self.second + 1)
+        let records = ledger.records(windowEnd: 2 * Self.second)
+        #expect(records.map(\.side) == ["all", "all"])
+        #expect(records.map(\.kinds) == [[], [KindAvailability(kind: "get", attempted: 1, indeterminate: 1)]])
     }
 }

@@ -65,7 +65,12 @@ struct AvailabilityLedger {
 
     /// Records a finished operation of the load.
     mutating func ended(kind: Int, client: Int, ending: Ending, sent: UInt64, received: UInt64) {
-        guard sent >= windowStart, let begun = periods.lastIndex(where: { $0.from <= sent }) else { return }
+        guard sent >= windowStart, var begun = periods.lastIndex(where: { $0.from <= sent }) else { return }
+        switch ending {
+        case .answered, .declined: break
+        // An operation that the first fault caught in flight is part of that fault's cost.
+        case .failed, .indeterminate: begun = max(begun, min(1, periods.count - 1))
+        }
         let side = sideOfClient[client]
         periods[begun].cells[side].kinds[kind].attempted &+= 1
         switch ending {

@@ -28,8 +28,11 @@ struct FaultSchedule {
             do {
                 let fault = try timed.fault(leader: leader, in: &sequence)
                 record.fault = "\(fault)"
+                // Clients notice a kill before it is complete, so its period must begin first.
+                let isKill = if case .kill = fault { true } else { false }
+                if isKill { strike(fault) }
                 try cluster.apply(fault)
-                strike(fault)
+                if !isKill { strike(fault) }
                 if case .pause(let node) = fault { paused.append(node) }
                 if case .killAt(let node, _) = fault { armed.append(node) }
             } catch {
