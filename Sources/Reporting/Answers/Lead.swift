@@ -53,15 +53,16 @@ struct Lead {
         return row.records.flatMap(ratesByPart).filter { $0 > 0 }
     }
 
-    /// Answers in each of ten parts of the window, by the timeline's whole intervals.
+    /// Answers per second in each of ten parts of the window, by the timeline's whole intervals.
     private static func ratesByPart(_ record: TrialRecord) -> [Double] {
         guard let timeline = record.timeline else { return [] }
         let length = Int(clamping: record.windowNanoseconds / timeline.intervalNanoseconds) / parts
         let counts = timeline.completedPerInterval
         guard length > 0, length <= counts.count else { return [] }
+        let seconds = Double(length) * Double(timeline.intervalNanoseconds) / 1e9
         return (0..<parts).map { part in
             let from = min(part * length, counts.count)
-            return Double(counts[from..<min(from + length, counts.count)].reduce(0, &+))
+            return Double(counts[from..<min(from + length, counts.count)].reduce(0, &+)) / seconds
         }
     }
 }
