@@ -58,7 +58,7 @@ package enum SaturationAnswer: Sendable, Hashable {
 /// Each measurement updates a posterior distribution of the highest rate. The next measurement is taken at its median,
 /// so rates near the answer are tried repeatedly, until the 90 % credible interval is narrow enough. This is
 /// probabilistic bisection (Horstein 1963; Waeber, Frazier and Henderson 2013). A failure has little weight if the host
-/// was busy or the generator was the limit.
+/// was busy or the generator was merely late.
 ///
 /// A pure function of what was measured so far, so that a search can be interrupted, replayed and rendered from its
 /// records alone:
@@ -97,8 +97,10 @@ package struct SaturationSearch: Sendable, Hashable {
         case answer(SaturationAnswer)
     }
 
-    package func passes(_ step: SaturationStep) -> Bool {
-        step.meetsObjective && step.achievedPerSecond >= Self.leastAchieved * step.offeredPerSecond
+    package func passes(_ step: SaturationStep) -> Bool { step.meetsObjective && keptUp(step) }
+
+    fileprivate func keptUp(_ step: SaturationStep) -> Bool {
+        step.achievedPerSecond >= Self.leastAchieved * step.offeredPerSecond
     }
 
     /// The next rate to measure, or the answer.
@@ -205,7 +207,8 @@ struct SaturationOdds {
         var odds = places.map { _ in 1.0 }
         for measured in history {
             let rate = log(measured.offeredPerSecond)
-            let isDisturbed = measured.isHostBusy || measured.isGeneratorLimited
+            // A generator that fell far behind was saturated, which is no bad luck and would happen again.
+            let isDisturbed = measured.isHostBusy || (measured.isGeneratorLimited && search.keptUp(measured))
             let hasPassed = search.passes(measured)
             let luck = isDisturbed && !hasPassed ? Self.badLuck.disturbed : Self.badLuck.quiet
             var sum = 0.0

@@ -105,6 +105,16 @@ struct SaturationSearchTests {
         #expect(nothing == .unknown(reason: .generator))
     }
 
+    @Test("a rate that saturates the generator isn't tried again and again")
+    func saturatedGenerator() {
+        let (_, history) = run(SaturationSearch()) { rate in
+            SaturationStep(
+                offeredPerSecond: rate, achievedPerSecond: min(rate, 80_000), meetsObjective: rate < 80_000,
+                isGeneratorLimited: rate > 80_000)
+        }
+        #expect(history.count { $0.offeredPerSecond > 120_000 } <= 3)
+    }
+
     /// The answer on a machine where other programs come and go: while they run, two windows of three fail at any rate.
     private func disturbed(seed: UInt64, share: Double) -> Double {
         var rng = SeededGenerator(seed: seed)

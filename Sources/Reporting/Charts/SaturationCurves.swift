@@ -9,13 +9,16 @@ package enum SaturationCurves {
     package static func sentence(of outcome: SaturationOutcome) -> String {
         let objective = "\(outcome.request.objective)"
         let ending = outcome.isBrokenOff ? " The search was interrupted." : ""
-        switch outcome.answer {
-        case .maximum(let rate, let breach):
             let bounds = outcome.bounds.map {
                 " (90 % interval: \(HumanUnits.rate($0.lowerBound)) to \(HumanUnits.rate($0.upperBound)))"
             }
+        switch outcome.answer {
+        case .maximum(let rate, let breach):
             return "The highest rate that meets '\(objective)' is \(HumanUnits.rate(rate))\(bounds ?? ""); "
                 + "\(HumanUnits.rate(breach)) failed.\(ending)"
+        case .atLeast(let rate, .steps) where !outcome.isBrokenOff:
+            return "The highest rate that met '\(objective)' is \(HumanUnits.rate(rate))\(bounds ?? ""). "
+                + "The search ran out of steps before the answer was stable."
         case .atLeast(let rate, let reason):
             let why = outcome.isBrokenOff ? "" : ", and \(reason.rawValue)"
             return "The highest rate that meets '\(objective)' is at least \(HumanUnits.rate(rate))\(why).\(ending)"
