@@ -51,7 +51,8 @@ enum ManualPage {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    private static func section(on command: Command) -> [String] {
+    private static func section(on command: Command, under parent: String = "coordbench") -> [String] {
+        let name = "\(parent) \(escaped(command.commandName))"
         let arguments = (command.arguments ?? []).filter {
             $0.shouldDisplay && $0.names?.contains { $0.name == "help" } != true
         }
@@ -60,8 +61,8 @@ enum ManualPage {
             return argument.isOptional ? "[\(name)]" : name
         }
         var lines = [
-            ".SS coordbench \(escaped(command.commandName))",
-            "\\fBcoordbench \(command.commandName)\\fR "
+            ".SS \(name)",
+            "\\fB\(name)\\fR "
                 + (words + ["[\\fIoptions\\fR]"]).joined(separator: " "), ".PP", escaped(command.abstract ?? ""),
         ]
         lines += paragraphs(command.discussion ?? "")
@@ -72,7 +73,7 @@ enum ManualPage {
             lines += [".TP", names.map { "\\fB\($0)\\fR" }.joined(separator: ", ") + value]
             lines.append(escaped(argument.abstract ?? "") + usual)
         }
-        return lines
+        return lines + (command.subcommands ?? []).flatMap { section(on: $0, under: name) }
     }
 
     /// Converts text to roff paragraphs, with indented lines as preformatted examples.
