@@ -91,7 +91,7 @@ extension ErrorRateRun {
                     candidate, subject, nanoseconds, seed: plan.seed &+ UInt64(log.runs.count), interruption, progress)
             else { return }
             log.runs.append(run)
-            try AtomicFile.append(GateLog.line(of: run), to: gatesPath)
+            try AtomicFile.write(GateLog.header(subject.metrics) + log.runs.map(GateLog.line).joined(), to: gatesPath)
         }
     }
 
