@@ -203,10 +203,14 @@ struct SessionStoreTests {
                     == .number(Int64(token)))
         }
         #expect(resources.tokens.count <= StoreLimits.resources)
-        #expect(resources.write("r5", token: 4, at: 1, ignoresTokens: false) == .number(-1))
         let last = UInt64(StoreLimits.resources)
-        #expect(resources.write(Bytes("r\(last)"), token: last - 1, at: 2, ignoresTokens: false) == .number(-2))
-        #expect(resources.write("r5", token: last + 2, at: 3, ignoresTokens: false) == .number(3))
+        func accepts(_ name: String, _ token: UInt64) -> Bool {
+            resources.write(Bytes(name), token: token, at: last + 3, ignoresTokens: false) == .number(Int64(last + 3))
+        }
+        #expect(!accepts("r5", 4))
+        #expect(!accepts("r\(last)", last - 1))
+        #expect(!accepts("r5", .max), "this token was never granted")
+        #expect(accepts("r5", last + 2))
     }
 
     @Test(

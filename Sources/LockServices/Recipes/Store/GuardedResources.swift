@@ -16,7 +16,8 @@ struct GuardedResources: Sendable {
     /// - Returns: the command's log index, negative for a refusal.
     mutating func write(_ name: Bytes, token: UInt64, at index: UInt64, ignoresTokens: Bool) -> StoreAnswer {
         let decision = Int64(clamping: index)
-        guard token >= tokens[name] ?? floor || ignoresTokens else { return .number(-decision) }
+        // A token from the future was never granted, and would lock all later holders out.
+        guard (token >= tokens[name] ?? floor && token <= index) || ignoresTokens else { return .number(-decision) }
         set(token, of: name)
         return .number(decision)
     }
