@@ -200,7 +200,7 @@ extension Zab {
     mutating func leaderDisconnected(at now: Now, effects: inout Effects<Self>) {
         let due = now.monotonic + 2 * options.heartbeatInterval
         guard due < following.quietSince + options.electionTimeout else { return }
-        following.quietSince = due - options.electionTimeout
+        following.quietSince = due - min(due, options.electionTimeout)
         effects.setTimer(ZabTimer.attempt, at: due)
     }
 

@@ -61,7 +61,9 @@ struct DynamoConflictTests {
             return
         }
         #expect(beside.isEmpty)
-        guard case .versions(_, let others)? = cluster.call(put("other"), at: 1) else { return }
+        guard case .versions(_, let others)? = cluster.call(put("other"), at: 1) else {
+            return #expect(Bool(false), "no siblings")
+        }
         #expect(others == ["a"])
         _ = cluster.call(put("b", seen: first), at: 2)
         #expect(read(cluster, at: 0).values == ["other", "b"])

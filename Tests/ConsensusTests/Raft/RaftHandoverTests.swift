@@ -85,13 +85,9 @@ struct RaftHandoverTests {
         #expect(target.node.role == .follower, "only its leader may ask")
         target.receive(.timeoutNow(TimeoutNow(term: Term(1))), from: 0)
         #expect(target.node.role == .candidate)
-        target.persist()
         for case .requestVote(let request) in target.sent(to: 1).map(\.message) {
             voter.receive(.requestVote(request), from: 2)
         }
-        let ask = RequestVote(
-            term: Term(2), lastLogIndex: .zero, lastLogTerm: .zero, isPreVote: false, isTakingOver: true)
-        voter.receive(.requestVote(ask), from: 2)
         #expect(voter.vote(to: 2)?.isGranted == true)
     }
 }
