@@ -36,13 +36,13 @@ struct CatalogueListingTests {
     @Test("a fault model is described in words")
     func words() {
         let raft = FaultModel(tolerated: 1, clocks: .steady, replacesNodes: true)
-        #expect(raft.borne(nodes: 3).contains("the loss of 1 of 3 nodes"))
-        #expect(!raft.borne(nodes: 3).contains("wrong clocks"))
+        #expect(raft.tolerated(nodes: 3).contains("the loss of 1 of 3 nodes"))
+        #expect(!raft.tolerated(nodes: 3).contains("wrong clocks"))
         #expect(raft.premises == ["clocks run at about the same rate"])
         let ring = FaultModel(tolerated: 0, links: .reliable, delays: .bounded, restarts: false)
-        #expect(ring.borne(nodes: 3) == ["wrong clocks"])
+        #expect(ring.tolerated(nodes: 3) == ["wrong clocks"])
         #expect(ring.premises.count == 3)
         let weighted = FaultModel(tolerated: 1, largerSets: [[3, 1]])
-        #expect(weighted.borne(nodes: 4).contains("the loss of nodes 1, 3"))
+        #expect(weighted.tolerated(nodes: 4).contains("the loss of nodes 1, 3"))
     }
 }

@@ -89,7 +89,7 @@ extension CatalogueListing.System {
                     name: $0.name, values: $0.validValues, defaultValue: $0.defaultValue, help: $0.help)
             },
             roles: Self.roles((try? entry.cluster?.roles(defaults, nodes)) ?? []),
-            bears: faultModel?.borne(nodes: nodes) ?? [], reliesOn: faultModel?.premises ?? [],
+            bears: faultModel?.tolerated(nodes: nodes) ?? [], reliesOn: faultModel?.premises ?? [],
             costs: (try? entry.cluster?.costs(defaults, nodes)) ?? [],
             crashPoints: (entry.cluster?.simulated.crashPoints ?? []).map {
                 CatalogueListing.Point(name: $0.name, meaning: $0.meaning)

@@ -18,7 +18,7 @@ extension ClusterEntry {
         if let node = replaced.first(where: { !(0..<nodes).contains($0) }) {
             throw refuse("there is no node \(node); the \(nodes) nodes count from 0")
         }
-        guard model.bears(theLossOf: Set(replaced)) else {
+        guard model.tolerates(lossOf: Set(replaced)) else {
             throw refuse(
                 "of \(nodes) nodes of \(descriptor.name) at most \(model.tolerated) can be replaced without losing data; restore the "
                     + "others from copies")

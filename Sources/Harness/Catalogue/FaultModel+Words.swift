@@ -2,7 +2,7 @@ import ProtocolKit
 
 extension FaultModel {
     /// The failures that the algorithm tolerates, for display.
-    func borne(nodes: Int) -> [String] {
+    func tolerated(nodes: Int) -> [String] {
         var failures: [String] = []
         if tolerated > 0 { failures.append("the loss of \(tolerated) of \(nodes) nodes") }
         for set in largerSets.map({ $0.sorted() }).sorted(by: { $0.lexicographicallyPrecedes($1) }) {

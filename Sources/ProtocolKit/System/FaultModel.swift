@@ -61,7 +61,7 @@ public struct FaultModel: Sendable, Hashable {
     }
 
     /// Whether the system stays safe and available without these nodes.
-    public func bears(theLossOf nodes: Set<Int>) -> Bool {
+    public func tolerates(lossOf nodes: Set<Int>) -> Bool {
         nodes.count <= tolerated || largerSets.contains { nodes.isSubset(of: $0) }
     }
 

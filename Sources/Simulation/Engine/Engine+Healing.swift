@@ -53,7 +53,7 @@ extension Engine {
         let room = world.model.tolerated - lost.count - replaced.count
         guard lost.isEmpty else { return (lost, false) }
         guard options.healsQuorums, room > 0, random.chance(0.5) else { return ([], false) }
-        let larger = world.model.largerSets.filter { world.model.bears(theLossOf: $0.union(replaced)) }
+        let larger = world.model.largerSets.filter { world.model.tolerates(lossOf: $0.union(replaced)) }
         if !larger.isEmpty, random.chance(0.5) {
             return (larger[random.below(larger.count)].sorted(), random.chance(0.5))
         }
@@ -63,7 +63,7 @@ extension Engine {
     }
 
     /// Whether more nodes are permanently lost than the system tolerates, so that progress can't be expected.
-    var isBeyondRepair: Bool { !world.model.bears(theLossOf: Set(members.indices.filter { hosts[$0].isLost })) }
+    var isBeyondRepair: Bool { !world.model.tolerates(lossOf: Set(members.indices.filter { hosts[$0].isLost })) }
 
     /// Begins to wait until the healed replicas agree.
     func beginQuiet() {

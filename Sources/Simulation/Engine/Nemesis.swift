@@ -136,7 +136,7 @@ struct Nemesis {
     /// Returns `node` if the system tolerates losing its disk too, otherwise an earlier victim.
     private mutating func victim(_ node: NodeID) -> NodeID {
         if victims.contains(node) { return node }
-        if world.model.bears(theLossOf: Set((victims + [node]).map { Int($0.rawValue) })) {
+        if world.model.tolerates(lossOf: Set((victims + [node]).map { Int($0.rawValue) })) {
             victims.append(node)
             return node
         }
