@@ -23,6 +23,7 @@ extension SimulationOptions {
 }
 
 extension Simulation {
+    /// A run of a system.
     @inlinable
     public init<System: ClusterSystem>(_ system: System.Type, options: SimulationOptions) throws(OptionError) {
         try self.init(SimulatedSystem(system), options: options)

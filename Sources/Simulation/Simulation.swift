@@ -8,6 +8,7 @@ import ProtocolKit
 public struct Simulation: Sendable {
     /// The system under test.
     public let system: SimulatedSystem
+    /// The options of the run.
     public let options: SimulationOptions
     /// The faults that the system tolerates with these options.
     public let world: FaultWorld

@@ -17,10 +17,13 @@ public enum LongLivedRequest: Hashable, Sendable {
 }
 
 extension LongLivedRequest: RequestEnvelope {
+    /// The bank's requests.
     public typealias Content = BankRequest
 
+    /// A request of the bank's.
     public init(carrying content: BankRequest) { self = .bank(content) }
 
+    /// Reads one of the commands.
     public init(_ command: RESPCommand) throws(CommandError) {
         if command.matches("PARKED") {
             guard command.count == 1 else { throw .wrongArguments(usage: "PARKED") }
@@ -34,6 +37,7 @@ extension LongLivedRequest: RequestEnvelope {
         }
     }
 
+    /// Appends the command.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .bank(let request): request.encode(into: &writer)

@@ -3,6 +3,7 @@ import Verification
 
 /// A transactional outbox over a sharded bank: node 0 forwards requests, the others keep accounts.
 public struct OutboxSystem: BankSystem {
+    /// The server side.
     public typealias Node = Outbox
 
     struct Options: SystemOptions {
@@ -15,10 +16,12 @@ public struct OutboxSystem: BankSystem {
 
     let settings: LongLivedOptions
 
+    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "outbox", family: .commit, summary: "the payer pays at once, a message pays the payee later",
         source: "Helland, CIDR 2007", options: Options.self, defaultNodes: 4, nodeRange: 2...9)
 
+    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).shared
     }
@@ -35,6 +38,7 @@ public struct OutboxSystem: BankSystem {
     /// Equal for all nodes once every message has arrived.
     public static func replicaState(of node: Node) -> ReplicaState? { node.coordinator.table.quietState }
 
+    /// Where participants can be killed.
     public static var crashPoints: [CrashPoint] {
         [
             CrashPoint("executed", "participant: it has executed a transfer or a message, which isn't on disk"),
@@ -42,6 +46,7 @@ public struct OutboxSystem: BankSystem {
         ]
     }
 
+    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<Outbox>] {
         [InvariantCheck(NoOverdraft(accounts: StoredField(\Outbox.coordinator.table.ledger.accounts)))]
     }

@@ -38,6 +38,7 @@ public struct Acceptance: Hashable, Sendable {
 extension PaxosCommitMessage: CommitMessage {}
 
 extension PaxosCommitMessage: WireCodable {
+    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .prepare(let assignment): writer.write(UInt8(1), assignment)
@@ -60,6 +61,7 @@ extension PaxosCommitMessage: WireCodable {
         }
     }
 
+    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 1: self = .prepare(try reader.readWork())
@@ -86,10 +88,12 @@ extension PaxosCommitMessage: WireCodable {
 }
 
 extension Acceptance: WireCodable {
+    /// Appends ballot and value.
     public func encode(into writer: inout ByteWriter) {
         writer.write(ballot, commits)
     }
 
+    /// Reads ballot and value.
     public init(from reader: inout ByteReader) throws(WireError) {
         (ballot, commits) = (try reader.readBallot(), try reader.readBool())
     }

@@ -24,14 +24,17 @@ struct SagaOptions: SystemOptions {
 
 /// Orchestrated sagas over a sharded bank: one coordinator and the participants.
 public struct SagaSystem: BankSystem {
+    /// The server side.
     public typealias Node = Saga
 
     let settings: SagaOptions
 
+    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "saga", family: .commit, summary: "local transactions one after the other, compensated if one is refused",
         source: "Garcia-Molina & Salem, SIGMOD 1987", options: SagaOptions.self, defaultNodes: 4, nodeRange: 2...9)
 
+    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try SagaOptions(options, mutation: mutation, for: Self.descriptor)
     }
@@ -47,6 +50,7 @@ public struct SagaSystem: BankSystem {
     /// Equal for all nodes once every saga has ended.
     public static func replicaState(of node: Node) -> ReplicaState? { node.coordinator.table.quietState }
 
+    /// Where the coordinator and the participants can be killed.
     public static var crashPoints: [CrashPoint] {
         [
             CrashPoint("begun", "coordinator: the saga's record is being written, no participant knows of it"),
@@ -56,6 +60,7 @@ public struct SagaSystem: BankSystem {
         ]
     }
 
+    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<Saga>] {
         [
             InvariantCheck(NoOverdraft(accounts: StoredField(\Saga.coordinator.table.ledger.accounts))),

@@ -10,7 +10,9 @@ import Verification
 /// coordinator. The client reports the failure after a short pause, so that users don't retry in a tight loop.
 public struct BankClient<Node: ProtocolNode>: RetryingClient
 where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.Response == BankResponse {
+    /// Operations of users.
     public typealias Operation = BankOperation
+    /// Results of operations.
     public typealias Result = BankResult
     /// Makes the request that asks for the outcome of a transfer, given its id and the account that pays.
     public typealias Question = @Sendable (_ transfer: UInt64, _ payer: UInt32) -> Node.Request
@@ -44,6 +46,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
         self.question = question
     }
 
+    /// The request of an operation.
     public func content(for operation: BankOperation) -> Transaction { Transaction(request: BankRequest(operation)) }
 
     /// Whether the client can ask for the outcome instead of sending the request again.
@@ -97,5 +100,6 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
 }
 
 extension BankRequest: RequestEnvelope {
+    /// The request itself.
     public typealias Content = BankRequest
 }

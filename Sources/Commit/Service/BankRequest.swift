@@ -16,8 +16,10 @@ import RESP
 /// A transfer's id must be unique: the upper 32 bits identify the user, and the lower 32 bits are a sequence number.
 /// Each user's newest 64 ids are remembered, and duplicates are refused. The id 0 is anonymous and can be reused.
 public struct BankRequest: Hashable, Sendable {
+    /// The operation asked for.
     public let operation: BankOperation
 
+    /// A request for an operation.
     public init(_ operation: BankOperation) { self.operation = operation }
 }
 
@@ -31,6 +33,7 @@ extension BankRequest {
 }
 
 extension BankRequest: ClientRequest {
+    /// Reads one of the commands.
     public init(_ command: RESPCommand) throws(CommandError) {
         if command.matches("TRANSFER") {
             guard command.count == 5 || command.count == 6 else {
@@ -79,6 +82,7 @@ extension BankRequest: ClientRequest {
         UInt32(try number(command, index, 0...Int64(accountLimit) - 1, "account (0 to 16777215)"))
     }
 
+    /// Appends the command.
     public func encode(into writer: inout ByteWriter) {
         switch operation {
         case .transfer(let id, let from, let to, let count, let amount):

@@ -18,8 +18,10 @@ extension BankResponse: ClientResponse {
     private static let committedWord: Bytes = "COMMITTED"
     private static let pendingWord: Bytes = "PENDING"
 
+    /// The answer that isn't one.
     public static func refusal(_ refusal: Refusal) -> Self { .refused(refusal) }
 
+    /// The refusal, if it is one.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }
@@ -52,6 +54,7 @@ extension BankResponse: ClientResponse {
         }
     }
 
+    /// Appends the value.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .result(.committed): writer.writeSimple("COMMITTED")

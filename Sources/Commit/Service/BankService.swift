@@ -2,13 +2,20 @@ import ProtocolKit
 
 /// A bank: transfers between accounts on different participants, and audits that must always find the same sum.
 public enum BankService: Service {
+    /// Operations of users.
     public typealias Operation = BankOperation
+    /// Results of operations.
     public typealias Result = BankResult
+    /// Atomicity and isolation.
     public typealias Promise = TransactionPromise
+    /// Makes the load.
     public typealias Source = BankSource
+    /// Judges the history.
     public typealias Judge = BankJudge
 
+    /// `bank`.
     public static let name = "bank"
+    /// The kinds of operations; see ``BankOperationKind``.
     public static let kinds = BankOperationKind.allCases.map(\.name)
     /// One audit in a hundred operations.
     public static let defaultMix = "transfer=99,audit=1"

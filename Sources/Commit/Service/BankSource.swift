@@ -11,6 +11,7 @@ import Workload
 ///
 /// A local transfer is between a customer's account and a second one, which is opened for loads that need it.
 public struct BankSource: OperationSource {
+    /// The opening balance of each account.
     public static let openingBalance: Int64 = 1_000
     /// Largest amount that a transfer moves.
     public static let largestAmount: Int64 = 100
@@ -77,6 +78,7 @@ public struct BankSource: OperationSource {
         return hasSecondAccounts(options) ? distance(customers) + customers : customers
     }
 
+    /// The next operation.
     public mutating func next() -> BankOperation {
         let kind = kinds[options.mix.next(&random)]
         if kind == .audit { return .audit }

@@ -4,6 +4,7 @@ import RESP
 
 /// A transaction in doubt at a participant, or one that was decided by hand, as `INDOUBT` lists it.
 public struct DoubtfulTransaction: Hashable, Sendable {
+    /// Its state.
     public enum Standing: String, CaseIterable, Sendable {
         /// The participant has voted yes and doesn't know the outcome. It keeps its locks.
         case inDoubt = "in-doubt"
@@ -19,6 +20,7 @@ public struct DoubtfulTransaction: Hashable, Sendable {
 
     /// The transaction's number, which `RESOLVE` takes.
     public var transaction: UInt64
+    /// Its state.
     public var standing: Standing
     /// The node that coordinates it.
     public var coordinator: Int

@@ -25,7 +25,9 @@ public struct TransactionPromise: ServicePromise {
         var hidesHalfDone: Bool { self == .serializable || self == .snapshot }
     }
 
+    /// The end of a transaction that can't be finished.
     public var atomicity: Atomicity
+    /// The states that transactions see of each other.
     public var isolation: Isolation
 
     /// `atomic, serializable`.

@@ -31,11 +31,13 @@ extension ByteReader {
 }
 
 extension Ballot: WireCodable {
+    /// Appends the vote and the acknowledgements.
     public func encode(into writer: inout ByteWriter) {
         writer.write(id, vote)
         writer.write(acknowledged)
     }
 
+    /// Reads the vote and the acknowledgements.
     public init(from reader: inout ByteReader) throws(WireError) {
         (id, vote) = (try reader.read(), try reader.read())
         acknowledged = try reader.readTransactions()

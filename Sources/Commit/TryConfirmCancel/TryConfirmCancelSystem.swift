@@ -3,6 +3,7 @@ import Verification
 
 /// TCC over a sharded bank: one coordinator and the participants.
 public struct TryConfirmCancelSystem: BankSystem {
+    /// The server side.
     public typealias Node = TryConfirmCancel
 
     struct Options: SystemOptions {
@@ -17,10 +18,12 @@ public struct TryConfirmCancelSystem: BankSystem {
 
     let settings: LongLivedOptions
 
+    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "tcc", family: .commit, summary: "try, confirm or cancel: money is reserved without locks",
         source: "Pardon & Pautasso, WWW Companion 2014", options: Options.self, defaultNodes: 4, nodeRange: 2...9)
 
+    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).shared
     }
@@ -36,6 +39,7 @@ public struct TryConfirmCancelSystem: BankSystem {
     /// Equal for all nodes once everything is confirmed or cancelled.
     public static func replicaState(of node: Node) -> ReplicaState? { node.coordinator.table.quietState }
 
+    /// Where the coordinator and the participants can be killed.
     public static var crashPoints: [CrashPoint] {
         [
             CrashPoint("begun", "coordinator: the transaction's record is being written, no participant knows of it"),
@@ -45,6 +49,7 @@ public struct TryConfirmCancelSystem: BankSystem {
         ]
     }
 
+    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<TryConfirmCancel>] {
         [InvariantCheck(NoOverdraft(accounts: StoredField(\TryConfirmCancel.coordinator.table.ledger.accounts)))]
     }

@@ -3,15 +3,18 @@ import Verification
 
 /// Two-phase commit over a sharded bank: one coordinator and the participants.
 public struct TwoPhaseCommitSystem: BankSystem {
+    /// The server side.
     public typealias Node = TwoPhaseCommit
 
     let settings: TwoPhaseOptions
 
+    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "2pc", family: .commit, summary: "two-phase commit with its presumptions over sharded accounts",
         source: "Gray 1978; Mohan, Lindsay & Obermarck, TODS 11(4), 1986", options: TwoPhaseOptions.self,
         defaultNodes: 4, nodeRange: 2...9)
 
+    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try TwoPhaseOptions(options, mutation: mutation, for: Self.descriptor)
     }
@@ -24,6 +27,7 @@ public struct TwoPhaseCommitSystem: BankSystem {
     /// Equal for all nodes once all outcomes are decided and delivered.
     public static func replicaState(of node: Node) -> ReplicaState? { node.roles.quietState }
 
+    /// Where the coordinator and the participants can be killed.
     public static var crashPoints: [CrashPoint] {
         [
             CrashPoint("prepare-sent", "coordinator: PREPARE has been sent, no vote is in"),
@@ -38,6 +42,7 @@ public struct TwoPhaseCommitSystem: BankSystem {
         ]
     }
 
+    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<TwoPhaseCommit>] {
         .ofCommitProtocols(\.roles.participant.shard)
     }

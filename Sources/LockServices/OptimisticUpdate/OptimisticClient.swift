@@ -10,8 +10,11 @@ import Workload
 /// The update is an increment. The store could do that by itself. Here the client computes the new value, as it would
 /// while it holds a lock.
 public struct OptimisticClient: ProtocolClient, Sendable {
+    /// A server of the store.
     public typealias Node = Raft<KeyValueStore>
+    /// Operations of users.
     public typealias Operation = KeyValueCommand
+    /// Results of operations.
     public typealias Result = KeyValueResponse
 
     private typealias Store = KeyValueClient<Node>
@@ -54,6 +57,7 @@ public struct OptimisticClient: ProtocolClient, Sendable {
         self.comparesValues = comparesValues
     }
 
+    /// Handles one input.
     public mutating func step(
         _ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>
     ) {

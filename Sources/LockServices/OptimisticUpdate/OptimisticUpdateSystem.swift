@@ -24,7 +24,9 @@ enum OptimisticUpdateFault: String, PlantedFault {
 /// An update without contention costs a read and a compare-and-set: for N servers 8 delays, 4(N−1) messages, one sync
 /// delay and N syncs. Each retry after a conflict costs the same again.
 public struct OptimisticUpdateSystem: ClusterSystem {
+    /// A server of the store.
     public typealias Node = Raft<KeyValueStore>
+    /// A client that computes new values itself.
     public typealias Client = OptimisticClient
     /// The values that increments return reveal lost updates.
     public typealias ProvidedService = KeyValueService
@@ -32,17 +34,20 @@ public struct OptimisticUpdateSystem: ClusterSystem {
     private let settings: OptimisticUpdateOptions
     private let store: RaftSystem
 
+    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "optimistic-update", family: .locks,
         summary: "no lock: reads a replicated value, computes, writes if nothing has changed, or retries",
         source: "Kung & Robinson, On optimistic methods for concurrency control, 1981",
         options: OptimisticUpdateOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
+    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try OptimisticUpdateOptions(options, mutation: mutation, for: Self.descriptor)
         store = try RaftSystem(options: VariantOptions())
     }
 
+    /// A server of the store.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node { store.makeNode(id, members: members) }
 
     /// A client of the store that adds by compare-and-set.
@@ -58,6 +63,7 @@ public struct OptimisticUpdateSystem: ClusterSystem {
 
     /// Reads, and updates of numbers.
     public static var operationKinds: [String] { ["get", "increment"] }
+    /// Updates only.
     public static var defaultMix: String { "increment" }
 
     /// A read's cost; an update's is that of a read and of a compare-and-set.
@@ -72,9 +78,12 @@ public struct OptimisticUpdateSystem: ClusterSystem {
         return [read, update]
     }
 
+    /// The store's.
     public func faultModel(nodes: Int) -> FaultModel { store.faultModel(nodes: nodes) }
 
+    /// The store's.
     public static func replicaState(of node: Node) -> ReplicaState? { RaftSystem.replicaState(of: node) }
 
+    /// The store's.
     public static var invariants: [InvariantCheck<Node>] { RaftSystem.invariants }
 }

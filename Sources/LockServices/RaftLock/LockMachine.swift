@@ -15,7 +15,9 @@ import ProtocolKit
 ///   end, because the client may still be working.
 /// - **Retries.** A session numbers its requests, so a resent request finds its existing wait or grant.
 public struct LockMachine: StateMachine {
+    /// Requests of clients.
     public typealias Request = RaftLockRequest
+    /// Answers and notices to clients.
     public typealias Response = RaftLockResponse
 
     /// Options that must be the same on all replicas. They are a part of the state and of its snapshots.
@@ -41,6 +43,7 @@ public struct LockMachine: StateMachine {
     /// The number of grants since start-up. Used only by the planted fault `counted-tokens`.
     private var grants = UInt64(0)
 
+    /// Locks without claims.
     public init() { self.init(rules: Rules()) }
 
     init(rules: Rules) { self.rules = rules }
@@ -52,6 +55,7 @@ public struct LockMachine: StateMachine {
     /// When the first lease or session may end.
     public var nextChange: UInt64 { min(leases.earliestEnd ?? .max, sessions.nextEnd) }
 
+    /// Applies a command.
     public mutating func apply(_ payload: Bytes, at index: LogIndex) -> RaftLockResponse {
         let now = replicatedMilliseconds
         switch RaftLockRequest(payload: payload).command {

@@ -10,8 +10,11 @@ import ProtocolKit
 ///   periodically. The answer, or its absence, reveals a change of the leader.
 /// - A request that has timed out is cancelled, and so is a late grant of it.
 public struct RaftLockClient: RetryingClient {
+    /// The servers.
     public typealias Node = Raft<LockMachine>
+    /// Operations of users.
     public typealias Operation = LockOperation
+    /// Results of operations.
     public typealias Result = LockResult
 
     /// An operation under way.
@@ -58,6 +61,7 @@ public struct RaftLockClient: RetryingClient {
         self.sessionMilliseconds = sessionMilliseconds
     }
 
+    /// Handles one input.
     public mutating func step(_ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>) {
         switch input {
         case .notice(.granted(let grant, let number), _): granted(grant, number, &effects)
@@ -71,6 +75,7 @@ public struct RaftLockClient: RetryingClient {
 
     // MARK: Operations
 
+    /// The request of an operation.
     public func content(for operation: LockOperation) -> Errand { Errand(request: LockRequest(operation)) }
 
     /// Always true, because the servers recognise duplicates.

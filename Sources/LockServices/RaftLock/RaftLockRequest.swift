@@ -113,6 +113,7 @@ extension LockRequest {
 
 /// A lock command in the binary format of the log and the wire. It is encoded once, when it enters the cluster.
 public struct RaftLockRequest: Hashable, Sendable {
+    /// The binary form.
     public let payload: Bytes
 
     /// Wraps an encoded command without validating it.
@@ -120,6 +121,7 @@ public struct RaftLockRequest: Hashable, Sendable {
 }
 
 extension RaftLockRequest: ReplicatedRequest, RequestEnvelope {
+    /// The request itself.
     public typealias Content = RaftLockRequest
 
     /// Everything goes through the log.
@@ -133,8 +135,10 @@ extension RaftLockRequest: ReplicatedRequest, RequestEnvelope {
         }
     }
 
+    /// Reads a command.
     public init(_ command: RESPCommand) throws(CommandError) { self.init(try RaftLockCommand(command)) }
 
+    /// Appends the command.
     public func encode(into writer: inout ByteWriter) { command?.encode(into: &writer) }
 }
 

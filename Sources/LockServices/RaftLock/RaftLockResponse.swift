@@ -20,8 +20,10 @@ public enum RaftLockResponse: Hashable, Sendable {
 extension RaftLockResponse: ClientResponse {
     private static let queuedWord: Bytes = "QUEUED"
 
+    /// The answer that isn't one.
     public static func refusal(_ refusal: Refusal) -> Self { .refused(refusal) }
 
+    /// The refusal, if it is one.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }
@@ -43,6 +45,7 @@ extension RaftLockResponse: ClientResponse {
         }
     }
 
+    /// Appends the value.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .granted(let grant, let request):

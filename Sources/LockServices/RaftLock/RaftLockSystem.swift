@@ -37,26 +37,33 @@ enum RaftLockFault: String, PlantedFault {
 
 /// Locks replicated with Raft, which tolerate the failure of a minority of the servers.
 public struct RaftLockSystem: ClusterSystem {
+    /// A server.
     public typealias Node = Raft<LockMachine>
+    /// A client with a session.
     public typealias Client = RaftLockClient
+    /// The service that clients use.
     public typealias ProvidedService = LockService
 
     let options: RaftLockOptions
 
+    /// Name, source, options, planted faults.
     public static let descriptor = SystemDescriptor(
         name: "raft-lock", family: .locks,
         summary: "replicated locks: sessions, leases, first-in-first-out queues and fencing tokens on Raft's log",
         source: "Burrows, The Chubby lock service, OSDI 2006; Ongaro's thesis 2014, chapters 3 and 6",
         options: RaftLockOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
+    /// The system with options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         self.options = try RaftLockOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
+    /// A server before its start.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         Raft(id: id, members: members, options: options.raft, machine: LockMachine(rules: options.rules))
     }
 
+    /// A client before its start.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> Client {

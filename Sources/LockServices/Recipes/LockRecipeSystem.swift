@@ -16,6 +16,7 @@ public struct RecipeOptions: SystemOptions {
     let electionTimeout: UInt64
     let fault: RecipeFault?
 
+    /// Declares the options, and takes the user's choice.
     public init(_ options: inout OptionReader) {
         replica = ReplicaOptions(&options)
         electionTimeout = options.milliseconds(
@@ -25,6 +26,7 @@ public struct RecipeOptions: SystemOptions {
 }
 
 extension LockRecipeSystem {
+    /// A client before its start.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> RecipeClient<Recipe> {
@@ -36,6 +38,7 @@ extension LockRecipeSystem {
     /// the store created the clients' nodes or keys, which is also that of the tokens.
     public var promise: LockPromise { LockPromise(exclusion: .withinLeases, order: .arrival, isFenced: true) }
 
+    /// The operations that the recipe has.
     public static var operationKinds: [String] { ["acquire", "release", "fenced-write"] }
 
     /// False, because the locks are implemented by the clients.

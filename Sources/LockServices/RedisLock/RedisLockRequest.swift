@@ -38,6 +38,7 @@ public enum RedisLockRequest: Hashable, Sendable {
 }
 
 extension RedisLockRequest: ClientRequest {
+    /// Reads one of the commands.
     public init(_ command: RESPCommand) throws(CommandError) {
         if command.matches("SET") {
             self = try Self.readSet(command)
@@ -106,6 +107,7 @@ extension RedisLockRequest: ClientRequest {
         return number
     }
 
+    /// Appends the command.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .set(let key, let value, let milliseconds):

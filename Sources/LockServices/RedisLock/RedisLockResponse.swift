@@ -19,8 +19,10 @@ public enum RedisLockResponse: Hashable, Sendable {
 }
 
 extension RedisLockResponse: ClientResponse {
+    /// The answer that isn't one.
     public static func refusal(_ refusal: Refusal) -> Self { .refused(refusal) }
 
+    /// The refusal, if it is one.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }
@@ -36,6 +38,7 @@ extension RedisLockResponse: ClientResponse {
         }
     }
 
+    /// Appends the value.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .done: writer.writeSimple("OK")

@@ -14,7 +14,9 @@ import ProtocolKit
 public struct RedisLockServer: ProtocolNode, Sendable {
     /// It has no peers.
     public typealias Message = NoPeerMessage
+    /// Requests of clients.
     public typealias Request = RedisLockRequest
+    /// Answers to clients.
     public typealias Response = RedisLockResponse
 
     private let settings: RedisLockServerOptions
@@ -27,6 +29,7 @@ public struct RedisLockServer: ProtocolNode, Sendable {
         self.settings = settings
     }
 
+    /// Handles one input.
     public mutating func step(
         _ input: Input<RedisLockServer>, at now: Now, effects: inout Effects<RedisLockServer>
     ) {

@@ -20,8 +20,11 @@ import Workload
 /// - **Order and tokens.** There are none: the client that asks at the right moment is next, and a resource can't tell
 ///   that a write comes too late.
 public struct RedlockClient: ProtocolClient, Sendable {
+    /// The servers.
     public typealias Node = RedisLockServer
+    /// Operations of users.
     public typealias Operation = LockOperation
+    /// Results of operations.
     public typealias Result = LockResult
 
     private static let timer = TimerID(1)
@@ -55,6 +58,7 @@ public struct RedlockClient: ProtocolClient, Sendable {
 
     private var quorum: Int { rules.quorum(of: servers.count) }
 
+    /// Handles one input.
     public mutating func step(
         _ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>
     ) {

@@ -39,6 +39,7 @@ extension MessageLockSystem {
             losesLocksWithConnection: true)
     }
 
+    /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<Node>] { [InvariantCheck(OneInside<Algorithm>())] }
 
     /// The costs of an entry and its release, if another node was in the critical section last and none wants to enter.

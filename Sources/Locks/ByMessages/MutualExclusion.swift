@@ -30,6 +30,7 @@ public struct Timestamp: Hashable, Comparable, Sendable, BitwiseCopyable {
     /// The node's number.
     public var site: Int
 
+    /// Whether an event comes before another.
     public static func < (left: Timestamp, right: Timestamp) -> Bool {
         (left.time, left.site) < (right.time, right.site)
     }

@@ -15,6 +15,7 @@ import ProtocolKit
 /// An entry costs 3(N − 1) messages and, without contention, two message delays. The next node enters one delay after a
 /// release. The order of entries is that of the requests' timestamps.
 public struct Lamport: MutualExclusion {
+    /// Messages between nodes.
     public enum Message: UInt8, WireCase, Sendable {
         /// The sender wants to enter (rule 1).
         case request

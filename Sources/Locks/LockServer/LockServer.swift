@@ -27,7 +27,9 @@ import ProtocolKit
 public struct LockServer: ProtocolNode, Sendable {
     /// It has no peers.
     public typealias Message = NoPeerMessage
+    /// Requests of clients.
     public typealias Request = LockRequest
+    /// Answers to clients.
     public typealias Response = LockResponse
 
     static let leaseTimer = TimerID(1)
@@ -54,6 +56,7 @@ public struct LockServer: ProtocolNode, Sendable {
         self.settings = settings
     }
 
+    /// Handles one input.
     public mutating func step(_ input: Input<LockServer>, at now: Now, effects: inout Effects<LockServer>) {
         switch input {
         case .request(let request, let token): handle(request, token, now.monotonic, &effects)
@@ -98,6 +101,7 @@ public struct LockServer: ProtocolNode, Sendable {
         for lock in table.locks.indices { grantNext(Int32(lock), now, &effects) }
     }
 
+    /// The server's state, for `INFO`.
     public var status: NodeStatus {
         NodeStatus(
             role: "lock-server", isLeader: true,

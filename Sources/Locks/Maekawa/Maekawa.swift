@@ -23,6 +23,7 @@ import ProtocolKit
 /// With contention a request causes up to three more messages at each node: INQUIRE, RELINQUISH, and a second LOCKED
 /// for the vote that was returned; or one FAILED. So entries cost at most 6(K − 1) on average.
 public struct Maekawa: MutualExclusion {
+    /// Messages between nodes.
     public enum Message: UInt8, WireCase, Sendable {
         /// The sender wants to enter.
         case request

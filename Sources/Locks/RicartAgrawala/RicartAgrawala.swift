@@ -12,6 +12,7 @@ import ProtocolKit
 /// An entry costs 2(N − 1) messages and, without contention, two message delays. The next node enters one delay after a
 /// release. The order of entries is that of the requests' timestamps.
 public struct RicartAgrawala: MutualExclusion {
+    /// Messages between nodes.
     public enum Message: UInt8, WireCase, Sendable {
         /// The sender wants to enter.
         case request

@@ -13,7 +13,9 @@ import ProtocolKit
 /// - A request that may have taken effect is never resent.
 public struct LockClient<Node: ProtocolNode>: RetryingClient
 where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.Response == LockResponse {
+    /// Operations of users.
     public typealias Operation = LockOperation
+    /// Results of operations.
     public typealias Result = LockResult
 
     /// The operations under way.
@@ -95,6 +97,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
 }
 
 extension LockRequest: RequestEnvelope {
+    /// The request itself.
     public typealias Content = LockRequest
 
     /// The request of a user's operation: locks are named `lock:n`, owners `user:n`.

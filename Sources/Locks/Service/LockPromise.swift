@@ -23,11 +23,14 @@ public struct LockPromise: ServicePromise {
         case amongNodes
     }
 
+    /// When the lock excludes others.
     public var exclusion: Exclusion
+    /// The order in which waiting clients are served.
     public var order: Order
     /// Whether grants carry increasing fencing tokens, with which a resource can refuse late writes.
     public var isFenced: Bool
 
+    /// A promise of its parts.
     public init(exclusion: Exclusion, order: Order, isFenced: Bool) {
         self.exclusion = exclusion
         self.order = order

@@ -2,12 +2,18 @@ import ProtocolKit
 
 /// Locks with leases, fencing tokens and a fenced resource.
 public enum LockService: Service {
+    /// Operations of users.
     public typealias Operation = LockOperation
+    /// Results of operations.
     public typealias Result = LockResult
+    /// Exclusion, order and fencing.
     public typealias Promise = LockPromise
+    /// Makes the load.
     public typealias Source = LockSource
+    /// Judges the history.
     public typealias Judge = LockJudge
 
+    /// `lock`.
     public static let name = "lock"
     /// Most services have the first three.
     public static let kinds = ["acquire", "release", "fenced-write", "try-acquire", "acquire-shared", "renew"]

@@ -51,6 +51,7 @@ public struct ShortName: Hashable, Sendable, BitwiseCopyable {
 }
 
 extension ShortName: CustomStringConvertible {
+    /// The name as text.
     public var description: String { withUnsafeBytes { String(decoding: $0, as: UTF8.self) } }
 }
 
@@ -70,6 +71,7 @@ extension ShortName: WireCodable {
         withUnsafeBytes { writer.write(raw: $0) }
     }
 
+    /// Reads a name.
     public init(from reader: inout ByteReader) throws(WireError) {
         let count = Int(try reader.read(UInt8.self))
         guard let name = ShortName(try reader.readRegion(count: count)) else {

@@ -16,6 +16,7 @@ import ProtocolKit
 /// An entry costs N messages and, without contention, two message delays; nothing if the node has the token. The next
 /// node enters one delay after a release.
 public struct SuzukiKasami: MutualExclusion {
+    /// Messages between nodes.
     public enum Message: Hashable, Sendable {
         /// The sender wants to enter, for the n-th time.
         case request(UInt64)
@@ -23,6 +24,7 @@ public struct SuzukiKasami: MutualExclusion {
         case token(Token)
     }
 
+    /// The token's content.
     public struct Token: Hashable, Sendable {
         /// The number of the last request of each node that was served.
         var served: [UInt64]
@@ -97,6 +99,7 @@ public struct SuzukiKasami: MutualExclusion {
 }
 
 extension SuzukiKasami.Message: WireCodable {
+    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .request(let number): writer.write(UInt8(0), number)
@@ -107,6 +110,7 @@ extension SuzukiKasami.Message: WireCodable {
         }
     }
 
+    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         switch try reader.read(UInt8.self) {
         case 0: self = .request(try reader.read())

@@ -10,6 +10,7 @@ import Workload
 /// If clients are attached to different nodes, as with message-passing locks, there are two clients. They alternate on
 /// one key, so that each finds it as the other left it.
 public enum CostAudit {
+    /// The measured cost of an operation.
     public struct MeasuredCost: Sendable, Hashable {
         /// Message delays from the client's request to its reply, both counted; nil if the path includes a timer.
         public var messageDelays: Int?
@@ -35,6 +36,7 @@ public enum CostAudit {
 
     /// One kind of operation at one number of nodes.
     public struct Row: Sendable, Hashable {
+        /// Number of nodes.
         public var nodes: Int
         /// The paper's cost.
         public var expected: OperationCost

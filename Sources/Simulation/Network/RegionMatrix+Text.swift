@@ -6,6 +6,7 @@ public struct RegionMatrixError: Error, Sendable, Hashable, CustomStringConverti
     public let line: Int?
     /// The error and its correction.
     public let reason: String
+    /// The line and the reason.
     public var description: String { line.map { "line \($0): \(reason)" } ?? reason }
 }
 

@@ -3,6 +3,7 @@ import ProtocolKit
 /// The round-trip times between regions. Nodes and clients are placed round-robin: node 0 and client 0 in the first
 /// region, node 1 and client 1 in the second, and so on.
 public struct RegionMatrix: Sendable, Hashable {
+    /// The name of the matrix.
     public let name: String
     /// The regions' names, in the order in which nodes are placed.
     public let regions: [String]

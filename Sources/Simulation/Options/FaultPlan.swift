@@ -17,7 +17,9 @@ public enum FaultPlan: Sendable {
 public struct ScheduledFault: Sendable, Hashable {
     /// Nanoseconds after the prologue.
     public var nanoseconds: UInt64
+    /// The fault itself.
     public var fault: Fault
+    /// A fault at a time.
     public init(at nanoseconds: UInt64, _ fault: Fault) {
         self.nanoseconds = nanoseconds
         self.fault = fault

@@ -62,10 +62,12 @@ public struct FaultRates: Sendable, Hashable {
         public var interval: UInt64
         /// Shortest and longest duration.
         public var duration: ClosedRange<UInt64>
+        /// A rate of its parts.
         public init(every interval: UInt64, lasting duration: ClosedRange<UInt64> = 0...0) {
             self.interval = interval
             self.duration = duration
         }
+        /// Never.
         public static let never = Rate(every: 0)
     }
 
@@ -76,6 +78,7 @@ public struct FaultRates: Sendable, Hashable {
         rates = Array(repeating: .never, count: Kind.allCases.count)
     }
 
+    /// The rate of a kind.
     public subscript(kind: Kind) -> Rate {
         get { rates[Int(kind.rawValue)] }
         set { rates[Int(kind.rawValue)] = newValue }

@@ -5,6 +5,7 @@ import ProtocolKit
 /// This is the only place that maps a `FaultModel` to faults. Random faults stay within the model, and each excluded
 /// kind has a stated reason.
 public struct FaultWorld: Sendable, Hashable {
+    /// Number of nodes.
     public let nodes: Int
     /// The faults that the system claims to tolerate.
     public let model: FaultModel

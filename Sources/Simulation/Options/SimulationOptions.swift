@@ -7,7 +7,9 @@ public struct SimulationOptions: Sendable {
     public var variant = VariantOptions()
     /// A planted fault of the system, by name.
     public var mutation: String?
+    /// Number of nodes.
     public var nodes: Int
+    /// Number of clients.
     public var clients = 3
     /// Users of each client, each with one operation under way.
     public var usersPerClient = 2
@@ -17,6 +19,7 @@ public struct SimulationOptions: Sendable {
     public var workload: WorkloadOptions
     /// The seed of all random choices.
     public var seed: UInt64
+    /// The faults.
     public var faults = FaultPlan.none
     /// The durability of acknowledged writes.
     ///
@@ -27,8 +30,11 @@ public struct SimulationOptions: Sendable {
     public var variesBySeed = false
     /// Whether half of the runs heal no more than a quorum once the faults end, if the system tolerates it.
     public var healsQuorums = true
+    /// The network.
     public var network = NetworkOptions()
+    /// The disks.
     public var disk = DiskOptions()
+    /// The clocks.
     public var clocks = ClockOptions()
     /// Probability that an input waits for others to be handled with it in one pass.
     public var batchProbability = 0.25
@@ -104,6 +110,7 @@ public struct DiskOptions: Sendable, Hashable {
     public var lieAboutSync = false
     /// A planted fault of the runtime: damage at rest isn't noticed.
     public var ignoresChecksums = false
+    /// The usual disks.
     public init() {}
 }
 

@@ -14,16 +14,21 @@ public struct Coverage: Sendable, Hashable {
     public var messagesReordered = UInt64(0)
     /// Messages that were held on a clogged link and arrived later.
     public var messagesStalled = UInt64(0)
+    /// Links that were clogged.
     public var clogs = UInt64(0)
     /// Connections broken by a full send queue.
     public var queuesOverflowed = UInt64(0)
     /// Nodes killed.
     public var crashes = UInt64(0)
+    /// Nodes started again.
     public var restarts = UInt64(0)
+    /// Nodes paused.
     public var pauses = UInt64(0)
     /// Nodes killed at a named point of their algorithm.
     public var crashesAtPoints = UInt64(0)
+    /// Clients killed.
     public var clientsCrashed = UInt64(0)
+    /// Clients paused.
     public var clientsPaused = UInt64(0)
     /// Partitions, one-way ones included.
     public var partitions = UInt64(0)
@@ -31,8 +36,11 @@ public struct Coverage: Sendable, Hashable {
     public var linksBroken = UInt64(0)
     /// Connections of clients that broke.
     public var clientsDisconnected = UInt64(0)
+    /// Syncs done.
     public var syncs = UInt64(0)
+    /// Bytes that crashes took because they weren't synced.
     public var unsyncedBytesLost = UInt64(0)
+    /// Writes of which a crash left a part.
     public var writesTorn = UInt64(0)
     /// Disks corrupted at rest.
     public var disksDamaged = UInt64(0)
@@ -51,6 +59,7 @@ public struct Coverage: Sendable, Hashable {
     /// Events that protocols counted, by raw value of ``ProtocolEvent``.
     public var events = [UInt64](repeating: 0, count: ProtocolEvent.allCases.count)
 
+    /// Nothing yet.
     public init() {}
 
     /// How often a protocol event happened.
@@ -58,6 +67,7 @@ public struct Coverage: Sendable, Hashable {
         events[Int(event.rawValue)]
     }
 
+    /// Adds another run's.
     public static func += (total: inout Coverage, other: Coverage) {
         let counters: [WritableKeyPath<Coverage, UInt64>] = [
             \.messagesSent, \.linkMessages, \.messagesDropped, \.messagesDuplicated, \.messagesReordered,

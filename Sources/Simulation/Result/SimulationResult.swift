@@ -1,7 +1,9 @@
 import ProtocolKit
 import Verification
 
+/// The result of one simulated run.
 public struct SimulationResult: Sendable {
+    /// The seed.
     public var seed: UInt64
     /// The service's verdicts on the history.
     public var verdicts: [JudgedProperty]
@@ -17,11 +19,13 @@ public struct SimulationResult: Sendable {
     public var faults: [ScheduledFault]
     /// Whether all operations were answered after the faults had been healed.
     public var liveness: Liveness
+    /// The events that the run went through.
     public var coverage: Coverage
     /// Inputs that nodes and clients handled, excluding `passEnded`.
     public var steps: UInt64
     /// How long the run took in virtual time, in nanoseconds.
     public var virtualNanoseconds: UInt64
+    /// Operations answered.
     public var answered: Int
     /// Operations that surely had no effect.
     public var failed: Int
@@ -62,6 +66,7 @@ public struct SimulationResult: Sendable {
     }
 }
 
+/// The finding of a run.
 public enum SimulationOutcome: Sendable, Hashable, CustomStringConvertible {
     /// Everything that was checked held.
     case passed
@@ -69,10 +74,12 @@ public enum SimulationOutcome: Sendable, Hashable, CustomStringConvertible {
     /// The run is inconclusive.
     case unknown(String)
 
+    /// Whether something didn't hold.
     public var isViolated: Bool {
         if case .violated = self { true } else { false }
     }
 
+    /// In words.
     public var description: String {
         switch self {
         case .passed: "passed"
@@ -82,9 +89,11 @@ public enum SimulationOutcome: Sendable, Hashable, CustomStringConvertible {
     }
 }
 
+/// A broken invariant and where.
 public struct InvariantViolation: Sendable, Hashable {
     /// The invariant's name; `contract` and `codec` are the simulator's own.
     public var name: String
+    /// The error.
     public var message: String
     /// The step after which it was seen.
     public var step: UInt64
@@ -92,7 +101,9 @@ public struct InvariantViolation: Sendable, Hashable {
 
 /// A node that stopped itself.
 public struct Halt: Sendable, Hashable {
+    /// Which.
     public var node: NodeID
+    /// Why, in its own words.
     public var reason: String
 }
 

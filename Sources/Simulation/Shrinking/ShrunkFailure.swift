@@ -4,6 +4,7 @@ import ProtocolKit
 public struct ShrunkFailure: Sendable {
     /// The run that still fails: its faults are a script.
     public var options: SimulationOptions
+    /// The faults.
     public var script: [ScheduledFault]
     /// The result of the shrunk run.
     public var result: SimulationResult

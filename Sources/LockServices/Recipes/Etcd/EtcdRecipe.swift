@@ -9,9 +9,12 @@ import ProtocolKit
 ///
 /// The fencing token is the key's create revision.
 public enum EtcdRecipe: LockRecipe {
+    /// The store's commands.
     public typealias Operation = RevisionOperation
+    /// A server of the store.
     public typealias Node = Raft<SessionStore<RevisionOperation>>
 
+    /// The answer itself.
     public static func answer(in response: StoreAnswer) -> StoreAnswer { response }
 
     /// `CREATE lock:3/17-4 user:5`.

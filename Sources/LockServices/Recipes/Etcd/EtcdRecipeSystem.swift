@@ -6,21 +6,27 @@ import Verification
 
 /// Locks that follow etcd's client recipe, on a replicated key-value store with revisions.
 public struct EtcdRecipeSystem: LockRecipeSystem {
+    /// A server of the store.
     public typealias Node = EtcdRecipe.Node
+    /// The clients' recipe.
     public typealias Recipe = EtcdRecipe
 
+    /// The chosen options.
     public let options: RecipeOptions
 
+    /// Name, source and options.
     public static let descriptor = SystemDescriptor(
         name: "etcd-recipe", family: .locks,
         summary: "keys with leases in the order of their create revisions, on a replicated key-value store",
         source: "etcd 3.4, client/v3/concurrency: Mutex", options: RecipeOptions.self, defaultNodes: 3, nodeRange: 1...9
     )
 
+    /// The system with a user's choice of options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try RecipeOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
+    /// A server before its start.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         var node = Node(
             id: id, members: members,

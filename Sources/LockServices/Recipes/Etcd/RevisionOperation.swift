@@ -21,6 +21,7 @@ public enum RevisionOperation: UInt8, StoreOperation {
     /// Writes a persistent key and returns the revision.
     case put
 
+    /// The forms of the commands.
     public static let forms = [
         CommandForm(code: create.rawValue, word: "CREATE", takes: [.key, .value], usage: "CREATE key value"),
         CommandForm(code: place.rawValue, word: "PLACE", takes: .key, usage: "PLACE key", isRead: true),
@@ -30,6 +31,7 @@ public enum RevisionOperation: UInt8, StoreOperation {
         CommandForm(code: put.rawValue, word: "PUT", takes: [.key, .value], usage: "PUT key value"),
     ]
 
+    /// Applies a command.
     public func apply(_ call: StoreCall, to keys: inout Keyspace, at index: UInt64) -> StoreAnswer {
         switch self {
         case .create:
@@ -56,6 +58,7 @@ public enum RevisionOperation: UInt8, StoreOperation {
         }
     }
 
+    /// Answers a read.
     public func answer(_ call: StoreCall, from keys: Keyspace) -> StoreAnswer {
         switch self {
         case .place: keys.place(of: call.key)

@@ -21,6 +21,7 @@ public protocol StoreOperation: RawRepresentable, Hashable, Sendable where RawVa
 /// Watches are part of the replicated state, so setting one is a logged command. In return a watch survives its server.
 /// A ZooKeeper server keeps its clients' watches locally instead.
 public struct SessionStore<Operation: StoreOperation>: StateMachine {
+    /// Requests of clients.
     public typealias Request = StoreRequest<Operation>
 
     var keys = Keyspace()
@@ -29,6 +30,7 @@ public struct SessionStore<Operation: StoreOperation>: StateMachine {
     public internal(set) var replicatedMilliseconds = UInt64(0)
     var fault: RecipeFault?
 
+    /// An empty store.
     public init() {}
 
     /// True, because idle sessions expire.

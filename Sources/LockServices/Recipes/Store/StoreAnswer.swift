@@ -21,8 +21,10 @@ public enum StoreAnswer: Hashable, Sendable {
 }
 
 extension StoreAnswer: ClientResponse {
+    /// The answer that isn't one.
     public static func refusal(_ refusal: Refusal) -> StoreAnswer { .refused(refusal) }
 
+    /// The refusal, if it is one.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }
@@ -51,6 +53,7 @@ extension StoreAnswer: ClientResponse {
         }
     }
 
+    /// Appends the value.
     public func encode(into writer: inout ByteWriter) {
         switch self {
         case .number(let number): writer.writeInteger(number)

@@ -6,6 +6,7 @@ import RESP
 ///
 /// A command that belongs to a session is prefixed with `SESSION id connection`.
 public struct StoreRequest<Operation: StoreOperation>: Hashable, Sendable {
+    /// The binary form.
     public let payload: Bytes
 
     /// Wraps an encoded command without validating it.
@@ -20,6 +21,7 @@ public struct StoreRequest<Operation: StoreOperation>: Hashable, Sendable {
 }
 
 extension StoreRequest: RequestEnvelope {
+    /// The request itself.
     public typealias Content = StoreRequest<Operation>
 }
 
@@ -30,6 +32,7 @@ extension StoreRequest: PrefixedRequest {
     /// The address of the session's notices.
     public var session: SessionID { StoreCall(payload)?.sender.address ?? .none }
 
+    /// Reads a command.
     public init(_ command: RESPCommand) throws(CommandError) { try self.init(command, from: 0) }
 
     /// Parses a command that is embedded in a longer one, starting at argument `base`.
@@ -57,6 +60,7 @@ extension StoreRequest: PrefixedRequest {
         self.init(payload: call.coded(isRead: form.isRead))
     }
 
+    /// Appends the command.
     public func encode(into writer: inout ByteWriter) { encode(into: &writer, behind: 0) { _ in } }
 
     /// Appends the command after `count` arguments, which `prefix` writes.

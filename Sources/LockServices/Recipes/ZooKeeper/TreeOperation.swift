@@ -24,6 +24,7 @@ public enum TreeOperation: UInt8, StoreOperation {
     /// Sets a node's value if its version matches the argument; -1 matches any version.
     case set
 
+    /// The forms of the commands.
     public static let forms = [
         CommandForm(
             code: create.rawValue, word: "CREATE", takes: [.key, .value, .number], usage: "CREATE path value flags"),
@@ -38,6 +39,7 @@ public enum TreeOperation: UInt8, StoreOperation {
     static let ephemeral: Int64 = 1
     static let sequential: Int64 = 2
 
+    /// Applies a command.
     public func apply(_ call: StoreCall, to keys: inout Keyspace, at index: UInt64) -> StoreAnswer {
         switch self {
         case .create: return addNode(call, to: &keys, at: index)
@@ -55,6 +57,7 @@ public enum TreeOperation: UInt8, StoreOperation {
         }
     }
 
+    /// Answers a read.
     public func answer(_ call: StoreCall, from keys: Keyspace) -> StoreAnswer {
         switch self {
         case .exists: return .number(keys[call.key] == nil && keys.children(of: call.key) == nil ? 0 : 1)

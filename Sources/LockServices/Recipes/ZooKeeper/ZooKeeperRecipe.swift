@@ -10,7 +10,9 @@ import ProtocolKit
 /// own sequence numbers can't serve as tokens, since they start over after the lock's node was deleted. Use the node's
 /// `czxid` there.
 public enum ZooKeeperRecipe: LockRecipe {
+    /// The tree's commands.
     public typealias Operation = TreeOperation
+    /// A server of the tree.
     public typealias Node = Zab<SessionStore<TreeOperation>>
 
     /// The tree's answer, without its log position.

@@ -6,21 +6,27 @@ import Verification
 
 /// Locks by ZooKeeper's recipe, on a replicated tree.
 public struct ZooKeeperRecipeSystem: LockRecipeSystem {
+    /// A server of the tree.
     public typealias Node = ZooKeeperRecipe.Node
+    /// The clients' recipe.
     public typealias Recipe = ZooKeeperRecipe
 
+    /// The chosen options.
     public let options: RecipeOptions
 
+    /// Name, source and options.
     public static let descriptor = SystemDescriptor(
         name: "zookeeper-recipe", family: .locks,
         summary: "ephemeral sequential nodes on a replicated tree, each client watching the one before its own",
         source: "Hunt, Konar, Junqueira & Reed, ZooKeeper, USENIX ATC 2010, section 2.4", options: RecipeOptions.self,
         defaultNodes: 3, nodeRange: 1...9)
 
+    /// The system with a user's choice of options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try RecipeOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
+    /// A server before its start.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         var node = Node(
             id: id, members: members,
