@@ -69,7 +69,7 @@ struct ReadingTests {
         #expect(TrialTimeline.outages(in: steps) == [3...5])
         let chart = try #require(TrialTimeline.chart(of: record, title: "raft"))
         let text = TextRenderer(style: TextStyle(width: 80)).text(Document(title: "", blocks: [.chart(chart)]))
-        #expect(text.contains("nobody served for 2.00 s"), "\(text)")
+        #expect(text.contains("no service for 2.00 s"), "\(text)")
         let course = try #require(text.split(separator: "\n").first { $0.hasPrefix("served a second") })
         #expect(course.contains("▁▁▁▁▁▁▁▁"), "\(course)")
     }

@@ -42,7 +42,7 @@ enum ConsensusAnswers {
             return (contest, best, lead)
         }
         guard let (contest, best, lead) = known.max(by: { $0.0.rows.count < $1.0.rows.count }) else { return [] }
-        let words = "replication has its price: one server alone did \(lead.words(than: best.name))."
+        let words = "replication has its price: one server alone served \(lead.words(than: best.name))."
         return [(contest.place + words).capitalisedSentence]
     }
 }
@@ -90,10 +90,10 @@ private struct Contest {
             return "\(place)\(alone(best, rate))"
         }
         if lead.isShown {
-            return "\(place)\(name) did most, \(HumanUnits.rate(rate)): \(lead.words(than: second.name))."
+            return "\(place)\(name) was fastest at \(HumanUnits.rate(rate)): \(lead.words(than: second.name))."
         }
         let other = second.spread("throughput_per_s")?.middle ?? 0
-        return "\(place)no difference is shown between the two that did most, ".capitalisedSentence
+        return "\(place)no difference is shown between the two fastest, ".capitalisedSentence
             + "\(name) (\(HumanUnits.rate(rate))) and \(second.name) (\(HumanUnits.rate(other)))."
     }
 
@@ -101,7 +101,7 @@ private struct Contest {
         let latency = row.spread("latency_p99_ns").map { spread in
             "; 99 % of operations took at most \(HumanUnits.duration(spread.middle))"
         }
-        return "\(row.name) did \(HumanUnits.rate(rate))\(latency ?? "")."
+        return "\(row.name) served \(HumanUnits.rate(rate))\(latency ?? "")."
     }
 
     private var latencies: String? {

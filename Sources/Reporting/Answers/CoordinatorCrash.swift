@@ -101,7 +101,7 @@ struct CoordinatorCrash {
     static func table(of crashes: [CoordinatorCrash]) -> Table {
         let titles: [(String, priority: Int)] = [
             ("protocol", 0), ("coordinator killed at", 0), ("participants blocked", 1), ("for", 1),
-            ("after its return", 4), ("accounts locked", 2), ("locks met by others", 5), ("nobody served for", 3),
+            ("after its return", 4), ("accounts locked", 2), ("locks met by others", 5), ("no service for", 3),
         ]
         let shared = crashes.first?.sharedOptions ?? ""
         return Table(

@@ -59,7 +59,7 @@ enum FaultAnswers {
         } else if cost.silenceNanoseconds < FaultSection.noteworthySilence {
             words = "clients were served throughout"
         } else {
-            words = "nobody was served for \(HumanUnits.duration(Double(cost.silenceNanoseconds)))"
+            words = "no client was served for \(HumanUnits.duration(Double(cost.silenceNanoseconds)))"
         }
         if cost.failed > 0 {
             words += "; \(HumanUnits.count(cost.failed)) \(cost.failed == 1 ? "operation" : "operations") failed"

@@ -110,7 +110,7 @@ enum TrialTimeline {
         }.map(\.longestSilenceNanoseconds)
         let length = (outage.upperBound - outage.lowerBound) * 1e9
         let exact = silences.min().map { Double($0) }.flatMap { $0 >= length ? $0 : nil }
-        return "nobody served for \(HumanUnits.duration(exact ?? length))"
+        return "no service for \(HumanUnits.duration(exact ?? length))"
     }
 
     /// The chart's data.

@@ -98,7 +98,7 @@ struct Setting: Sendable {
             "operations", cell: { $0.population == nil ? $0.mixWords : nil }),
         Setting(
             "keys", cell: { "\($0.workload.keys)" },
-            phrase: { $0.workload.keys == .uniform ? nil : "\($0.workload.keys) keys" }),
+            phrase: { $0.workload.keys == .uniform ? nil : "key distribution \($0.workload.keys)" }),
         Setting(
             "key count", cell: { HumanUnits.count($0.workload.keyCount) },
             phrase: { $0.subject == .threads ? nil : count($0.workload.keyCount, "key") },
