@@ -15,13 +15,13 @@ struct PairedRequest {
     var isDryRun = false
 
     /// The default duration of a comparison, unless a verdict needs more blocks.
-    static let usualNanoseconds: UInt64 = 60_000_000_000
+    static let usualNanoseconds: UInt64 = 50_000_000_000
     /// The number of blocks in quick mode, which is too few for a verdict.
     static let quickBlocks = 2
     /// The default settings of a comparison.
     ///
     /// Many short trials detect more than a few long ones, as long as cluster start-up is cheap.
-    static let usual: [(setting: TrialSetting, value: String)] = [(.duration, "1s"), (.warmUp, "300ms")]
+    static let usual: [(setting: TrialSetting, value: String)] = [(.duration, "700ms"), (.warmUp, "200ms")]
 
     /// Returns the design for this request, without building anything.
     ///

@@ -51,7 +51,7 @@ struct CompareCommand: ParsableCommand {
 
     @Option(
         help: """
-            The number of blocks. Each side runs once per block. (default: as many as fit in a minute, or more if a \
+            The number of blocks. Each side runs once per block. (default: as many as fit in 50 s, or more if a \
             verdict needs them)
             """
     )

@@ -59,7 +59,8 @@ struct GateComparison {
         for index in scenario.matrices.indices {
             scenario.matrices[index].repetitions.value = 1
         }
-        try scenario.setUnlessGiven(PairedRequest.usual)
+        // The published error rates were measured with these times.
+        try scenario.setUnlessGiven([(.duration, "1s"), (.warmUp, "300ms")])
         if let quick { scenario.shorten(to: quick) }
         return try Plan([scenario], catalogue: .offered).trials
     }
