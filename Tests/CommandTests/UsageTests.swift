@@ -43,7 +43,10 @@ struct UsageTests {
         for line in text.split(separator: "\n") where line.first == "." || line.first == "'" {
             #expect(macros.contains(String(line.prefix { $0 != " " })), "\(line)")
         }
-        for word in [".SS coordbench run", ".SS coordbench doctor", ".SS coordbench baseline update", "\\-\\-in\\-flight", "\\-\\-metrics\\-port"] {
+        for word in [
+            ".SS coordbench run", ".SS coordbench doctor", ".SS coordbench baseline update", "\\-\\-in\\-flight",
+            "\\-\\-metrics\\-port",
+        ] {
             #expect(text.contains(word), "\(word)")
         }
     }

@@ -115,7 +115,9 @@ extension Metric {
             "overtakes", .number, .lower, .measured,
             "Pairs of lock requests of which the later was served first: 0 is first come, first served."
         ) { $0.ofTrial($0.record.extra("overtakes")) },
-        .number("longest_wait_ns", .nanoseconds, .lower, .measured, "The longest time from lock request to grant.") { $0.ofTrial($0.record.extra("longest_wait_ns")) },
+        .number("longest_wait_ns", .nanoseconds, .lower, .measured, "The longest time from lock request to grant.") {
+            $0.ofTrial($0.record.extra("longest_wait_ns"))
+        },
         .number(
             "acquisitions_to_reacquire", .number, .neither, .measured,
             "Median number of grants between two grants to the same client: the number of clients when they take turns."

@@ -9,9 +9,9 @@ package enum SaturationCurves {
     package static func sentence(of outcome: SaturationOutcome) -> String {
         let objective = "\(outcome.request.objective)"
         let ending = outcome.isBrokenOff ? " The search was interrupted." : ""
-            let bounds = outcome.bounds.map {
-                " (90 % interval: \(HumanUnits.rate($0.lowerBound)) to \(HumanUnits.rate($0.upperBound)))"
-            }
+        let bounds = outcome.bounds.map {
+            " (90 % interval: \(HumanUnits.rate($0.lowerBound)) to \(HumanUnits.rate($0.upperBound)))"
+        }
         switch outcome.answer {
         case .maximum(let rate, let breach):
             return "The highest rate that meets '\(objective)' is \(HumanUnits.rate(rate))\(bounds ?? ""); "

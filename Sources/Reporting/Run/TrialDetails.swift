@@ -92,7 +92,8 @@ enum TrialDetails {
                     + " better half \(HumanUnits.fixed(fairness.topHalfShare, 3)).")
         }
         if let overtakes = record.extra("overtakes"), let wait = record.extra("longest_wait_ns") {
-            lines.append("Waiters: \(HumanUnits.number(overtakes)) overtakes, longest wait \(HumanUnits.duration(wait)).")
+            lines.append(
+                "Waiters: \(HumanUnits.number(overtakes)) overtakes, longest wait \(HumanUnits.duration(wait)).")
         }
         for (name, histogram) in [
             ("Wake lateness", record.generator.wakeLateness), ("Back-pressure wait", record.generator.backPressureWait),
