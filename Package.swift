@@ -1,7 +1,7 @@
 // swift-tools-version: 6.1
 import PackageDescription
 
-// The house: imports go downwards only, and the dependency lists below are the law.
+// The targets form layers: imports go downwards only, and must match the dependency lists below.
 let package = Package(
     name: "coordbench",
     platforms: [.macOS(.v15)],
@@ -15,15 +15,15 @@ let package = Package(
                 "Simulation", "LoopbackRuntime",
                 "Harness", "Analysis", "Reporting",
             ]),
-        // The locks among threads alone, for programs that use one and for the comparison with C.
+        // Only the thread locks, for programs that use one and for the comparison with C.
         .library(name: "ThreadLocks", targets: ["ThreadLocks"]),
-        // The command line, and what a system of one's own stands on: Documentation/examples/own-system.
+        // The command line and the libraries for custom systems; see Documentation/examples/own-system.
         .library(
             name: "CoordbenchCommand",
             targets: [
                 "CoordbenchCommand", "Harness", "KeyValue", "ProtocolKit", "Replication", "ThreadLocks", "Verification",
             ]),
-        // What reads bytes from outside, for `Benchmarks/Fuzzing`.
+        // The parsers of external input, for `Benchmarks/Fuzzing`.
         .library(name: "FuzzTargets", targets: ["FuzzTargets"]),
     ],
     dependencies: [
@@ -48,7 +48,7 @@ let package = Package(
         .target(
             name: "KeyValue", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"]),
 
-        // the log that replicated services stand on
+        // the log that replicated services build on
         .target(
             name: "Replication", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"]),
 
@@ -59,7 +59,7 @@ let package = Package(
             name: "Consensus",
             dependencies: ["ByteCoding", "RESP", "ProtocolKit", "KeyValue", "Replication", "Workload", "Verification"]),
         .target(name: "Locks", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"]),
-        // Locks that stand on a replicated service or on several servers.
+        // Locks that build on a replicated service or on several servers.
         .target(
             name: "LockServices",
             dependencies: [
@@ -121,8 +121,8 @@ let package = Package(
                 "Records", "Reporting", "Simulation", "ThreadLocks", "Torture", "Verification", "Workload",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
-        // The runtimes are compiled for every system: family by family, so that all processors have work, and beside the command,
-        // which knows no system.
+        // The runtimes are specialised for every system. There is one target per family, so that they compile in
+        // parallel with each other and with the command, which depends on no system.
         .target(name: "ConsensusRuntimes", dependencies: ["Consensus", "Harness", "ProtocolKit", "Records"]),
         .target(name: "LockRuntimes", dependencies: ["Harness", "LockServices", "Locks"]),
         .target(name: "CommitRuntimes", dependencies: ["Commit", "Harness"]),

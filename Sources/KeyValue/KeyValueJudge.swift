@@ -35,7 +35,7 @@ public struct KeyValueJudge: HistoryJudge {
     /// Bytes of every piece that the load appends; nil if they differ.
     private let pieceBytes: Int64?
 
-    /// A judge of a run.
+    /// Creates a judge for one run.
     public init(options: WorkloadOptions, promise: ConsistencyModel = .linearizable) {
         self.promise = promise
         if case .fixed(let size) = options.valueSize {

@@ -82,12 +82,12 @@ public enum LongLivedMessage: Hashable, Sendable {
 }
 
 extension LocalTransaction: WireCodable {
-    /// Appends the parts.
+    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         writer.write(number, kind, oldest, work)
     }
 
-    /// Reads the parts.
+    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         (number, kind, oldest, work) = (try reader.read(), try reader.read(), try reader.read(), try reader.read())
         let isValid =
@@ -101,7 +101,7 @@ extension LocalTransaction: WireCodable {
 }
 
 extension LocalAnswer: WireCodable {
-    /// Appends the parts.
+    /// Appends the binary form.
     public func encode(into writer: inout ByteWriter) {
         writer.write(number, kind)
         switch result {
@@ -114,7 +114,7 @@ extension LocalAnswer: WireCodable {
         }
     }
 
-    /// Reads the parts.
+    /// Reads the binary form.
     public init(from reader: inout ByteReader) throws(WireError) {
         (number, kind) = (try reader.read(), try reader.read())
         switch try reader.read(UInt8.self) {

@@ -20,7 +20,7 @@ extension LongLivedRequest: RequestEnvelope {
     /// The bank's requests.
     public typealias Content = BankRequest
 
-    /// A request of the bank's.
+    /// Wraps a bank request.
     public init(carrying content: BankRequest) { self = .bank(content) }
 
     /// Reads one of the commands.

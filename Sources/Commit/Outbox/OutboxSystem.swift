@@ -21,7 +21,7 @@ public struct OutboxSystem: BankSystem {
         name: "outbox", family: .commit, summary: "the payer pays at once, a message pays the payee later",
         source: "Helland, CIDR 2007", options: Options.self, defaultNodes: 4, nodeRange: 2...9)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).shared
     }

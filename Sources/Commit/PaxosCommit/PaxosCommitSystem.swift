@@ -15,7 +15,7 @@ public struct PaxosCommitSystem: BankSystem {
         source: "Gray & Lamport, TODS 31(1), 2006", options: PaxosCommitOptions.self, defaultNodes: 6,
         nodeRange: 2...13)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try PaxosCommitOptions(options, mutation: mutation, for: Self.descriptor)
     }

@@ -34,7 +34,7 @@ public struct SagaSystem: BankSystem {
         name: "saga", family: .commit, summary: "local transactions one after the other, compensated if one is refused",
         source: "Garcia-Molina & Salem, SIGMOD 1987", options: SagaOptions.self, defaultNodes: 4, nodeRange: 2...9)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try SagaOptions(options, mutation: mutation, for: Self.descriptor)
     }

@@ -10,7 +10,7 @@ import Verification
 /// coordinator. The client reports the failure after a short pause, so that users don't retry in a tight loop.
 public struct BankClient<Node: ProtocolNode>: RetryingClient
 where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.Response == BankResponse {
-    /// Operations of users.
+    /// An operation that a user submits.
     public typealias Operation = BankOperation
     /// Results of operations.
     public typealias Result = BankResult

@@ -23,7 +23,7 @@ public struct BankJudge: HistoryJudge {
     /// Whether accounts couldn't be read because of a parked transaction.
     private var isParked = false
 
-    /// A judge of a run.
+    /// Creates a judge for one run.
     public init(options: WorkloadOptions, promise: TransactionPromise) {
         self.promise = promise
         accounts = BankSource.accounts(options)
@@ -38,7 +38,7 @@ public struct BankJudge: HistoryJudge {
     /// Number of transfers and audits held.
     public var heldCount: Int { transfers.count + audits.count }
 
-    /// Records one ended operation.
+    /// Records one finished operation.
     public mutating func record(
         client: Int, user: Int, note operation: BankOperation, completion: Completion<BankResult>, sent: UInt64,
         received: UInt64
@@ -81,7 +81,7 @@ public struct BankJudge: HistoryJudge {
         }
     }
 
-    /// Always.
+    /// Returns true: the history can always be checked in pieces.
     public static func canSettle(options: WorkloadOptions, promise: TransactionPromise) -> Bool { true }
 
     /// Checks the audits so far, and drops the transfers whose outcome is known.

@@ -2,13 +2,13 @@ import ProtocolKit
 
 /// A bank: transfers between accounts on different participants, and audits that must always find the same sum.
 public enum BankService: Service {
-    /// Operations of users.
+    /// An operation that a user submits.
     public typealias Operation = BankOperation
     /// Results of operations.
     public typealias Result = BankResult
     /// Atomicity and isolation.
     public typealias Promise = TransactionPromise
-    /// Makes the load.
+    /// Generates the load.
     public typealias Source = BankSource
     /// Judges the history.
     public typealias Judge = BankJudge

@@ -4,7 +4,7 @@ import RESP
 
 /// A transaction in doubt at a participant, or one that was decided by hand, as `INDOUBT` lists it.
 public struct DoubtfulTransaction: Hashable, Sendable {
-    /// Its state.
+    /// The state of the transaction.
     public enum Standing: String, CaseIterable, Sendable {
         /// The participant has voted yes and doesn't know the outcome. It keeps its locks.
         case inDoubt = "in-doubt"
@@ -20,7 +20,7 @@ public struct DoubtfulTransaction: Hashable, Sendable {
 
     /// The transaction's number, which `RESOLVE` takes.
     public var transaction: UInt64
-    /// Its state.
+    /// The state of the transaction.
     public var standing: Standing
     /// The node that coordinates it.
     public var coordinator: Int

@@ -25,9 +25,9 @@ public struct TransactionPromise: ServicePromise {
         var hidesHalfDone: Bool { self == .serializable || self == .snapshot }
     }
 
-    /// The end of a transaction that can't be finished.
+    /// The outcome of a transaction that can't be completed.
     public var atomicity: Atomicity
-    /// The states that transactions see of each other.
+    /// The isolation between concurrent transactions.
     public var isolation: Isolation
 
     /// `atomic, serializable`.

@@ -15,7 +15,7 @@ public struct ThreePhaseCommitSystem: BankSystem {
         source: "Skeen 1981; Bernstein, Hadzilacos & Goodman 1987, section 7.5", options: ThreePhaseOptions.self,
         defaultNodes: 4, nodeRange: 2...9)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try ThreePhaseOptions(options, mutation: mutation, for: Self.descriptor)
     }

@@ -23,7 +23,7 @@ public struct TryConfirmCancelSystem: BankSystem {
         name: "tcc", family: .commit, summary: "try, confirm or cancel: money is reserved without locks",
         source: "Pardon & Pautasso, WWW Companion 2014", options: Options.self, defaultNodes: 4, nodeRange: 2...9)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).shared
     }

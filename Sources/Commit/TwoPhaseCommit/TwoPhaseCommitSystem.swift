@@ -14,7 +14,7 @@ public struct TwoPhaseCommitSystem: BankSystem {
         source: "Gray 1978; Mohan, Lindsay & Obermarck, TODS 11(4), 1986", options: TwoPhaseOptions.self,
         defaultNodes: 4, nodeRange: 2...9)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try TwoPhaseOptions(options, mutation: mutation, for: Self.descriptor)
     }

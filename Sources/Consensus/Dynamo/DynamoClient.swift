@@ -293,7 +293,7 @@ extension DynamoResponse: ClientResponse {
     /// Wraps a refusal.
     public static func refusal(_ refusal: Refusal) -> DynamoResponse { .refused(refusal) }
 
-    /// The refusal, if it is one.
+    /// The refusal, or nil if the request wasn't refused.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }

@@ -12,7 +12,7 @@ import Workload
 public struct OptimisticClient: ProtocolClient, Sendable {
     /// A server of the store.
     public typealias Node = Raft<KeyValueStore>
-    /// Operations of users.
+    /// An operation that a user submits.
     public typealias Operation = KeyValueCommand
     /// Results of operations.
     public typealias Result = KeyValueResponse

@@ -41,7 +41,7 @@ public struct OptimisticUpdateSystem: ClusterSystem {
         source: "Kung & Robinson, On optimistic methods for concurrency control, 1981",
         options: OptimisticUpdateOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try OptimisticUpdateOptions(options, mutation: mutation, for: Self.descriptor)
         store = try RaftSystem(options: VariantOptions())
@@ -78,12 +78,12 @@ public struct OptimisticUpdateSystem: ClusterSystem {
         return [read, update]
     }
 
-    /// The store's.
+    /// The same as for the underlying store.
     public func faultModel(nodes: Int) -> FaultModel { store.faultModel(nodes: nodes) }
 
-    /// The store's.
+    /// The same as for the underlying store.
     public static func replicaState(of node: Node) -> ReplicaState? { RaftSystem.replicaState(of: node) }
 
-    /// The store's.
+    /// The same as for the underlying store.
     public static var invariants: [InvariantCheck<Node>] { RaftSystem.invariants }
 }

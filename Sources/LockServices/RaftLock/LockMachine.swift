@@ -43,7 +43,7 @@ public struct LockMachine: StateMachine {
     /// The number of grants since start-up. Used only by the planted fault `counted-tokens`.
     private var grants = UInt64(0)
 
-    /// Locks without claims.
+    /// Creates a state machine in which no lock is held or requested.
     public init() { self.init(rules: Rules()) }
 
     init(rules: Rules) { self.rules = rules }

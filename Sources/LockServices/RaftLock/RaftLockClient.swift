@@ -12,7 +12,7 @@ import ProtocolKit
 public struct RaftLockClient: RetryingClient {
     /// The servers.
     public typealias Node = Raft<LockMachine>
-    /// Operations of users.
+    /// An operation that a user submits.
     public typealias Operation = LockOperation
     /// Results of operations.
     public typealias Result = LockResult

@@ -20,10 +20,10 @@ public enum RaftLockResponse: Hashable, Sendable {
 extension RaftLockResponse: ClientResponse {
     private static let queuedWord: Bytes = "QUEUED"
 
-    /// The answer that isn't one.
+    /// Creates a response that refuses the request.
     public static func refusal(_ refusal: Refusal) -> Self { .refused(refusal) }
 
-    /// The refusal, if it is one.
+    /// The refusal, or nil if the request wasn't refused.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }

@@ -53,17 +53,17 @@ public struct RaftLockSystem: ClusterSystem {
         source: "Burrows, The Chubby lock service, OSDI 2006; Ongaro's thesis 2014, chapters 3 and 6",
         options: RaftLockOptions.self, defaultNodes: 3, nodeRange: 1...9)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         self.options = try RaftLockOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// A server before its start.
+    /// Creates a server that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         Raft(id: id, members: members, options: options.raft, machine: LockMachine(rules: options.rules))
     }
 
-    /// A client before its start.
+    /// Creates a client that hasn't started yet.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> Client {

@@ -16,7 +16,7 @@ public struct RecipeOptions: SystemOptions {
     let electionTimeout: UInt64
     let fault: RecipeFault?
 
-    /// Declares the options, and takes the user's choice.
+    /// Declares the options and reads their values.
     public init(_ options: inout OptionReader) {
         replica = ReplicaOptions(&options)
         electionTimeout = options.milliseconds(
@@ -26,7 +26,7 @@ public struct RecipeOptions: SystemOptions {
 }
 
 extension LockRecipeSystem {
-    /// A client before its start.
+    /// Creates a client that hasn't started yet.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> RecipeClient<Recipe> {
@@ -38,7 +38,7 @@ extension LockRecipeSystem {
     /// the store created the clients' nodes or keys, which is also that of the tokens.
     public var promise: LockPromise { LockPromise(exclusion: .withinLeases, order: .arrival, isFenced: true) }
 
-    /// The operations that the recipe has.
+    /// The operations that the recipe supports.
     public static var operationKinds: [String] { ["acquire", "release", "fenced-write"] }
 
     /// False, because the locks are implemented by the clients.

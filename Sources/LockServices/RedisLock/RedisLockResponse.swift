@@ -19,10 +19,10 @@ public enum RedisLockResponse: Hashable, Sendable {
 }
 
 extension RedisLockResponse: ClientResponse {
-    /// The answer that isn't one.
+    /// Creates a response that refuses the request.
     public static func refusal(_ refusal: Refusal) -> Self { .refused(refusal) }
 
-    /// The refusal, if it is one.
+    /// The refusal, or nil if the request wasn't refused.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }

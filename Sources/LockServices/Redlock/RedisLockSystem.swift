@@ -21,7 +21,7 @@ public struct RedisLockSystem: RedisLocks {
         source: "Distributed Locks with Redis, redis.io: correct implementation with a single instance",
         options: Options.self, defaultNodes: 1, nodeRange: 1...1)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).settings
     }

@@ -22,7 +22,7 @@ import Workload
 public struct RedlockClient: ProtocolClient, Sendable {
     /// The servers.
     public typealias Node = RedisLockServer
-    /// Operations of users.
+    /// An operation that a user submits.
     public typealias Operation = LockOperation
     /// Results of operations.
     public typealias Result = LockResult

@@ -21,7 +21,7 @@ public struct RedlockSystem: RedisLocks {
         source: "Distributed Locks with Redis, redis.io; examined in Kleppmann, How to do distributed locking, 2016",
         options: Options.self, defaultNodes: 5, nodeRange: 3...64)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).settings
     }

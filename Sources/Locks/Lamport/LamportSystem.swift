@@ -14,7 +14,7 @@ public struct LamportSystem: MessageLockSystem {
         source: "Lamport, Time, Clocks, and the Ordering of Events in a Distributed System, CACM 21(7), 1978",
         options: FaultOption<LamportFault>.self, defaultNodes: 3, nodeRange: nodeRange)
 
-    /// The system and, for tests, a planted fault.
+    /// Creates the system, optionally with a planted fault for tests.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)
     }

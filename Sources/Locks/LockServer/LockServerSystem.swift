@@ -64,7 +64,7 @@ public struct LockServerSystem: ClusterSystem {
         source: "leases: Gray & Cheriton, SOSP 1989; fencing: Kleppmann, How to do distributed locking, 2016",
         options: LockServerOptions.self, defaultNodes: 1, nodeRange: 1...1)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try LockServerOptions(options, mutation: mutation, for: Self.descriptor)
     }

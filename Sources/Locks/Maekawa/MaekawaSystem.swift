@@ -16,7 +16,7 @@ public struct MaekawaSystem: MessageLockSystem {
             + "repaired by Sanders, ACM TOCS 5(3), 1987",
         options: FaultOption<MaekawaFault>.self, defaultNodes: 4, nodeRange: 4...64)
 
-    /// The system and, for tests, a planted fault.
+    /// Creates the system, optionally with a planted fault for tests.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)
     }

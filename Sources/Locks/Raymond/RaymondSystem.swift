@@ -25,7 +25,7 @@ public struct RaymondSystem: MessageLockSystem {
         source: "Raymond, A Tree-Based Algorithm for Distributed Mutual Exclusion, ACM TOCS 7(1), 1989",
         options: RaymondOptions.self, defaultNodes: 3, nodeRange: nodeRange)
 
-    /// The system with options and, for tests, a planted fault.
+    /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try RaymondOptions(options, mutation: mutation, for: Self.descriptor)
     }

@@ -14,7 +14,7 @@ public struct RicartAgrawalaSystem: MessageLockSystem {
         source: "Ricart & Agrawala, An Optimal Algorithm for Mutual Exclusion in Computer Networks, CACM 24(1), 1981",
         options: FaultOption<RicartAgrawalaFault>.self, defaultNodes: 3, nodeRange: nodeRange)
 
-    /// The system and, for tests, a planted fault.
+    /// Creates the system, optionally with a planted fault for tests.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)
     }

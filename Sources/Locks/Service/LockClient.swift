@@ -13,7 +13,7 @@ import ProtocolKit
 /// - A request that may have taken effect is never resent.
 public struct LockClient<Node: ProtocolNode>: RetryingClient
 where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.Response == LockResponse {
-    /// Operations of users.
+    /// An operation that a user submits.
     public typealias Operation = LockOperation
     /// Results of operations.
     public typealias Result = LockResult

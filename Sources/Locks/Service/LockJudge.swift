@@ -61,10 +61,10 @@ public struct LockJudge: HistoryJudge {
     private var longestWait = UInt64(0)
     private let promise: LockPromise
 
-    /// A judge of a run.
+    /// Creates a judge for one run.
     public init(options: WorkloadOptions, promise: LockPromise) { self.promise = promise }
 
-    /// Records one ended operation.
+    /// Records one finished operation.
     public mutating func record(
         client: Int, user: Int, note operation: LockOperation, completion: Completion<LockResult>, sent: UInt64,
         received: UInt64
@@ -110,7 +110,7 @@ public struct LockJudge: HistoryJudge {
     /// The number of holds and writes kept in memory.
     public var heldCount: Int { holds.count + lateHolds.count + writes.count }
 
-    /// Always.
+    /// Returns true: the history can always be checked in pieces.
     public static func canSettle(options: WorkloadOptions, promise: LockPromise) -> Bool { true }
 
     /// Judges the holds and writes, and keeps those of each lock that constrain later ones.

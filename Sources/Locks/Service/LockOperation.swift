@@ -39,7 +39,7 @@ public struct LockGrant: Hashable, Sendable, BitwiseCopyable {
     /// request's send time plus this wait plus the lease's length.
     public var waitedMicroseconds: UInt64
 
-    /// A grant of its parts.
+    /// Creates a grant.
     public init(token: UInt64, arrival: UInt64, waitedMicroseconds: UInt64) {
         self.token = token
         self.arrival = arrival

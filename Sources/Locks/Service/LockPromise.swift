@@ -30,7 +30,7 @@ public struct LockPromise: ServicePromise {
     /// Whether grants carry increasing fencing tokens, with which a resource can refuse late writes.
     public var isFenced: Bool
 
-    /// A promise of its parts.
+    /// Creates a promise.
     public init(exclusion: Exclusion, order: Order, isFenced: Bool) {
         self.exclusion = exclusion
         self.order = order

@@ -2,13 +2,13 @@ import ProtocolKit
 
 /// Locks with leases, fencing tokens and a fenced resource.
 public enum LockService: Service {
-    /// Operations of users.
+    /// An operation that a user submits.
     public typealias Operation = LockOperation
     /// Results of operations.
     public typealias Result = LockResult
     /// Exclusion, order and fencing.
     public typealias Promise = LockPromise
-    /// Makes the load.
+    /// Generates the load.
     public typealias Source = LockSource
     /// Judges the history.
     public typealias Judge = LockJudge

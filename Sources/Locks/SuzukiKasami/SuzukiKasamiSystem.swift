@@ -13,7 +13,7 @@ public struct SuzukiKasamiSystem: MessageLockSystem {
         source: "Suzuki & Kasami, A Distributed Mutual Exclusion Algorithm, ACM TOCS 3(4), 1985",
         options: FaultOption<SuzukiKasamiFault>.self, defaultNodes: 3, nodeRange: nodeRange)
 
-    /// The system and, for tests, a planted fault.
+    /// Creates the system, optionally with a planted fault for tests.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)
     }

@@ -13,7 +13,7 @@ public struct TokenRingSystem: MessageLockSystem {
         source: "Le Lann, Distributed Systems: Towards a Formal Approach, IFIP Congress 1977",
         options: FaultOption<TokenRingFault>.self, defaultNodes: 3, nodeRange: nodeRange)
 
-    /// The system and, for tests, a planted fault.
+    /// Creates the system, optionally with a planted fault for tests.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)
     }

@@ -8,7 +8,7 @@ import Synchronization
 public enum SimulationCampaign {
     /// The combined results of many runs.
     public struct Summary: Sendable {
-        /// Runs done.
+        /// The number of completed runs.
         public var seeds = 0
         /// Runs in which everything that was checked held.
         public var passed = 0

@@ -12,7 +12,7 @@ public enum DelayDistribution: Sendable, Hashable {
     /// long tail); cut off at the maximum.
     case logNormal(median: UInt64, sigma: Double, maximum: UInt64)
 
-    /// One delay.
+    /// Draws a random delay.
     public func draw(_ random: inout SeededGenerator) -> UInt64 {
         switch self {
         case .constant(let delay): return delay

@@ -19,7 +19,7 @@ public struct ScheduledFault: Sendable, Hashable {
     public var nanoseconds: UInt64
     /// The fault itself.
     public var fault: Fault
-    /// A fault at a time.
+    /// Schedules a fault at the given time.
     public init(at nanoseconds: UInt64, _ fault: Fault) {
         self.nanoseconds = nanoseconds
         self.fault = fault

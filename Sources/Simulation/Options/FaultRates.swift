@@ -62,12 +62,12 @@ public struct FaultRates: Sendable, Hashable {
         public var interval: UInt64
         /// Shortest and longest duration.
         public var duration: ClosedRange<UInt64>
-        /// A rate of its parts.
+        /// Creates a rate.
         public init(every interval: UInt64, lasting duration: ClosedRange<UInt64> = 0...0) {
             self.interval = interval
             self.duration = duration
         }
-        /// Never.
+        /// The rate of a fault that never occurs.
         public static let never = Rate(every: 0)
     }
 

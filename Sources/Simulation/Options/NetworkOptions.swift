@@ -22,7 +22,7 @@ public struct NetworkOptions: Sendable, Hashable {
     public var queueBytes = UInt64(1) << 20
     /// Longest time until the ends of a broken connection notice, in nanoseconds.
     public var detectionNanoseconds = UInt64.milliseconds(50)
-    /// The usual network.
+    /// Creates the default network options.
     public init() {}
 }
 

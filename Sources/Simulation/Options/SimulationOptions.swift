@@ -110,7 +110,7 @@ public struct DiskOptions: Sendable, Hashable {
     public var lieAboutSync = false
     /// A planted fault of the runtime: damage at rest isn't noticed.
     public var ignoresChecksums = false
-    /// The usual disks.
+    /// Creates the default disk options.
     public init() {}
 }
 

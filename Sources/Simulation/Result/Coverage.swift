@@ -38,9 +38,9 @@ public struct Coverage: Sendable, Hashable {
     public var clientsDisconnected = UInt64(0)
     /// Syncs done.
     public var syncs = UInt64(0)
-    /// Bytes that crashes took because they weren't synced.
+    /// Unsynced bytes lost in crashes.
     public var unsyncedBytesLost = UInt64(0)
-    /// Writes of which a crash left a part.
+    /// Writes torn by a crash.
     public var writesTorn = UInt64(0)
     /// Disks corrupted at rest.
     public var disksDamaged = UInt64(0)
@@ -59,7 +59,7 @@ public struct Coverage: Sendable, Hashable {
     /// Events that protocols counted, by raw value of ``ProtocolEvent``.
     public var events = [UInt64](repeating: 0, count: ProtocolEvent.allCases.count)
 
-    /// Nothing yet.
+    /// Creates counters that are all zero.
     public init() {}
 
     /// How often a protocol event happened.
@@ -67,7 +67,7 @@ public struct Coverage: Sendable, Hashable {
         events[Int(event.rawValue)]
     }
 
-    /// Adds another run's.
+    /// Adds the counters of another run.
     public static func += (total: inout Coverage, other: Coverage) {
         let counters: [WritableKeyPath<Coverage, UInt64>] = [
             \.messagesSent, \.linkMessages, \.messagesDropped, \.messagesDuplicated, \.messagesReordered,

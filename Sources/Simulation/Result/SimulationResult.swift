@@ -19,7 +19,7 @@ public struct SimulationResult: Sendable {
     public var faults: [ScheduledFault]
     /// Whether all operations were answered after the faults had been healed.
     public var liveness: Liveness
-    /// The events that the run went through.
+    /// Counts of the events that occurred in the run.
     public var coverage: Coverage
     /// Inputs that nodes and clients handled, excluding `passEnded`.
     public var steps: UInt64
@@ -66,7 +66,7 @@ public struct SimulationResult: Sendable {
     }
 }
 
-/// The finding of a run.
+/// The outcome of a run.
 public enum SimulationOutcome: Sendable, Hashable, CustomStringConvertible {
     /// Everything that was checked held.
     case passed
@@ -74,12 +74,12 @@ public enum SimulationOutcome: Sendable, Hashable, CustomStringConvertible {
     /// The run is inconclusive.
     case unknown(String)
 
-    /// Whether something didn't hold.
+    /// Whether a property was violated.
     public var isViolated: Bool {
         if case .violated = self { true } else { false }
     }
 
-    /// In words.
+    /// A human-readable description.
     public var description: String {
         switch self {
         case .passed: "passed"
@@ -89,7 +89,7 @@ public enum SimulationOutcome: Sendable, Hashable, CustomStringConvertible {
     }
 }
 
-/// A broken invariant and where.
+/// A violated invariant and the place of the violation.
 public struct InvariantViolation: Sendable, Hashable {
     /// The invariant's name; `contract` and `codec` are the simulator's own.
     public var name: String
@@ -101,9 +101,9 @@ public struct InvariantViolation: Sendable, Hashable {
 
 /// A node that stopped itself.
 public struct Halt: Sendable, Hashable {
-    /// Which.
+    /// The node's identifier.
     public var node: NodeID
-    /// Why, in its own words.
+    /// The reason that the node gave.
     public var reason: String
 }
 

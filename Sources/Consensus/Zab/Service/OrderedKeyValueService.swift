@@ -181,7 +181,7 @@ public struct OrderedKeyValueJudge: HistoryJudge {
     private var leftOut = 0
     private let promise: ConsistencyModel
 
-    /// A judge of a run.
+    /// Creates a judge for one run.
     public init(options: WorkloadOptions, promise: ConsistencyModel) {
         self.promise = promise
         judge = KeyValueJudge(options: options, promise: .sequential)

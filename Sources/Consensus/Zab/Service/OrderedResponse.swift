@@ -23,7 +23,7 @@ public enum OrderedResponse<Content: ClientResponse>: ClientResponse {
     @inlinable
     public static func refusal(_ refusal: Refusal) -> Self { .plain(.refusal(refusal)) }
 
-    /// The refusal, if it is one.
+    /// The refusal, or nil if the request wasn't refused.
     @inlinable
     public var refusal: Refusal? {
         if case .plain(let content) = self { content.refusal } else { nil }

@@ -23,7 +23,7 @@ import ProtocolKit
 public struct RecipeClient<Recipe: LockRecipe>: ProtocolClient {
     /// The servers.
     public typealias Node = Recipe.Node
-    /// Operations of users.
+    /// An operation that a user submits.
     public typealias Operation = LockOperation
     /// Results of operations.
     public typealias Result = LockResult

@@ -21,12 +21,12 @@ public struct EtcdRecipeSystem: LockRecipeSystem {
         source: "etcd 3.4, client/v3/concurrency: Mutex", options: RecipeOptions.self, defaultNodes: 3, nodeRange: 1...9
     )
 
-    /// The system with a user's choice of options.
+    /// Creates the system with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try RecipeOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    /// A server before its start.
+    /// Creates a server that hasn't started yet.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         var node = Node(
             id: id, members: members,

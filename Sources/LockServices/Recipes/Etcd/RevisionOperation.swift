@@ -21,7 +21,7 @@ public enum RevisionOperation: UInt8, StoreOperation {
     /// Writes a persistent key and returns the revision.
     case put
 
-    /// The forms of the commands.
+    /// The syntax of each command.
     public static let forms = [
         CommandForm(code: create.rawValue, word: "CREATE", takes: [.key, .value], usage: "CREATE key value"),
         CommandForm(code: place.rawValue, word: "PLACE", takes: .key, usage: "PLACE key", isRead: true),

@@ -21,10 +21,10 @@ public enum StoreAnswer: Hashable, Sendable {
 }
 
 extension StoreAnswer: ClientResponse {
-    /// The answer that isn't one.
+    /// Creates a response that refuses the request.
     public static func refusal(_ refusal: Refusal) -> StoreAnswer { .refused(refusal) }
 
-    /// The refusal, if it is one.
+    /// The refusal, or nil if the request wasn't refused.
     public var refusal: Refusal? {
         if case .refused(let refusal) = self { refusal } else { nil }
     }

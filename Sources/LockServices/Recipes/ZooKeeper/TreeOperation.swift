@@ -24,7 +24,7 @@ public enum TreeOperation: UInt8, StoreOperation {
     /// Sets a node's value if its version matches the argument; -1 matches any version.
     case set
 
-    /// The forms of the commands.
+    /// The syntax of each command.
     public static let forms = [
         CommandForm(
             code: create.rawValue, word: "CREATE", takes: [.key, .value, .number], usage: "CREATE path value flags"),
