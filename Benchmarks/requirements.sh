@@ -1,11 +1,11 @@
-# What both Tests/run and Benchmarks/run need; sourced, not run.
+# Prerequisites of Tests/run and Benchmarks/run. Source this file instead of running it.
 
 fail() {
     echo "error: $*" >&2
     exit 69
 }
 
-# Installs the Debian packages that are missing, saying so.
+# Installs missing Debian packages and prints their names.
 require_packages() {
     missing=
     for package in "$@"; do
@@ -30,8 +30,8 @@ require_packages() {
     } || fail "could not install$missing; install them by hand, then again"
 }
 
-# Installs the Python packages that tests read files back with, once, into the build folder: what wrote a file is no witness
-# of its form.
+# Installs Python packages into the build folder, once. Tests use them to check file formats independently of the code
+# that wrote the files.
 require_witnesses() {
     require_packages python3 python3-venv
     witnesses=.build/witnesses

@@ -1,13 +1,13 @@
 // swift-tools-version: 6.1
 import PackageDescription
 
-// A package of its own, so that whoever depends on coordbench's libraries doesn't inherit the benchmark framework.
+// A separate package, so that users of coordbench's libraries don't inherit the benchmark framework.
 let package = Package(
     name: "coordbench-micro",
     platforms: [.macOS(.v15)],
     dependencies: [
         .package(name: "coordbench", path: "../.."),
-        // Without its traits: they replace malloc and the reference counting of the runtime by slower ones of their own.
+        // Disable its traits: they replace malloc and the runtime's reference counting with slower versions.
         .package(url: "https://github.com/ordo-one/benchmark", from: "1.38.1", traits: []),
     ],
     targets: [
@@ -21,13 +21,13 @@ let package = Package(
             ],
             path: "Benchmarks/HotPaths",
             plugins: [.plugin(name: "BenchmarkPlugin", package: "benchmark")]),
-        // The locks of the papers in plain C, and what runs them in turns with those of `ThreadLocks`.
+        // The locks of the papers in plain C, and a program that compares them with `ThreadLocks`.
         .target(name: "CPaperLocks"),
         .executableTarget(
             name: "locks-against-c",
             dependencies: ["CPaperLocks", .product(name: "ThreadLocks", package: "coordbench")],
             path: "Sources/LocksAgainstC"),
-        // Placement functions of the papers in plain C, and what runs them in turns with those of `Placement`.
+        // Placement functions of the papers in plain C, and a program that compares them with `Placement`.
         .target(name: "CPaperPlacement"),
         .executableTarget(
             name: "placement-against-c",

@@ -18,7 +18,7 @@ trials:
     key-count: [16, 256, 10k]
     keys: [uniform, zipfian:0.99]
 
-  # What it costs to commit together: a local transfer beside those that touch two participants and all.
+  # The cost of atomic commit: a local transfer compared with transfers across two participants and across all.
   - group: protocols side by side
     systems:
       [2pc, "2pc[presumed=nothing]", "2pc[presumed=commit]", 3pc, "paxos-commit[faults=0]", paxos-commit,
@@ -28,7 +28,7 @@ trials:
     clients: [1, 16]
     key-count: 10k
 
-  # What it saves to do without locks between steps: with 16 accounts transactions meet, with 10,000 hardly ever.
+  # The gain from not locking between steps: transactions conflict with 16 accounts, and hardly ever with 10,000.
   - group: with and without locks
     systems: [2pc, saga, tcc, outbox]
     durability: synced

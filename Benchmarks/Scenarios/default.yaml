@@ -6,7 +6,7 @@ defaults:
   warm-up: 1s
 
 trials:
-  # Every way of keeping replicas alike, beside the ceiling without any: one operation at a time, and 256.
+  # Every replication protocol and the unreplicated upper bound, with 1 and 256 operations in flight.
   - group: one write at a time
     systems: &replicated
       [unreplicated, primary-backup, raft, multi-paxos, zab, paxos, abd, voting, dynamo]
@@ -24,7 +24,7 @@ trials:
     key-count: 10k
     duration: 2s
 
-  # What a replicated log can do with a thousand at a time.
+  # The throughput of a replicated log with a thousand operations in flight.
   - group: 1024 writes at a time
     systems: [unreplicated, raft, multi-paxos, zab]
     durability: [memory, synced]
@@ -33,7 +33,7 @@ trials:
     in-flight: 32
     key-count: 10k
 
-  # What users wait for when they come at times of their own.
+  # The latency that users see when they arrive independently (open loop).
   - group: open loop
     systems: [unreplicated, raft]
     durability: synced
@@ -50,7 +50,7 @@ trials:
     mix: get=95,put=5
     clients: 16
 
-  # What a lock costs that outlasts a server, or that needs no fencing tokens. Scenarios/lock-services.yaml has more.
+  # The cost of locks that survive a server failure or have no fencing tokens. Scenarios/lock-services.yaml has more.
   - group: lock services
     systems: [lock-server, raft-lock, etcd-recipe, redis-lock, redlock]
     durability: synced

@@ -8,7 +8,7 @@ defaults:
   repetitions: 3
 
 trials:
-  # The time to get a lock and to give it back. Without rivals nothing can be shown of exclusion: the verdict is unknown.
+  # The time to acquire and release a lock. Exclusion can't be checked without contention: the verdict is unknown.
   - group: one client
     systems: &services [lock-server, raft-lock, zookeeper-recipe, etcd-recipe, redis-lock, redlock]
     mix: &pairs acquire=1,release=1
@@ -24,7 +24,7 @@ trials:
     key-count: 65
     keys: conflict:1
 
-  # Every client wants the same lock: how soon the next one has it, and who is served first.
+  # All clients contend for one lock: measures hand-over time and grant order.
   - group: one hot lock
     systems: *services
     mix: *pairs
@@ -50,7 +50,7 @@ trials:
     lease: 20ms
     repetitions: 1
 
-  # The server that leads is killed and starts again with its disk.
+  # The leader is killed and restarts with its disk intact.
   - group: a server fails
     systems: *services
     mix: *pairs

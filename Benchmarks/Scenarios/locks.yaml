@@ -79,7 +79,7 @@ trials:
     duration: 1s
     warm-up: 200ms
 
-  # With guard=none values are lost, the verdict is violated, and the run ends with 4. So it isn't here.
+  # With guard=none values are lost, the verdict is violated, and the run exits with 4, so it is omitted.
   - group: threads, lock-free stack
     systems: ["cas-stack[guard=tag]", "cas-stack[guard=hazard]"]
     clients: [2, 8]

@@ -49,8 +49,8 @@ extension SystemCatalogue {
 /// Runs the command line with these systems on the main thread, and ends the process with the documented code. A
 /// program that calls nothing else has all of coordbench's commands for its own systems.
 ///
-/// The main thread belongs to no pool, so that a command may block on it. Top-level code is bound to the main actor;
-/// everything else happens here, which is not.
+/// The main thread isn't part of a thread pool, so a command may block it. Unlike top-level code, this function isn't
+/// isolated to the main actor.
 public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
     guard systems.flaws.isEmpty else {
         Terminal.note("Error: a system's description contradicts itself:\n  " + systems.flaws.joined(separator: "\n  "))

@@ -19,7 +19,7 @@ public struct SimulatedSystem: Sendable {
     /// Whether clients are attached to different nodes in a cluster of the given size.
     let hasSeats: @Sendable (_ nodes: Int) -> Bool
 
-    /// A system of this type.
+    /// Wraps the given system type.
     @inlinable
     public init<System: ClusterSystem>(_ system: System.Type) {
         self.init(

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("The answers about placement")
 struct PlacementAnswersTests {
-    /// A trial on 100 nodes, of which the newcomer must get 1/101.
+    /// A trial on 100 nodes, in which a joining node must get 1/101 of the keys.
     private func record(
         _ name: String, lookup: Double, fullest: Double = 1.02, memory: Double = 400, moved: Double = 0.0099,
         inVain: Double = 0, anyNode: Bool = true, weights: Bool = false, nodes: Int = 100
@@ -33,7 +33,7 @@ struct PlacementAnswersTests {
         ]
     }
 
-    @Test("name the fitting function for each need, with its figure")
+    @Test("the answers name the best function for each use case, with its measurement")
     func sentences() {
         #expect(
             PlacementAnswers.sentences(for: records) == [
@@ -50,7 +50,7 @@ struct PlacementAnswersTests {
             ])
     }
 
-    @Test("have a row for each function in the table of what they can do")
+    @Test("the capability table has a row for each function")
     func capabilities() {
         let table = PlacementAnswers.capabilities(for: records)
         #expect(table.rows.map(\.[0]) == ["jumpback", "memento", "ring", "modulo"])
@@ -58,7 +58,7 @@ struct PlacementAnswersTests {
         #expect(table.rows[0][1] == "the last only" && table.rows[2][2] == "yes" && table.rows[3][4] == "no")
     }
 
-    @Test("are empty without placement trials, and for older records that lack the figures")
+    @Test("the answers are empty without placement trials, and for older records that lack the figures")
     func missing() {
         #expect(PlacementAnswers.sentences(for: []).isEmpty)
         #expect(PlacementAnswers.sentences(for: [Fixtures.raft]).isEmpty)

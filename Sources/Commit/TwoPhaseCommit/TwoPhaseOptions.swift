@@ -59,6 +59,6 @@ extension TwoPhaseOptions {
     var needsAllVotes: Bool { fault != .commitOnMissingVote }
     var forcesPrepares: Bool { fault != .forgetPrepare }
     var forcesDecisions: Bool { fault != .replyBeforeForce }
-    /// Whether a transaction that the coordinator doesn't know has committed.
+    /// Whether the coordinator presumes that an unknown transaction has committed.
     var presumesCommit: Bool { (presumption == .commit) != (fault == .wrongPresumption) }
 }

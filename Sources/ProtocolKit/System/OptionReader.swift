@@ -52,7 +52,7 @@ public struct OptionReader: Sendable {
             ?? usual
     }
 
-    /// Whole numbers with `/` between them, or the word that stands for nil.
+    /// Reads integers separated by `/`; returns nil if the value is `word`.
     public mutating func integers(
         _ name: String, _ range: ClosedRange<Int>, or word: String, _ help: String
     ) -> [Int]? {
@@ -94,7 +94,7 @@ public struct OptionReader: Sendable {
         return value
     }
 
-    /// Ends the reading.
+    /// Validates the user's options after all have been declared.
     ///
     /// - Throws: ``OptionError`` for an invalid value or an unknown name.
     func finish(for system: String) throws(OptionError) {

@@ -13,20 +13,20 @@ package final class RunPlace {
     }
 
     package let path: String
-    /// Remarks for the user, for the end of the run.
+    /// Notes to show the user when the run ends.
     package private(set) var notes: [String] = []
     /// The folder descriptor that holds the lock, or -1 after release.
     private var descriptor: Int32
     private let link: String?
     private var hasResults = false
 
-    /// The number of runs from which the user is told how to remove old ones.
+    /// Once this many runs exist, the user is told how to remove old ones.
     static let manyRuns = 100
 
     /// Locks a folder that the user named, creating it if necessary.
     ///
-    /// - Throws: ``RecordError`` if it can't be made, another run holds it, or a file is in the way that coordbench
-    ///   hasn't written.
+    /// - Throws: ``RecordError`` if the folder can't be created, another run holds it, or it contains a conflicting
+    ///   file that coordbench didn't write.
     package convenience init(at path: String) throws(RecordError) {
         try AtomicFile.makeFolder(path)
         try self.init(holding: path, link: nil)
@@ -177,7 +177,7 @@ extension RunPlace {
         for name in AtomicFile.names(in: runs) where isStamped(name) {
             let path = "\(runs)/\(name)"
             let hasResults = AtomicFile.exists("\(path)/run.json")
-            // A folder this young may be about to be locked.
+            // Skip recent folders: another run may be about to lock them.
             guard !hasResults || AtomicFile.exists("\(path)/data"), AtomicFile.age(of: path) > 60,
                 let descriptor = try? lock(path)
             else { continue }

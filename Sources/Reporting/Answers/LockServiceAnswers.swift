@@ -18,7 +18,7 @@ enum LockServiceAnswers {
         func median(_ record: TrialRecord, _ kind: String) -> Double? {
             record.operations.first { $0.kind == kind }?.latency.value(atPercentile: 50).map { Double($0) }
         }
-        // One durability for all, the strongest that was measured.
+        // Compare all systems at the strongest durability that was measured.
         let alone = trials.filter { $0.plan.clients == 1 && $0.plan.inFlight == 1 && !$0.verdict.isViolated }
         let measured = Set(alone.map(\.plan.durability))
         guard let durability = Durability.allCases.last(where: measured.contains) else { return nil }

@@ -86,7 +86,7 @@ struct LockPlayer: Player {
             // If the service doesn't queue waiters, a busy lock is requested again.
             break
         case (.write(let name, let token), .integer(let decision)):
-            // Refused although the lease still runs and the lock is this player's.
+            // A write must not be refused while this player holds the lock within its lease.
             if decision < 0, let held, MonotonicClock.now() < held.until {
                 return "a write with token \(token) was refused while its holder had lock \(name)"
             }

@@ -1,8 +1,7 @@
 import FuzzTargets
 import Glibc
 
-/// libFuzzer, from the compiler's runtime library: it calls `test` with one input after the other and never returns while
-/// none fails.
+/// libFuzzer's driver, from the compiler's runtime library. It calls `test` repeatedly until an input fails.
 @_silgen_name("LLVMFuzzerRunDriver")
 private func runDriver(
     _ argumentCount: UnsafeMutablePointer<Int32>,
@@ -12,7 +11,7 @@ private func runDriver(
 
 enum Fuzzing {
     private static let largestInput = 1 << 20
-    /// What libFuzzer itself and a reader may use together.
+    /// The combined memory limit of libFuzzer and a parser.
     private static let memoryBytes = 512 << 20
 
     // A C function can't capture what it tests. libFuzzer calls it on the thread that `run` is called on, after these are set.
@@ -37,7 +36,7 @@ enum Fuzzing {
                 return -1
             }
             do throws(FuzzFailure) {
-                // Inputs that aren't a value are kept as well: they lead to values.
+                // Keep inputs that don't parse too: mutating them can produce valid ones.
                 _ = try target.run(UnsafeRawBufferPointer(start: start, count: count), in: memory)
             } catch {
                 Fuzzing.complain("\(target.name): \(error)")

@@ -3,8 +3,8 @@ import Glibc
 
 // Runs libFuzzer on one target:
 //     Fuzz --target=message/raft -max_total_time=60 FOLDER...
-// Without a target it prints the names of all. libFuzzer hands its arguments to the processes that it starts, and passes
-// over those that begin with two dashes.
+// Without a target it lists all targets. libFuzzer forwards its arguments to its child processes, and ignores those
+// that begin with two dashes.
 let option = "--target="
 guard let name = CommandLine.arguments.first(where: { $0.hasPrefix(option) })?.dropFirst(option.count) else {
     for target in FuzzTarget.all { print(target.name) }

@@ -4,7 +4,7 @@ import CAllocator
 ///
 /// jemalloc adds a thread's counts to the arena's when that thread's cache is emptied, which is done before a reading.
 enum AllocationCount {
-    /// Requests since the process began; nil where the allocator keeps no statistics.
+    /// Allocations since the process started; nil if the allocator keeps no statistics.
     static func read() -> UInt64? {
         guard let names = requestCounters else { return nil }
         mallctl("thread.tcache.flush", nil, nil, nil, 0)
@@ -13,7 +13,7 @@ enum AllocationCount {
         return names.reduce(0) { $0 + (number(at: $1) ?? 0) }
     }
 
-    /// Where the counts of all size classes are found, in all arenas together (4096 is `MALLCTL_ARENAS_ALL`).
+    /// The keys of the counters of all size classes, summed over all arenas (4096 is `MALLCTL_ARENAS_ALL`).
     private static let requestCounters: [[Int]]? = {
         guard let small = number("arenas.nbins", as: UInt32.self),
             let large = number("arenas.nlextents", as: UInt32.self)

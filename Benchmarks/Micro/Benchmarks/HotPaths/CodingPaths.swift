@@ -6,7 +6,7 @@ import ProtocolKit
 import RESP
 import Replication
 
-/// What a leader sends when 64 writes of 256 bytes are at hand.
+/// A leader's message with 64 writes of 256 bytes.
 private func sampleMessage() -> RaftMessage {
     let entries = (0..<64).map { number in
         let request = KeyValueRequest(.put(key: sampleKey(number), value: sampleValue(UInt64(number))))
@@ -50,7 +50,7 @@ struct AppendEntriesDecoding: HotPath, ~Copyable {
     }
 }
 
-/// 64 commands as a client's pipeline brings them.
+/// 64 pipelined client commands.
 private func samplePipeline() -> ByteWriter {
     var writer = ByteWriter(capacity: 64 << 10)
     for number in 0..<64 {
@@ -81,7 +81,7 @@ struct CommandParsing: HotPath, ~Copyable {
     }
 }
 
-/// The way of a write into the cluster: parsed in place, then laid out as log and wire carry it.
+/// The path of an incoming write: parsed in place, then encoded for the log and the wire.
 struct CommandCoding: HotPath, ~Copyable {
     private let pipeline = samplePipeline()
     private let parser = RESPCommandParser()

@@ -1,12 +1,12 @@
 import Benchmark
 
-/// A piece of the program that can be done many times in a row.
+/// An operation that can be benchmarked in a loop.
 protocol HotPath: ~Copyable {
-    /// Makes ready for `run`; untimed.
+    /// Prepares for `run`; untimed.
     mutating func prepare() throws
-    /// Does the piece `count` times. The loop is in here, so that it is compiled together with what it repeats.
+    /// Runs the operation `count` times. The loop is here so that it is compiled together with its body.
     mutating func run(_ count: Int) throws
-    /// Clears up after `run`; untimed.
+    /// Cleans up after `run`; untimed.
     mutating func finish() throws
 }
 
@@ -16,11 +16,11 @@ extension HotPath where Self: ~Copyable {
 }
 
 extension BenchmarkMetric {
-    /// Per thousand, since a sample is an integer and some pieces allocate less than once.
+    /// Per thousand, since a sample is an integer and some operations allocate less than once.
     static let allocationsPerThousand = BenchmarkMetric.custom("Allocations per 1000", useScalingFactor: false)
 }
 
-/// Holds a piece between samples.
+/// Holds a benchmark's state between samples.
 final class Bench<Path: HotPath & ~Copyable> {
     private var path: Path
 
@@ -47,8 +47,8 @@ final class Bench<Path: HotPath & ~Copyable> {
     }
 }
 
-/// Registers a piece. A sample is `scale` operations; reading the allocator's counts empties its caches, so allocations
-/// are counted in runs of their own, one for every sixteen timed.
+/// Registers a benchmark. A sample is `scale` operations. Reading the allocator's counters flushes its caches, so
+/// allocations are counted in separate runs, one for every sixteen timed runs.
 func measure<Path: HotPath & ~Copyable>(
     _ name: String, scale: BenchmarkScalingFactor = .kilo, seconds: Int = 2, _ make: @escaping () throws -> Path
 ) {

@@ -3,7 +3,7 @@ import Benchmark
 import Consensus
 import ProtocolKit
 
-/// The pieces that every measured operation passes through. An operation is what the name says: a message of 64
+/// The code paths that every measured operation passes through. Each name gives the unit of work: a message of 64
 /// entries, one command, one write.
 let benchmarks: @Sendable () -> Void = {
     measure("Histogram: record a latency", scale: .mega) { HistogramRecording() }

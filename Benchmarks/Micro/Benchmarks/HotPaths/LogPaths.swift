@@ -3,7 +3,7 @@ import Foundation
 import LoopbackRuntime
 import ProtocolKit
 
-/// A log in a folder of its own beside the build, so on the disk that the checkout is on; removed in the end.
+/// A log in a temporary folder next to the build, and therefore on the same disk as the checkout.
 private struct TemporaryLog: ~Copyable {
     private let log: StandaloneLog
     private let folder: URL
@@ -31,14 +31,14 @@ private struct TemporaryLog: ~Copyable {
 
     func write() throws { try log.write() }
 
-    /// Writes what is gathered and gives up everything, so that the folder stays small.
+    /// Writes the pending batch and discards all records, so that the folder stays small.
     func clear() throws {
         log.discardPrefix(through: LogIndex(index))
         try log.write()
     }
 }
 
-/// A record into the batch that is being gathered; written out untimed.
+/// Adds a record to the pending batch. Writing the batch isn't timed.
 struct LogStaging: HotPath, ~Copyable {
     private var log: TemporaryLog
 
@@ -48,7 +48,7 @@ struct LogStaging: HotPath, ~Copyable {
     mutating func finish() throws { try log.clear() }
 }
 
-/// Batches of records written, and made as durable as the durability says.
+/// Writes batches of records with the given durability.
 struct LogWriting: HotPath, ~Copyable {
     private var log: TemporaryLog
     private let batch: Int

@@ -37,7 +37,7 @@ struct KeyDrawing: HotPath {
     }
 }
 
-/// The verdict on 100,000 gets and puts of 16 clients on 1,000 keys with zipfian popularity.
+/// Checks 100,000 gets and puts of 16 clients on 1,000 keys with zipfian popularity.
 struct HistoryJudging: HotPath {
     private static let operations = 100_000
     private let history: [KeyValueOperation]
@@ -50,8 +50,8 @@ struct HistoryJudging: HotPath {
         var history: [KeyValueOperation] = []
         history.reserveCapacity(Self.operations)
         for number in 0..<Self.operations {
-            // Each takes effect at a moment of its own, 1 µs after the one before, and lasts up to 8 µs to either
-            // side: sixteen clients take turns, so the operations of one client don't overlap.
+            // Each operation takes effect 1 µs after the previous one, and extends up to 8 µs before and after that
+            // point. Sixteen clients take turns, so one client's operations don't overlap.
             let moment = UInt64(number + 16) * 1_000
             let span = (
                 invoked: moment - 1 - random.below(UInt64(7_990)), returned: moment + random.below(UInt64(7_990))

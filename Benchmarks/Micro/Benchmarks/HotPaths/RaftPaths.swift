@@ -3,19 +3,19 @@ import ByteCoding
 import Consensus
 import ProtocolKit
 
-/// Three Raft nodes of the key-value store that hand each other their messages directly: no socket, no coding, no
-/// clock, and a log that is durable at once. What is left is what the algorithm and the state machine cost.
+/// Three Raft nodes of the key-value store that exchange messages directly. There are no sockets, encoding or clock,
+/// and the log is durable at once, so only the algorithm and the state machine are measured.
 private struct InMemoryCluster: ~Copyable {
     typealias Node = Raft<KeyValueStore>
 
-    /// A message on its way.
+    /// A message in flight.
     struct Envelope {
         var message: RaftMessage
         var from: NodeID
         var to: NodeID
     }
 
-    /// A node, what waits for it, and what it has asked for.
+    /// A node with its pending inputs and effects.
     struct Server {
         var node: Node
         var effects = Effects<Node>()
@@ -27,8 +27,8 @@ private struct InMemoryCluster: ~Copyable {
             node.step(input, at: now, effects: &effects)
         }
 
-        /// A turn as the runtime's: step all that is at hand, then end the turn and say what is durable until nothing
-        /// new comes of it.
+        /// Runs one pass like the runtime: steps all pending inputs, then ends the pass and reports completed writes
+        /// until there are no new effects.
         mutating func takeTurn(at now: Now, sending outbox: inout [Envelope], done: inout Int) {
             for envelope in inbox {
                 node.step(.message(envelope.message, from: envelope.from), at: now, effects: &effects)
@@ -44,7 +44,7 @@ private struct InMemoryCluster: ~Copyable {
             effects.removeAll()
         }
 
-        /// Everything is durable by the end of the turn, so nothing is held back.
+        /// Everything is durable by the end of the pass, so nothing is held back.
         private mutating func carryOut(_ effect: Effect<Node>, sending outbox: inout [Envelope], done: inout Int) {
             switch effect {
             case .send(let message, let peer, _):
@@ -84,7 +84,7 @@ private struct InMemoryCluster: ~Copyable {
         precondition(servers[0].node.status.isLeader, "node 0 should lead")
     }
 
-    /// Lets messages travel until there are none.
+    /// Delivers messages until none are left.
     private mutating func deliver() {
         while !outbox.isEmpty {
             for envelope in outbox { servers[Int(envelope.to.rawValue)].inbox.append(envelope) }
@@ -96,7 +96,7 @@ private struct InMemoryCluster: ~Copyable {
         }
     }
 
-    /// Requests that reach the leader together, and everything that follows from them.
+    /// Submits a batch of requests to the leader and runs it to completion.
     mutating func write(_ requests: ArraySlice<KeyValueRequest>) {
         for request in requests {
             let token = RequestToken(connection: ConnectionID(1), sequence: 1)

@@ -8,12 +8,12 @@ func sampleValue(_ seed: UInt64 = 1) -> Bytes {
     return Bytes((0..<256).map { _ in UInt8(truncatingIfNeeded: random.next()) })
 }
 
-/// A key as the load generator's: short, and different for every number.
+/// A key like the load generator's: short, and unique for each number.
 func sampleKey(_ number: Int) -> Bytes {
     Bytes("key:\(number)")
 }
 
-/// Something was answered that must not be: the figures would be those of an error path.
+/// Aborts on an unexpected answer, since the benchmark would be measuring an error path.
 struct WrongAnswer: Error {
     let what: String
 }

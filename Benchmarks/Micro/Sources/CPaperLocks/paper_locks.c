@@ -1,6 +1,5 @@
-// One struct, one lock function and one unlock function for each paper; PACE makes the measured loop of them, so that the
-// compiler sees all of it at once. The waiting is that of the Swift locks: 64 pauses, then the processor is yielded or the
-// thread sleeps.
+// One struct, one lock function and one unlock function for each paper. PACE generates the measured loop, so that the
+// compiler sees all of it at once. Threads wait as in the Swift locks: 64 pauses, then they yield or sleep.
 #define _GNU_SOURCE
 #include "paper_locks.h"
 #include <linux/futex.h>
@@ -367,7 +366,7 @@ static inline void optimistic_unlock(optimistic *lock, node *me) {
     atomic_store_explicit(&lock->version, locked + 1, memory_order_release);
 }
 
-// What the threads of one run share. The counter is plain: only the lock keeps it right.
+// The shared state of one run. The counter is plain: only the lock keeps it right.
 typedef struct {
     ALONE void *lock;
     uint64_t section, think;

@@ -83,7 +83,7 @@ uint64_t paper_maglev_pass(const uint32_t *table, uint32_t size, const uint64_t 
 struct paper_ring {
     size_t count;
     unsigned shift;
-    uint64_t *places;  // sorted, and one at the end that no hash is beyond
+    uint64_t *places;  // sorted, with a sentinel at the end that no hash exceeds
     uint32_t *owners;  // the last one is the first again
     uint32_t *first;   // by segment, the first point in or after it
 };

@@ -27,7 +27,7 @@ enum LocksAgainstC {
         }
     }
 
-    /// Alternates between the two, beginning with each as often, and prints medians.
+    /// Alternates between the two, running each first equally often, and prints medians.
     private static func compare(
         _ lock: ThreadLockEntry, turns: Int, threads: Int, section: UInt64, think: UInt64
     ) throws {

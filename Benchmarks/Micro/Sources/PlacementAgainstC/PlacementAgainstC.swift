@@ -86,7 +86,7 @@ enum PlacementAgainstC {
                     ratios[ratios.count / 4], ratios[ratios.count * 3 / 4]))
     }
 
-    /// What one lookup of a pass takes.
+    /// The time per lookup in one pass.
     private static func nanoseconds(_ pass: () -> UInt64) -> Double {
         let start = seconds()
         let sum = pass()

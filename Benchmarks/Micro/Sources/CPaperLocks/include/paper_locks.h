@@ -3,7 +3,7 @@
 #define PAPER_LOCKS_H
 #include <stdint.h>
 
-// Lets threads compete for one lock: lock, count, work for `section` rounds, unlock, work for `think` rounds. Returns how often
-// all of them together had the lock in a second, 0 if they didn't exclude each other, or -1 if no lock has this name.
+// Runs threads that compete for one lock: lock, count, work for `section` rounds, unlock, work for `think` rounds.
+// Returns total acquisitions per second, 0 if mutual exclusion was violated, or -1 if no lock has this name.
 double paper_locks_pace(const char *name, int threads, uint64_t nanoseconds, uint64_t section, uint64_t think);
 #endif

@@ -1,4 +1,4 @@
-// Placement functions in plain C, written from their papers, to hold the Swift ones against. Each pass looks up all
+// Placement functions in plain C, written from their papers, as a baseline for the Swift ones. Each pass looks up all
 // hashes and returns the sum of the nodes' numbers.
 #ifndef PAPER_PLACEMENT_H
 #define PAPER_PLACEMENT_H
@@ -8,7 +8,7 @@
 uint64_t paper_jump_pass(const uint64_t *hashes, size_t count, const uint32_t *nodes, int32_t buckets);
 uint64_t paper_jumpback_pass(const uint64_t *hashes, size_t count, const uint32_t *nodes, uint32_t buckets);
 
-// A table of `size` slots, filled by nodes whose permutations begin at `offsets` and go on by `skips`.
+// A table of `size` slots, filled by nodes whose permutations begin at `offsets` and advance by `skips`.
 uint32_t *paper_maglev_make(const uint32_t *offsets, const uint32_t *skips, uint32_t nodes, uint32_t size);
 uint64_t paper_maglev_pass(const uint32_t *table, uint32_t size, const uint64_t *hashes, size_t count);
 

@@ -28,9 +28,9 @@ struct FixedLeader: ProtocolNode, Sendable {
 
     /// The log, the key-value store, the clients that wait, and snapshots.
     var replica: Replica<KeyValueStore, EntryLog>
-    /// What the leader knows of the log of each follower, in the order of their numbers.
+    /// The leader's view of each follower's log, ordered by node number.
     var followers: [Progress]
-    /// What a follower has to answer when its turn ends.
+    /// The reply that a follower sends at the end of the pass.
     var agreement: LogAgreement?
     let options: FixedLeaderOptions
 
@@ -91,7 +91,7 @@ struct FixedLeader: ProtocolNode, Sendable {
     private mutating func send(
         _ entries: ContiguousArray<LogRecord>, to follower: Int, effects: inout Effects<Self>
     ) {
-        // A leader that crashes has only what was synced, and gives the following indices to other entries.
+        // After a crash the leader has only its synced entries, and reuses the later indices for other entries.
         effects.send(
             .entries(entries, after: followers[follower].previous, committed: replica.commitIndex),
             to: NodeID(UInt32(follower + 1)),
@@ -99,7 +99,7 @@ struct FixedLeader: ProtocolNode, Sendable {
         if let last = entries.last { followers[follower].sent(through: last.index) }
     }
 
-    /// Applies, at the leader, what all nodes have on disk.
+    /// On the leader, applies the entries that all nodes have on disk.
     private mutating func commit(effects: inout Effects<Self>) {
         guard replica.id == Self.leader else { return }
         replica.commit(through: followers.reduce(replica.durable.index) { min($0, $1.match) }, effects: &effects)

@@ -4,7 +4,7 @@ import Replication
 import Verification
 
 struct FixedLeaderOptions: SystemOptions {
-    /// A rule that can be left out, to see that the simulator notices.
+    /// A planted fault, to check that the simulator detects it.
     enum Fault: String, PlantedFault {
         case sendBeforeSync = "send-before-sync: the leader sends only what is on its own disk"
     }
@@ -18,7 +18,7 @@ struct FixedLeaderOptions: SystemOptions {
     }
 }
 
-/// What `coordbench` has to know of the protocol.
+/// Describes the protocol to `coordbench`.
 struct FixedLeaderSystem: ClusterSystem {
     typealias Client = KeyValueClient<FixedLeader>
     typealias ProvidedService = KeyValueService
@@ -38,7 +38,7 @@ struct FixedLeaderSystem: ClusterSystem {
         FixedLeader(id: id, members: members, options: options)
     }
 
-    /// What one operation costs. For a write the leader syncs first, then all followers at once.
+    /// The cost of one operation. For a write the leader syncs first, then all followers at once.
     func costs(nodes: Int) -> [OperationCost] {
         KeyValueService.kinds.map { kind in
             kind == "get"

@@ -5,7 +5,7 @@ import ThreadLocks
 
 /// A lock that is a single flag: test-and-set (Rudolph & Segall 1984).
 final class FlagLock: ThreadLock {
-    /// What a thread brings to an acquisition.
+    /// The per-thread state of an acquisition.
     struct Context {
         var wait: SpinWait
     }
