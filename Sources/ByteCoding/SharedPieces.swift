@@ -33,7 +33,7 @@ final class SharedPieces {
         count += bytes.count
     }
 
-    /// Notes that own bytes before the first piece have been taken.
+    /// Records that own bytes before the first piece have been taken.
     func pass(_ ownBytes: Int) {
         passed += ownBytes
     }

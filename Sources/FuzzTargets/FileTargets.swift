@@ -80,7 +80,7 @@ extension FuzzTarget {
 
     private struct NotText: Error {}
 
-    /// The text of a file as ``ScenarioFile`` reads it from disk.
+    /// The text of a file, as ``ScenarioFile`` reads it from disk.
     private static func yaml(_ region: UnsafeRawBufferPointer) throws -> String {
         guard let text = String(validating: region, as: UTF8.self) else { throw NotText() }
         return text

@@ -2,12 +2,12 @@
 public struct Fairness: Sendable, Codable, Equatable {
     /// Jain, Chiu and Hawe (DEC-TR-301, 1984): (Σx)² / (n Σx²); 1 when all are equal, 1/n when one has everything.
     public let jainIndex: Double
-    /// The smallest share over an equal share: 1 when all are equal, 0 when a competitor got nothing.
+    /// The smallest share divided by an equal share: 1 when all are equal, 0 when a competitor got nothing.
     public let minimumShare: Double
     /// The share of the better-served half: 0.5 when all are equal, towards 1 when unfair. With an odd number, half of
     /// the middle one counts.
     public let topHalfShare: Double
-    /// Standard deviation over mean.
+    /// Standard deviation divided by the mean.
     public let relativeStandardDeviation: Double
 
     /// The indices of these non-negative amounts, one for each competitor; nil if there are none or if all are zero.
@@ -45,7 +45,8 @@ public enum WaiterFairness {
         return gaps.isEmpty ? nil : Double(gaps[(gaps.count - 1) / 2] + gaps[gaps.count / 2]) / 2
     }
 
-    /// Mean number of different clients within every `window` grants in a row (Dice's working set); nil with fewer.
+    /// Mean number of distinct clients in `window` consecutive grants (Dice's working set); nil if there are fewer
+    /// grants.
     public static func meanWorkingSet(clientsInGrantOrder clients: [Int], window: Int) -> Double? {
         precondition(window > 0 && clients.allSatisfy { $0 >= 0 }, "a window of grants, clients numbered from zero")
         guard clients.count >= window, let last = clients.max() else { return nil }

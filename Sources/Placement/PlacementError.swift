@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// Why a placement function can't be made or changed as asked.
+/// Why a placement function can't be created or changed as asked.
 public enum PlacementError: Error, Equatable, Sendable, CustomStringConvertible {
     /// There must be a node to place keys on.
     case noNodes

@@ -2,7 +2,7 @@ import ProtocolKit
 
 /// Preserves each connection's request order when writes are applied asynchronously and reads bypass the log.
 ///
-/// Writes are applied in the order of their numbers, such as log indices. A read must see the preceding write of its
+/// Writes are applied in numerical order, such as log indices. A read must see the preceding write of its
 /// connection, so it waits here and is answered right after that write, before any later one. A connection without
 /// pending writes costs one array lookup.
 ///
@@ -50,7 +50,7 @@ package struct ClientOrder<Read: Sendable>: Sendable {
         Int(truncatingIfNeeded: connection.rawValue & (places &- 1))
     }
 
-    /// Notes a connection's write, whose number is higher than any before.
+    /// Records a connection's write, whose number is higher than any before.
     @inlinable
     package mutating func note(write number: UInt64, of connection: ConnectionID) {
         let place = Self.place(of: connection)

@@ -28,7 +28,7 @@ package struct PendingReplies: Sendable {
     @inlinable
     package init() {}
 
-    /// Notes the client that waits for the entry just appended.
+    /// Records the client that waits for the entry just appended.
     @inlinable
     package mutating func append(_ token: RequestToken, at index: LogIndex, tag: UInt64) {
         if !commands.isEmpty, commands[commands.count &- 1].index >= index { overwrite(from: index) }

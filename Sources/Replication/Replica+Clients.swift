@@ -38,7 +38,7 @@ extension Replica {
             && uncommittedBytes < options.maximumUncommittedBytes
     }
 
-    /// Notes that a client waits for the log's last entry, its command.
+    /// Records that a client waits for the log's last entry, its command.
     @inlinable
     package mutating func noteAppended(command request: Machine.Request, of token: RequestToken, tag: UInt64) {
         uncommittedBytes &+= request.payload.count

@@ -214,7 +214,7 @@ extension ReplicaSnapshots {
             transfer: UInt64(count - 1) << 32 | UInt64(peer.rawValue), offset: offset, maximumBytes: chunkBytes)
     }
 
-    /// A part has been read: it is sent, and the next one read.
+    /// Sends a part that has been read, and reads the next one.
     package func send<Node: ProtocolNode>(
         _ part: SnapshotPart, effects: inout Effects<Node>
     ) where Node.Message: SnapshotMessages {

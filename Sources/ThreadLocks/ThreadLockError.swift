@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// Why a lock can't be made or used, or a trial can't be run.
+/// Why a lock can't be created or used, or a trial can't be run.
 public enum ThreadLockError: Error, Equatable, Sendable, CustomStringConvertible {
     /// No lock has this name.
     case unknownLock(name: String, known: [String])

@@ -4,7 +4,7 @@ public struct Counterexample: Sendable, Hashable, Codable {
     public struct Event: Sendable, Hashable, Codable {
         /// The client or node, for example `client 7`.
         public var actor: String
-        /// What was done and answered, for example `get k3 → #12`.
+        /// The operation and its result, for example `get k3 → #12`.
         public var label: String
         /// When it began, in nanoseconds on the history's clock.
         public var startNanoseconds: UInt64

@@ -36,12 +36,12 @@ private struct Sample: WireCodable, Equatable {
 
 @Suite("Byte reader")
 struct ByteReaderTests {
-    @Test("reads back what was written")
+    @Test("the reader reads back what was written")
     func roundTrip() throws {
         #expect(try Sample(decoding: Sample().encoded()) == Sample())
     }
 
-    @Test("refuses the value cut at every length")
+    @Test("the reader refuses the value cut at every length")
     func truncation() {
         let whole = Sample().encoded()
         for count in 0..<whole.count {
@@ -49,13 +49,13 @@ struct ByteReaderTests {
         }
     }
 
-    @Test("refuses left-over bytes and says how many", arguments: 1...3)
+    @Test("the reader refuses left-over bytes and says how many", arguments: 1...3)
     func trailing(count: Int) {
         let bytes = Bytes(Sample().encoded().array + [UInt8](repeating: 0, count: count))
         #expect(throws: WireError.trailingBytes(count)) { try Sample(decoding: bytes) }
     }
 
-    @Test("refuses a length over its limit, and takes one at the limit")
+    @Test("the reader refuses a length over its limit, and takes one at the limit")
     func limits() {
         var long = Sample()
         long.text = Bytes([UInt8](repeating: 1, count: 17))
@@ -70,7 +70,7 @@ struct ByteReaderTests {
         }
     }
 
-    @Test("refuses a claimed length before looking for the bytes")
+    @Test("the reader refuses a claimed length before looking for the bytes")
     func claim() {
         _ = Bytes([0xFF, 0xFF, 0xFF, 0xFF]).withUnsafeBytes { region in
             #expect(throws: WireError.tooLarge(what: "length", value: 0xFFFF_FFFF, limit: 1 << 30)) {
@@ -80,7 +80,7 @@ struct ByteReaderTests {
         }
     }
 
-    @Test("refuses a truth value that is neither 0 nor 1", arguments: [UInt8(2), 3, 0x7F, 0x80, 0xFF])
+    @Test("the reader refuses a truth value that is neither 0 nor 1", arguments: [UInt8(2), 3, 0x7F, 0x80, 0xFF])
     func truth(byte: UInt8) {
         _ = Bytes([byte]).withUnsafeBytes { region in
             #expect(throws: WireError.unknownTag(what: "truth value", value: UInt64(byte))) {
@@ -103,7 +103,7 @@ struct ByteReaderTests {
         }
     }
 
-    @Test("refuses a negative count")
+    @Test("the reader refuses a negative count")
     func negative() {
         _ = Bytes("abc").withUnsafeBytes { region in
             #expect(throws: WireError.truncated) {

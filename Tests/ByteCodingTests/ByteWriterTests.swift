@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Byte writer")
 struct ByteWriterTests {
-    @Test("keeps what was written while it grows", arguments: [1, 63, 64, 65, 127, 1_000, 100_000])
+    @Test("the writer keeps what was written while it grows", arguments: [1, 63, 64, 65, 127, 1_000, 100_000])
     func growth(count: Int) {
         var writer = ByteWriter(capacity: 64)
         for number in 0..<count { writer.write(UInt8(truncatingIfNeeded: number)) }
@@ -14,7 +14,7 @@ struct ByteWriterTests {
         #expect(writer.capacity >= count)
     }
 
-    @Test("writes integers of every width in little-endian order")
+    @Test("the writer writes integers of every width in little-endian order")
     func integers() {
         var writer = ByteWriter()
         writer.write(UInt8(0x01))
@@ -25,7 +25,7 @@ struct ByteWriterTests {
         #expect(writer.bytes().array == Array(1...15) + [0xFE] + Array(repeating: 0xFF, count: 7))
     }
 
-    @Test("takes the front off and keeps the rest")
+    @Test("the writer takes the front off and keeps the rest")
     func consume() {
         var writer = ByteWriter(capacity: 64)
         writer.write(raw: Bytes("hello world"))
@@ -37,7 +37,7 @@ struct ByteWriterTests {
         #expect(writer.tail == 0)
     }
 
-    @Test("reuses the room in front instead of growing when most is consumed")
+    @Test("the writer reuses the room in front instead of growing when most is consumed")
     func compaction() {
         var writer = ByteWriter(capacity: 1024)
         writer.write(raw: Bytes([UInt8](repeating: 1, count: 1000)))
@@ -48,7 +48,7 @@ struct ByteWriterTests {
         #expect(writer.bytes().array == [UInt8](repeating: 1, count: 10) + [UInt8](repeating: 2, count: 100))
     }
 
-    @Test("agrees with an array under any order of changes", arguments: UInt64(1)...20)
+    @Test("the writer agrees with an array under any order of changes", arguments: UInt64(1)...20)
     func model(seed: UInt64) {
         var state = seed
         func draw(_ bound: Int) -> Int {
@@ -84,7 +84,7 @@ struct ByteWriterTests {
         }
     }
 
-    @Test("patches a length known only afterwards, also behind consumed bytes")
+    @Test("the writer patches a length known only afterwards, also behind consumed bytes")
     func patch() {
         var writer = ByteWriter()
         writer.write(raw: Bytes("xyz"))

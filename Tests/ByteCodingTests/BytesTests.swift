@@ -28,7 +28,7 @@ struct BytesTests {
         #expect(slice[5..<5].isEmpty)
     }
 
-    @Test("equality and hash go by the contents, wherever they are stored")
+    @Test("equality and hash depend only on the contents, wherever they are stored")
     func contents() {
         let one = Bytes("xxkey")[2..<5]
         let other = Bytes("keyyy")[0..<3]
@@ -40,7 +40,7 @@ struct BytesTests {
         #expect(one != "ke")
     }
 
-    @Test("order is that of unsigned bytes, a prefix first")
+    @Test("byte strings sort lexicographically by unsigned bytes")
     func order() {
         let ascending: [Bytes] = [
             Bytes(), Bytes([0]), Bytes([0, 0]), Bytes([0, 255]), Bytes([1]), "a", "ab", "b", Bytes([0x80]),

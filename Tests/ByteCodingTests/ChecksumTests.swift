@@ -34,7 +34,7 @@ struct ChecksumTests {
         #expect(differing == 0)
     }
 
-    @Test("continues over pieces as over the whole")
+    @Test("CRC-32C continues over pieces as over the whole")
     func pieces() {
         let input = Bytes("The quick brown fox jumps over the lazy dog")
         let whole = input.withUnsafeBytes { checksum($0) }

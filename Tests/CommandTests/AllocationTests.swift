@@ -6,7 +6,7 @@ import Testing
 
 @Suite("The allocation counter", .serialized)
 struct AllocationTests {
-    @Test("counts Swift arrays and their bytes")
+    @Test("the allocation counter counts Swift arrays and their bytes")
     func arrays() throws {
         let counter = JemallocCounter.allocationCounter
         var counts: [AllocationCounts] = []
@@ -25,7 +25,7 @@ struct AllocationTests {
         #expect(counted.bytes >= 10_000 * 128 * 8)
     }
 
-    @Test("counts allocations larger than any small class")
+    @Test("the allocation counter counts allocations larger than any small class")
     func largeArrays() throws {
         let before = try #require(JemallocCounter.read())
         var sum = 0
@@ -35,7 +35,7 @@ struct AllocationTests {
         #expect(counted.bytes >= 20 << 20)
     }
 
-    @Test("counts a thread's allocated bytes exactly, without allocating itself")
+    @Test("the allocation counter counts a thread's allocated bytes exactly, without allocating itself")
     func thread() throws {
         let read = try #require(JemallocCounter.allocatedBytes, "jemalloc is linked and keeps statistics")
         // A first reading may set up the thread's cache. Nothing else may stand between the readings: `#expect`
@@ -52,7 +52,7 @@ struct AllocationTests {
         #expect(fourth - third == 0, "what is given back isn't taken off")
     }
 
-    @Test("never decreases")
+    @Test("the allocation counter never decreases")
     func monotone() throws {
         var last = try #require(JemallocCounter.read())
         for _ in 0..<50 {
@@ -66,7 +66,7 @@ struct AllocationTests {
 
 @Suite("Exit codes")
 struct ExitStatusTests {
-    @Test("are the documented ones, and never 1")
+    @Test("exit codes are the documented ones, and never 1")
     func table() {
         #expect(ExitStatus.allCases.map(\.rawValue) == [0, 3, 4, 5, 64, 65, 69, 70, 73, 74, 130])
     }

@@ -14,7 +14,7 @@ struct BuildTests {
             note: { notes.all.append($0) })
     }
 
-    @Test("of revisions and folders run nodes, are cached, and report build failures")
+    @Test("builds of revisions and folders run nodes, are cached, and report build failures")
     func revisions() async throws {
         try await TemporaryFolder.with { scratch in
             let repository = try Repository(in: scratch)
@@ -50,7 +50,7 @@ struct BuildTests {
         }
     }
 
-    @Test("that are missing or invalid are refused with a reason")
+    @Test("builds that are missing or invalid are refused with a reason")
     func refused() async throws {
         try await TemporaryFolder.with { scratch in
             let workshop = workshop(scratch)

@@ -10,7 +10,7 @@ struct CalibrateTests {
     ]
     private static let quick = ["COORDBENCH_QUICK": "1"]
 
-    @Test("records a pool and real gates, adds to an existing folder, and reports", .timeLimit(.minutes(20)))
+    @Test("calibrate records a pool and real gates, adds to an existing folder, and reports", .timeLimit(.minutes(20)))
     func records() async throws {
         try await TemporaryFolder.with { folder in
             let first = try await Command.run(
@@ -46,7 +46,7 @@ struct CalibrateTests {
         }
     }
 
-    @Test("explains invalid usage")
+    @Test("calibrate explains invalid usage")
     func usage() async throws {
         try await TemporaryFolder.with { folder in
             for (arguments, status, words) in [

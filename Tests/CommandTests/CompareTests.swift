@@ -16,7 +16,7 @@ struct CompareTests {
         try ComparisonOutcome.load(from: folder.appendingPathComponent("\(name)/comparison.json").path)
     }
 
-    @Test("reports a large difference in its exit code, and reanalysing the folder gives the same result")
+    @Test("compare reports a large difference in its exit code, and reanalysing the folder gives the same result")
     func planted() async throws {
         try await TemporaryFolder.with { folder in
             // Three replicas send several times the bytes of one server. Bytes are counted, so noise can't hide it.
@@ -44,7 +44,7 @@ struct CompareTests {
         }
     }
 
-    @Test("in quick mode runs end to end and is inconclusive")
+    @Test("a comparison in quick mode runs end to end and is inconclusive")
     func quickLook() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -119,7 +119,7 @@ struct CompareTests {
     }
 
     @Test(
-        "with invalid arguments explains the correct usage",
+        "a comparison with invalid arguments explains the correct usage",
         arguments: [
             (["compare"], 64, "Name two systems"),
             (["compare", "raft"], 64, "Name a second system"),
@@ -158,7 +158,7 @@ struct CompareTests {
         #expect(result.output.isEmpty)
     }
 
-    @Test("shows what it would run, and runs nothing")
+    @Test("compare shows what it would run, and runs nothing")
     func dryRun() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(

@@ -22,7 +22,7 @@ struct ExamplePackageTests {
         """
 
     @Test(
-        "runs its systems on sockets, on threads and in the simulator, which finds the planted fault",
+        "the example's systems run on sockets, on threads and in the simulator, which finds the planted fault",
         .timeLimit(.minutes(20)))
     func runs() async throws {
         try await TemporaryFolder.with { scratch in
@@ -43,7 +43,7 @@ struct ExamplePackageTests {
         }
     }
 
-    @Test("is small: at most 150 lines of code for the protocol, 100 for the lock")
+    @Test("the example package is small: at most 150 lines of code for the protocol, 100 for the lock")
     func size() throws {
         func lines(_ files: String...) throws -> Int {
             try files.reduce(0) { sum, file in

@@ -75,7 +75,7 @@ struct ForeignDataTests {
         }
     }
 
-    @Test("touches only keys with a prefix of its own, and leaves the server as it was")
+    @Test("a run on a shared Redis touches only keys with a prefix of its own, and leaves the server as it was")
     func untouched() async throws {
         try await withRedis { redis, folder in
             let before = try await redis.digest()
@@ -94,7 +94,7 @@ struct ForeignDataTests {
         }
     }
 
-    @Test("reports a missing or wrong password, names the row after the server, and never stores the password")
+    @Test("a run reports a missing or wrong password, names the row after the server, and never stores the password")
     func password() async throws {
         try await withRedis { redis, folder in
             let quick = ["COORDBENCH_QUICK": "1"]
@@ -143,7 +143,7 @@ struct ForeignDataTests {
         }
     }
 
-    @Test("leaves the server as it was when it is interrupted")
+    @Test("a run on a shared Redis leaves the server as it was when it is interrupted")
     func interrupted() async throws {
         try await withRedis { redis, folder in
             let before = try await redis.digest()
@@ -155,7 +155,7 @@ struct ForeignDataTests {
         }
     }
 
-    @Test("prints a command that removes any keys it left behind")
+    @Test("a run on a shared Redis prints a command that removes any keys it left behind")
     func leftOver() async throws {
         try await withRedis { redis, folder in
             let before = try await redis.digest()

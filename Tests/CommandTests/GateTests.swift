@@ -30,7 +30,7 @@ struct GateTests {
         return try await Command.run(["gate", file.path] + arguments, in: folder)
     }
 
-    @Test("passes if all conditions hold, with identical output on every run")
+    @Test("gate passes if all conditions hold, with identical output on every run")
     func passes() async throws {
         try await TemporaryFolder.with { folder in
             var seen: [[String]] = []
@@ -47,7 +47,7 @@ struct GateTests {
         }
     }
 
-    @Test("ends with 3 if a condition fails, and with 5 without the baseline that it needs")
+    @Test("gate ends with 3 if a condition fails, and with 5 without the baseline that it needs")
     func fails() async throws {
         try await TemporaryFolder.with { folder in
             let failed = try await gate(
@@ -63,7 +63,7 @@ struct GateTests {
     }
 
     @Test(
-        "exits with 64 and the error's location for an invalid gate file",
+        "gate exits with 64 and the error's location for an invalid gate file",
         arguments: [
             (
                 "checks: [{kind: exact, systems: rafft, require: x < 1}]", [String](),
@@ -87,7 +87,7 @@ struct GateTests {
         }
     }
 
-    @Test("exits with 65 for a damaged baseline, and with 5 for another schema")
+    @Test("gate exits with 65 for a damaged baseline, and with 5 for another schema")
     func badBaseline() async throws {
         try await TemporaryFolder.with { folder in
             let file = folder.appendingPathComponent("baseline.csv")
@@ -106,7 +106,7 @@ struct GateTests {
         }
     }
 
-    @Test("compares step allocations with the same build's baseline, whichever other systems are simulated")
+    @Test("gate compares step allocations with the same build's baseline, whichever other systems are simulated")
     func allocations() async throws {
         try await TemporaryFolder.with { folder in
             func text(_ systems: String) -> String {
@@ -136,7 +136,7 @@ struct GateTests {
         }
     }
 
-    @Test("judges existing results against fixed bounds and a baseline")
+    @Test("gate judges existing results against fixed bounds and a baseline")
     func results() async throws {
         try await TemporaryFolder.with { folder in
             try ResultsMaker.write(to: folder.appendingPathComponent("before").path)
@@ -175,7 +175,9 @@ struct GateTests {
             blocks: 9
         """
 
-    @Test("catches a slowdown that is planted in a revision, and lets an unchanged one pass", .timeLimit(.minutes(20)))
+    @Test(
+        "gate catches a slowdown that is planted in a revision, and lets an unchanged one pass",
+        .timeLimit(.minutes(20)))
     func revisions() async throws {
         try await TemporaryFolder.with { scratch in
             let repository = try Repository(in: scratch)
@@ -206,7 +208,7 @@ struct GateTests {
         }
     }
 
-    @Test("fails a paired check with 69 if a build is missing")
+    @Test("gate fails a paired check with 69 if a build is missing")
     func missingBuild() async throws {
         try await TemporaryFolder.with { folder in
             let missing = try await gate(
@@ -215,7 +217,7 @@ struct GateTests {
         }
     }
 
-    @Test("measures what a stored check asks for, which a debug build can't pass")
+    @Test("gate measures what a stored check asks for, which a debug build can't pass")
     func measures() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await gate(

@@ -28,7 +28,7 @@ struct LiveTests {
     }
 
     @Test(
-        "fits the terminal by dropping the least important parts first",
+        "live progress fits the terminal by dropping the least important parts first",
         arguments: [
             (40, ["12.3 k/s"], "p99"), (80, ["12.3 k/s", "p99 3.40 ms"], "left"),
             (140, ["2.1/5 s", "12.3 k/s", "p50 1.20 ms", "p99 3.40 ms", "1 min 20 s left"], "errors"),
@@ -46,7 +46,7 @@ struct LiveTests {
         #expect(failing.contains("1,234 errors") && failing.contains("after 'kill 0'") == (width > 40), "\(failing)")
     }
 
-    @Test("is served in Prometheus's text format, only for GET /metrics")
+    @Test("live progress is served in Prometheus's text format, only for GET /metrics")
     func metrics() throws {
         var page = MetricsPage(moment: try moment { $0.trial.variant = #"a"b\c"# }, trialsEnded: 2)
         let text = page.text
@@ -80,7 +80,7 @@ struct LiveRunTests {
         process.waitUntilExit()
     }
 
-    @Test("reports in JSON and over HTTP, and resumes after an interruption")
+    @Test("a live run reports in JSON and over HTTP, and resumes after an interruption")
     func wholeWay() async throws {
         try await TemporaryFolder.with { folder in
             let load = ["--isolation", "shared", "--clients", "4", "--duration", "700ms", "--warm-up", "0"]

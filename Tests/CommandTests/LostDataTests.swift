@@ -22,7 +22,9 @@ struct LostDataTests {
         return path.appendingPathComponent(try #require(names.max())).path
     }
 
-    @Test("doesn't start, and the advice fits a system without copies", arguments: ["processes", "shared"])
+    @Test(
+        "a cluster that lost data doesn't start, and the advice fits a system without copies",
+        arguments: ["processes", "shared"])
     func unreplicated(isolation: String) async throws {
         try await TemporaryFolder.with { folder in
             let arguments = ["unreplicated", "--data", folder.path, "--isolation", isolation]
@@ -38,7 +40,7 @@ struct LostDataTests {
     }
 
     @Test(
-        "starts with the damaged node as a replacement, which the other nodes bring up to date",
+        "a cluster starts with the damaged node as a replacement, which the other nodes bring up to date",
         arguments: [("cut", "processes"), ("removed", "processes"), ("removed", "shared")])
     func raft(damage: String, isolation: String) async throws {
         try await TemporaryFolder.with { folder in

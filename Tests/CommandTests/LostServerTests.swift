@@ -13,7 +13,7 @@ struct LostServerTests {
     }
 
     @Test(
-        "ends in time after a planned fault, and shows which share of the operations was served",
+        "a run that loses servers ends in time after a planned fault, and shows the share of served operations",
         arguments: [true, false])
     func fatalFault(isOpen: Bool) async throws {
         try await TemporaryFolder.with { folder in
@@ -42,7 +42,7 @@ struct LostServerTests {
         }
     }
 
-    @Test("ends soon after Ctrl-C, and saves what was measured")
+    @Test("a run that loses servers ends soon after Ctrl-C, and saves what was measured")
     func interrupted() async throws {
         try await TemporaryFolder.with { folder in
             let ended = Moment()
@@ -69,7 +69,7 @@ struct LostServerTests {
         }
     }
 
-    @Test("isn't valid if no fault was planned, and names the lost server")
+    @Test("a run isn't valid if no fault was planned, and names the lost server")
     func accident() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -87,7 +87,8 @@ struct LostServerTests {
         }
     }
 
-    @Test("isn't valid if a server or the generator was stopped, and says for how long", arguments: [true, false])
+    @Test(
+        "a run isn't valid if a server or the generator was stopped, and says for how long", arguments: [true, false])
     func standstill(isServer: Bool) async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -139,7 +140,7 @@ struct LostClusterTests {
         }
     }
 
-    @Test("ends with 69 when all nodes have died, and says why each one did")
+    @Test("a served cluster ends with 69 when all nodes have died, and says why each one did")
     func allDied() async throws {
         let result = try await Self.serve { _, nodes in
             for node in nodes { kill(node, SIGKILL) }
@@ -148,7 +149,7 @@ struct LostClusterTests {
         for node in 0..<3 { #expect(result.errors.contains("node \(node): it was killed by signal 9")) }
     }
 
-    @Test("ends soon after Ctrl-C though its nodes are stopped")
+    @Test("a served cluster ends soon after Ctrl-C though its nodes are stopped")
     func stopped() async throws {
         let asked = Moment()
         let result = try await Self.serve { parent, nodes in

@@ -30,7 +30,7 @@ struct ReadmeTests {
         return examples
     }
 
-    @Test("has commands that all run, in order, in quick mode", .timeLimit(.minutes(20)))
+    @Test("the README has commands that all run, in order, in quick mode", .timeLimit(.minutes(20)))
     func commandsRun() async throws {
         let examples = try Self.examples(in: "README.md")
         #expect(examples.count >= 8)
@@ -88,7 +88,7 @@ struct ReadmeTests {
         }
     }
 
-    @Test("lists every exit code")
+    @Test("the README lists every exit code")
     func exitCodes() throws {
         let text = try String(contentsOf: Command.package.appendingPathComponent("README.md"), encoding: .utf8)
         for code in [

@@ -26,7 +26,7 @@ struct ResultsTests {
     @Test("a folder that can't be made ends a run with 73, before anything is measured")
     func unwritable() async throws {
         try await TemporaryFolder.with { folder in
-            // A file in the way stops root, too.
+            // A regular file at this path causes a failure even for root.
             try "".write(to: folder.appendingPathComponent("file"), atomically: true, encoding: .utf8)
             let result = try await Command.run(
                 ["run", "raft", "--allow-debug", "--output", "\(folder.path)/file/results"])

@@ -5,7 +5,7 @@ import Testing
 struct RunTests {
     private static let quick = ["COORDBENCH_QUICK": "1"]
 
-    @Test("prints only the requested format on standard output, and writes the reports")
+    @Test("a run prints only the requested format on standard output, and writes the reports")
     func formats() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -30,7 +30,7 @@ struct RunTests {
         }
     }
 
-    @Test("ends with 3 if a condition of --fail-if holds")
+    @Test("a run ends with 3 if a condition of --fail-if holds")
     func failIf() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -40,7 +40,7 @@ struct RunTests {
         }
     }
 
-    @Test("ends with 5 if nothing was judged")
+    @Test("a run ends with 5 if nothing was judged")
     func noJudge() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -50,7 +50,7 @@ struct RunTests {
         }
     }
 
-    @Test("shows no progress if standard error is not a terminal, and no colours anywhere")
+    @Test("a run shows no progress if standard error is not a terminal, and no colours anywhere")
     func quiet() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(["run", "jump"], in: folder, environment: Self.quick)
@@ -59,7 +59,7 @@ struct RunTests {
         }
     }
 
-    @Test("fits a narrow terminal, and one without UTF-8 or colours gets neither")
+    @Test("a run fits a narrow terminal, and one without UTF-8 or colours gets neither")
     func narrowTerminal() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -92,7 +92,7 @@ struct RunTests {
         }
     }
 
-    @Test("under nohup continues when the terminal is closed", .timeLimit(.minutes(20)))
+    @Test("a run under nohup continues when the terminal is closed", .timeLimit(.minutes(20)))
     func withoutTerminal() async throws {
         try await TemporaryFolder.with { folder in
             let trials = folder.appendingPathComponent("results/latest/trials")
@@ -108,7 +108,7 @@ struct RunTests {
     }
 
     @Test(
-        "interrupted, saves what was measured and ends with 130", .timeLimit(.minutes(20)),
+        "an interrupted run saves what was measured and ends with 130", .timeLimit(.minutes(20)),
         arguments: [SIGINT, SIGTERM, SIGHUP])
     func interrupted(signal: Int32) async throws {
         try await TemporaryFolder.with { folder in
@@ -154,7 +154,7 @@ struct RunTests {
         }
     }
 
-    @Test("exits with 64 for an invalid address and 69 for a port in use, without reporting a bug")
+    @Test("a run exits with 64 for an invalid address and 69 for a port in use, without reporting a bug")
     func addresses() async throws {
         let none = try await Command.run(["run", "--connect", "nohost.invalid:1"], environment: Self.quick)
         #expect(none.status == 64, "\(none.testDescription)")
@@ -168,7 +168,7 @@ struct RunTests {
         }
     }
 
-    @Test("against an unreachable server exits with 69")
+    @Test("a run against an unreachable server exits with 69")
     func nobodyThere() async throws {
         try await TemporaryFolder.with { folder in
             // Port 1 is reserved, and nothing listens on it.

@@ -14,7 +14,8 @@ struct ServedFolderTests {
         }
     }
 
-    @Test("is refused to a second server, which names the owning process, while the first keeps running")
+    @Test(
+        "a served folder is refused to a second server, which names the owning process, while the first keeps running")
     func twice() async throws {
         try await TemporaryFolder.with { folder in
             let arguments = ["unreplicated", "--data", folder.path]
@@ -32,7 +33,7 @@ struct ServedFolderTests {
         }
     }
 
-    @Test("is refused to a node that is started by hand, while the cluster runs")
+    @Test("a served folder is refused to a node that is started by hand, while the cluster runs")
     func nodeByHand() async throws {
         try await TemporaryFolder.with { folder in
             try await ServedCluster.withNodes(["unreplicated", "--data", folder.path]) { nodes, _ in
@@ -46,7 +47,7 @@ struct ServedFolderTests {
         }
     }
 
-    @Test("can be served again at once after the server was killed, with all that was acknowledged")
+    @Test("a served folder can be served again at once after the server was killed, with all that was acknowledged")
     func afterKill() async throws {
         try await TemporaryFolder.with { folder in
             let arguments = ["raft", "--data", folder.path]
@@ -60,7 +61,7 @@ struct ServedFolderTests {
         }
     }
 
-    @Test("is removed by the next server if it was a temporary one and its server was killed")
+    @Test("a served folder is removed by the next server if it was a temporary one and its server was killed")
     func abandoned() async throws {
         try await TemporaryFolder.with { parent in
             let environment = ["TMPDIR": parent.path]

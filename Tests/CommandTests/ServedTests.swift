@@ -46,7 +46,7 @@ enum ServedCluster {
 
 @Suite("Loading a server that others have used", .serialized)
 struct ServedTests {
-    @Test("through a follower redirects to the leader, and says so")
+    @Test("a run through a follower redirects to the leader, and says so")
     func follower() async throws {
         try await ServedCluster.withNodes(["raft", "--durability", "memory", "--isolation", "shared"]) { nodes, _ in
             let leader = try #require(nodes.first { $0.isLeader })
@@ -61,7 +61,7 @@ struct ServedTests {
         }
     }
 
-    @Test("checks only this run's writes, ignoring existing data")
+    @Test("a run on a used server checks only this run's writes, ignoring existing data")
     func usedBefore() async throws {
         try await ServedCluster.with(["unreplicated", "--durability", "memory", "--isolation", "shared"]) { address in
             try await TemporaryFolder.with { folder in

@@ -3,7 +3,7 @@ import Testing
 
 @Suite("simulate")
 struct SimulateTests {
-    @Test("reports coverage and speed, and exits with 0 if all runs pass")
+    @Test("simulate reports coverage and speed, and exits with 0 if all runs pass")
     func passes() async throws {
         let result = try await Command.run(["simulate", "raft", "--seeds", "1..4", "--operations", "100"])
         #expect(result.status == 0, "\(result.testDescription)")
@@ -14,7 +14,7 @@ struct SimulateTests {
         #expect(!result.errors.contains("seeds,"))
     }
 
-    @Test("prints a failure's smallest schedule, and its command fails in the same way, with a trace")
+    @Test("simulate prints a failure's smallest schedule, and its command fails in the same way, with a trace")
     func shrinks() async throws {
         let found = try await Command.run([
             "simulate", "unreplicated", "--mutation", "announce-before-sync", "--seeds", "1..40", "--keys", "2",
@@ -31,7 +31,7 @@ struct SimulateTests {
         #expect(again.output == replayed.output)
     }
 
-    @Test("writes JSON for programs")
+    @Test("simulate writes JSON for programs")
     func json() async throws {
         let result = try await Command.run([
             "simulate", "raft", "--seeds", "1..2", "--operations", "50", "--format", "json",
@@ -43,7 +43,7 @@ struct SimulateTests {
         #expect((record["coverage"] as? [String: Any])?["messages sent"] != nil)
     }
 
-    @Test("runs the same seeds to the same counts in another process")
+    @Test("simulate runs the same seeds to the same counts in another process")
     func deterministic() async throws {
         let arguments = ["simulate", "raft", "--seeds", "5..7", "--operations", "60", "--format", "json"]
         func counts() async throws -> [String: NSObject] {
@@ -56,7 +56,7 @@ struct SimulateTests {
         #expect(try await counts() == counts())
     }
 
-    @Test("takes a script, a region matrix from a file and every durability")
+    @Test("simulate takes a script, a region matrix from a file and every durability")
     func options() async throws {
         try await TemporaryFolder.with { folder in
             let file = folder.appendingPathComponent("matrix.yaml")
@@ -73,7 +73,7 @@ struct SimulateTests {
         }
     }
 
-    @Test("stopped early, prints what was done and the seeds that are left", .timeLimit(.minutes(20)))
+    @Test("when stopped early, simulate prints what was done and the seeds that are left", .timeLimit(.minutes(20)))
     func interrupted() async throws {
         let result = try await Command.run(["simulate", "unreplicated", "--seeds", "1..1000000"]) { process in
             let watch = DispatchSource.makeTimerSource(queue: DispatchQueue(label: "watch"))
@@ -91,7 +91,7 @@ struct SimulateTests {
     }
 
     @Test(
-        "lists the valid values for an invalid argument",
+        "simulate lists the valid values for an invalid argument",
         arguments: [
             (["--mutation", "nonsense"], "announce-before-sync, ignore-checksum"),
             (["--region-matrix", "mars"], "lan, three-regions, five-regions"),
@@ -107,7 +107,7 @@ struct SimulateTests {
         #expect(result.output.isEmpty)
     }
 
-    @Test("audits the cluster sizes that the options allow, and refuses options that allow none")
+    @Test("simulate audits the cluster sizes that the options allow, and refuses options that allow none")
     func audit() async throws {
         let weak = "voting[weights=2/1/1/0,r=2,write-back=on]"
         let fitting = try await Command.run(["simulate", "--audit", weak])

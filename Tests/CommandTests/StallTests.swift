@@ -93,13 +93,13 @@ struct StallTests {
     }
 
     @Test(
-        "gives the theoretical percentiles in an open loop, but barely shows in service times",
+        "a server stall gives the theoretical percentiles in an open loop, but barely shows in service times",
         .timeLimit(.minutes(20)))
     func openLoop() async throws {
         try await expectNone(openLoopFailures)
     }
 
-    @Test("is hardly seen by a closed loop, which sends nothing meanwhile", .timeLimit(.minutes(20)))
+    @Test("a server stall is hardly seen by a closed loop, which sends nothing meanwhile", .timeLimit(.minutes(20)))
     func closedLoop() async throws {
         try await expectNone(closedLoopFailures)
     }

@@ -3,7 +3,7 @@ import Testing
 
 @Suite("coordbench torture", .serialized)
 struct TortureTests {
-    @Test("finds nothing in a short round of every system")
+    @Test("torture finds nothing in a short round of every system")
     func findsNothing() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -17,7 +17,7 @@ struct TortureTests {
         }
     }
 
-    @Test("finds the writes that a log loses by skipping syncs, and keeps the evidence")
+    @Test("torture finds the writes that a log loses by skipping syncs, and keeps the evidence")
     func catchesSkippedSync() async throws {
         try await TemporaryFolder.with { folder in
             let output = folder.path + "/torture"

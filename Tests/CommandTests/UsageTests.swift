@@ -4,7 +4,7 @@ import Testing
 
 @Suite("The command line")
 struct UsageTests {
-    @Test("without arguments prints the help")
+    @Test("a command line without arguments prints the help")
     func help() async throws {
         let result = try await Command.run([])
         #expect(result.status == 0)
@@ -12,7 +12,7 @@ struct UsageTests {
     }
 
     @Test(
-        "explains every command, with an example",
+        "the command line explains every command, with an example",
         arguments: [
             "list", "run", "report", "floor", "serve", "node", "simulate", "check", "compare", "gate", "baseline",
             "history", "calibrate", "torture", "place", "doctor",
@@ -25,7 +25,7 @@ struct UsageTests {
         #expect(result.errors.isEmpty)
     }
 
-    @Test("has a flag for every scenario setting, and shows its default")
+    @Test("the command line has a flag for every scenario setting, and shows its default")
     func flagsAndFields() async throws {
         let help = try await Command.run(["run", "--help"]).output
         let words = help.split(whereSeparator: \.isWhitespace).joined(separator: " ")
@@ -36,7 +36,7 @@ struct UsageTests {
         #expect(words.contains("--no-judge "))
     }
 
-    @Test("has a manual page that 'man' can show, with every command and flag")
+    @Test("the command line has a manual page that 'man' can show, with every command and flag")
     func manual() async throws {
         let text = try await Command.run(["--generate-manual"]).output
         let macros = [".TH", ".SH", ".SS", ".TP", ".PP", ".nf", ".fi", ".B", ".I"]
@@ -51,7 +51,7 @@ struct UsageTests {
         }
     }
 
-    @Test("lists all faults, and which of them real nodes can suffer")
+    @Test("the command line lists all faults, and which of them real nodes can suffer")
     func faults() async throws {
         let result = try await Command.run(["list", "faults"])
         #expect(result.status == 0, "\(result.testDescription)")
@@ -61,7 +61,7 @@ struct UsageTests {
     }
 
     @Test(
-        "that is wrong ends with 64 and says what was probably meant",
+        "a command line that is wrong ends with 64 and says what was probably meant",
         arguments: [
             (["lisst"], "no command 'lisst'; did you mean 'list'?"),
             (["list", "rafft"], "no system 'rafft'; did you mean 'raft'?"),
@@ -114,7 +114,7 @@ struct UsageTests {
         #expect(result.output.isEmpty, "\(result.testDescription)")
     }
 
-    @Test("writes completions for the usual shells", arguments: ["bash", "zsh", "fish"])
+    @Test("the command line writes completions for the usual shells", arguments: ["bash", "zsh", "fish"])
     func completions(shell: String) async throws {
         let result = try await Command.run(["--generate-completion-script", shell])
         #expect(result.status == 0)

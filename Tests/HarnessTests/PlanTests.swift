@@ -128,7 +128,7 @@ struct PlanTests {
     }
 
     @Test(
-        "refuses a flag that has no effect on any of its systems",
+        "a plan refuses a flag that has no effect on any of its systems",
         arguments: [
             ("mcs", .durability, "synced"), ("ring", .clients, "8"), ("ring", .warmUp, "2s"), ("raft", .hold, "1ms"),
             ("lock-server", .valueSize, "1KiB"), ("2pc", .lease, "1s"), ("mcs", .inFlight, "4"),
@@ -252,7 +252,7 @@ struct PlanRunTests {
         plan = try ScenarioFixtures.plan("trials: [{systems: raft, clients: [1, 2, 3]}]")
     }
 
-    @Test("saves every result before the next trial begins")
+    @Test("running a plan saves every result before the next trial begins")
     func saves() throws {
         let log = Log()
         let run = PlanRun<Int>(perform: { $0.number }, save: { log.lines.append("save \($0)") })
@@ -281,7 +281,7 @@ struct PlanRunTests {
         #expect(log.lines.contains("save 2"))
     }
 
-    @Test("stops at a trial that can't be run and says which")
+    @Test("running a plan stops at a trial that can't be run and says which")
     func failure() throws {
         let run = PlanRun<Int>(
             perform: { trial in

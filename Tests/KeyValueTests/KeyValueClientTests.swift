@@ -96,7 +96,7 @@ struct KeyValueClientTests {
     private let put = KeyValueCommand.put(key: "k", value: "v")
     private let get = KeyValueCommand.get(key: "k")
 
-    @Test("asks its preferred server and passes the answer on")
+    @Test("the client asks its preferred server and passes the answer on")
     func plain() throws {
         var bench = Bench()
         let sent = try bench.invoke(7, put)
@@ -125,7 +125,7 @@ struct KeyValueClientTests {
         #expect(bench.ended == ["3 answered absent"])
     }
 
-    @Test("follows a redirect at once, and asks there from then on")
+    @Test("the client follows a redirect at once, and asks there from then on")
     func redirect() throws {
         var bench = Bench()
         let sent = try bench.invoke(1, put)
@@ -267,7 +267,7 @@ struct KeyValueSessionClientTests {
         return (bench, try #require(bench.sent.first))
     }
 
-    @Test("opens a session before its first command and stamps its writes")
+    @Test("the client opens a session before its first command and stamps its writes")
     func opening() throws {
         var (bench, first) = try opened()
         #expect(first.command == put)

@@ -52,7 +52,7 @@ struct KeyValueTableTests {
         }
     }
 
-    @Test("agrees with a dictionary", arguments: UInt64(1)...6)
+    @Test("the table agrees with a dictionary", arguments: UInt64(1)...6)
     func model(seed: UInt64) {
         _ = run(seed: seed, keys: 20 * Int(seed), steps: 3_000, check: true)
     }

@@ -38,7 +38,7 @@ struct NodeIncidentTests {
         #expect(ProcessChange(status: 69 << 8) == .ended("it ended with exit code 69; its message is above"))
     }
 
-    @Test("reports a node that ended by itself, and not one that a fault killed")
+    @Test("the parent reports a node that ended by itself, and not one that a fault killed")
     func ended() async throws {
         try await onThread {
             let cluster = try Scripts.cluster(Scripts.ready + "exec cat", count: 2)
@@ -53,7 +53,7 @@ struct NodeIncidentTests {
         }
     }
 
-    @Test("reports for how long a node was stopped, unless a fault paused it")
+    @Test("the parent reports for how long a node was stopped, unless a fault paused it")
     func stopped() async throws {
         try await onThread {
             let cluster = try Scripts.cluster(Scripts.ready + "exec cat")
@@ -71,7 +71,7 @@ struct NodeIncidentTests {
         }
     }
 
-    @Test("notices at once that a node ended before the cluster was ready")
+    @Test("the parent notices at once that a node ended before the cluster was ready")
     func endedAtStart() async throws {
         try await onThread {
             let cluster = try Scripts.cluster(Scripts.ready + "read line; exit 3")
@@ -83,7 +83,7 @@ struct NodeIncidentTests {
         }
     }
 
-    @Test("can be stopped while a node starts or the cluster isn't ready")
+    @Test("the parent can be stopped while a node starts or the cluster isn't ready")
     func cancelled() async throws {
         try await onThread {
             let start = MonotonicClock.now()

@@ -57,12 +57,12 @@ struct NoticeTests {
             return try (0..<(version == 3 ? 7 : 5)).map { _ in try client.answer() }
         }
         let pushes = version == 3 ? ["0", "1"].map { RESPValue.push([.bulk("notice"), .bulk($0)]) } : []
-        // The answer to `SAY` was given before the notices, and had to wait itself.
+        // The answer to `SAY` precedes the notices, although it was itself queued behind `LATER`.
         let expected: [RESPValue?] = [.bulk("later"), .bulk("a")] + pushes + [.bulk("told"), .bulk("NOW")]
         #expect(Array(answers.dropFirst()) == expected)
     }
 
-    @Test("a client that lets too many notices wait loses its connection")
+    @Test("a client with too many pending notices is disconnected")
     func unread() async throws {
         let (isDropped, other) = try await withNode { address in
             let silent = try RawClient(address)

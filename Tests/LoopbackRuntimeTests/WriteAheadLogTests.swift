@@ -60,7 +60,7 @@ struct WriteAheadLogTests {
         }
     }
 
-    @Test("agrees with a model through appends, truncations, discards and reopenings", arguments: UInt64(1)...8)
+    @Test("the log agrees with a model through appends, truncations, discards and reopenings", arguments: UInt64(1)...8)
     func model(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         let bench = LogBench()

@@ -17,7 +17,7 @@ struct ConsistentHashRingTests {
         return best!.id
     }
 
-    @Test("a key is on the node of the next point", arguments: [1, 3, 40])
+    @Test("a key maps to the owner of the next point on the ring", arguments: [1, 3, 40])
     func nextPoint(virtualNodes: Int) throws {
         var nodes = someNodes(6)
         nodes[2] = PlacementNode(id: nodes[2].id, weight: 3)

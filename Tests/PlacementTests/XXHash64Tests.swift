@@ -14,7 +14,7 @@ struct XXHash64Tests {
     }()
 
     @Test(
-        "gives the reference implementation's values",
+        "xxHash64 gives the reference implementation's values",
         arguments: [
             (0, 0, 0xEF46_DB37_51D8_E999), (0, 2_654_435_761, 0xAC75_FDA2_929B_17EF),
             (1, 0, 0xE934_A84A_DB05_2768), (1, 2_654_435_761, 0x5014_6076_43A9_B4C3),
@@ -31,13 +31,13 @@ struct XXHash64Tests {
         #expect(hash == expected)
     }
 
-    @Test("hashes text by its UTF-8 bytes")
+    @Test("xxHash64 hashes text by its UTF-8 bytes")
     func text() {
         #expect(XXHash64.hash("abc") == 0x44BC_2CF5_AD77_0999)
         #expect(XXHash64.hash("Nobody inspects the spammish repetition") == 0xFBCE_A83C_8A37_8BF1)
     }
 
-    @Test("hashes a word as its eight bytes", arguments: [0, 77] as [UInt64])
+    @Test("xxHash64 hashes a word as its eight bytes", arguments: [0, 77] as [UInt64])
     func words(seed: UInt64) {
         for key in [0, 1, .max, 0x0123_4567_89AB_CDEF] as [UInt64] {
             let bytes = withUnsafeBytes(of: key.littleEndian) { XXHash64.hash($0, seed: seed) }

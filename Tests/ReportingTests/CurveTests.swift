@@ -40,7 +40,7 @@ struct CurveTests {
 
     private static func isWellFormed(_ svg: String) -> Bool { XMLParser(data: Data(svg.utf8)).parse() }
 
-    @Test("of a search have the answer in a sentence, every step in the table, and the marks in the picture")
+    @Test("curves of a search have the answer in a sentence, every step in the table, and the marks in the picture")
     func saturation() throws {
         let outcome = try #require(SaturationOutcome.all(in: Self.search).first)
         #expect(outcome.answer == .maximum(rate: 7_950, breach: 8_110))
@@ -60,7 +60,7 @@ struct CurveTests {
         }
     }
 
-    @Test("of a search plot against the offered rate, and join only passing trials")
+    @Test("curves of a search plot against the offered rate, and join only passing trials")
     func offered() throws {
         let outcome = try #require(SaturationOutcome.all(in: Self.search).first)
         guard case .plot(let plot) = SaturationCurves.chart(of: outcome, index: 0).drawing else {
@@ -76,7 +76,7 @@ struct CurveTests {
         #expect(failed.map { $0.points.map(\.x) } == [missed, missed])
     }
 
-    @Test("of a search that was interrupted say so")
+    @Test("curves of a search that was interrupted say so")
     func brokenOff() throws {
         let outcome = try #require(SaturationOutcome.all(in: Array(Self.search.prefix(3))).first)
         #expect(
@@ -89,7 +89,7 @@ struct CurveTests {
         LatencyCurves.chart(of: ResultRow.all(of: records), index: 0).map { ChartPicture.svg(of: [$0]) }
     }
 
-    @Test("of latency show an open loop from the intended start, its service time, and a planned stall's theory")
+    @Test("curves of latency show an open loop from the intended start, its service time, and a planned stall's theory")
     func latency() throws {
         var record = Fixtures.record(
             1, "unreplicated", subject: .cluster, family: .consensus, nodes: 1, mix: "put"
@@ -118,7 +118,7 @@ struct CurveTests {
         #expect(StallModel(record) == nil)
     }
 
-    @Test("escape user-supplied text")
+    @Test("curves escape user-supplied text")
     func escaping() throws {
         var record = Self.search[0]
         record.plan.search = nil
@@ -128,7 +128,7 @@ struct CurveTests {
         #expect(Self.isWellFormed(picture))
     }
 
-    @Test("are written to the results folder, and the command that repeats a trial includes its arrivals")
+    @Test("curves are written to the results folder, and the command that repeats a trial includes its arrivals")
     func written() throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("curves-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }

@@ -47,12 +47,12 @@ struct ErrorRateReportTests {
             seconds: [60, 120, 3_600], runs: 100, folder: "rates")
     }
 
-    @Test("matches its golden file, and omits gate lengths that exceed the pool")
+    @Test("a report of error rates matches its golden file, and omits gate lengths that exceed the pool")
     func golden() throws {
         try Golden.expect(ErrorRateReport.markdown(of: try summary(blocks: 60)), "error-rates.md")
     }
 
-    @Test("for a tiny pool lists the planted slowdowns but no resampled runs")
+    @Test("the report for a tiny pool lists the planted slowdowns but no resampled runs")
     func short() throws {
         let text = ErrorRateReport.markdown(of: try summary(blocks: 3))
         #expect(!text.contains("In short"))

@@ -63,19 +63,19 @@ struct GateReportTests {
                 ])
         ])
 
-    @Test("for people matches its golden file") func human() throws {
+    @Test("the report for people matches its golden file") func human() throws {
         try Golden.expect(try Self.report.text(.human), "gate.txt")
     }
 
-    @Test("for a pull request matches its golden file") func markdown() throws {
+    @Test("the report for a pull request matches its golden file") func markdown() throws {
         try Golden.expect(try Self.report.text(.markdown), "gate.md")
     }
 
-    @Test("for CI servers matches its golden file") func junit() throws {
+    @Test("the report for CI servers matches its golden file") func junit() throws {
         try Golden.expect(JUnitReport.text(of: Self.report), "junit.xml")
     }
 
-    @Test("says in a sentence how it ended")
+    @Test("a gate's report says in a sentence how it ended")
     func sentences() {
         #expect(Self.report.sentence == "merge <main>: a guarantee is violated: 'under \"load\" & faults'.")
         #expect(Self.passed.sentence == "small: passed; the one condition of 1 check holds.")
@@ -83,7 +83,7 @@ struct GateReportTests {
         #expect(Self.report.outcome == .violated)
     }
 
-    @Test("in JUnit format is valid XML whose totals match its cases")
+    @Test("the report in JUnit format is valid XML whose totals match its cases")
     func xml() throws {
         let reader = JUnitReader()
         let parser = XMLParser(data: Data(JUnitReport.text(of: Self.report).utf8))
@@ -101,7 +101,7 @@ struct GateReportTests {
         #expect(reader.messages.contains { $0.contains("<nothing>") && $0.contains("\n") })
     }
 
-    @Test("in JSON has every finding with its outcome")
+    @Test("the report in JSON has every finding with its outcome")
     func json() throws {
         let text = try Self.report.text(.json)
         let object = try #require(try JSONSerialization.jsonObject(with: Data(text.utf8)) as? [String: Any])
@@ -112,7 +112,7 @@ struct GateReportTests {
         #expect(try JSONDecoder().decode(GateReport.self, from: Data(text.utf8)).sentence == Self.report.sentence)
     }
 
-    @Test("is written deterministically in every format")
+    @Test("a gate's report is written deterministically in every format")
     func files() throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("coordbench-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: folder) }

@@ -36,13 +36,15 @@ struct HistoryReportTests {
         return ResultsHistory(of: results, metric: try #require(Metric.named("throughput")))
     }
 
-    @Test("matches its golden files in text and Markdown") func texts() throws {
+    @Test("a history's report matches its golden files in text and Markdown") func texts() throws {
         let history = try Self.history(runs: 16)
         try Golden.expect(try HistoryReport.text(of: history, format: .human), "history.txt")
         try Golden.expect(try HistoryReport.text(of: history, format: .markdown), "history.md")
     }
 
-    @Test("is drawn as XML with a point for each run and a mark for each change") func drawing() throws {
+    @Test("a history's report is drawn as XML with a point for each run and a mark for each change") func drawing()
+        throws
+    {
         let history = try Self.history(runs: 16)
         let text = try HistoryReport.text(of: history, format: .svg)
         let parser = XMLParser(data: Data(text.utf8))
@@ -56,7 +58,7 @@ struct HistoryReportTests {
         try Golden.expect(text, "history.svg")
     }
 
-    @Test("renders with no runs and with a single run") func small() throws {
+    @Test("a history's report renders with no runs and with a single run") func small() throws {
         for runs in [0, 1] {
             let history = try Self.history(runs: runs)
             for format in HistoryFormat.allCases {
@@ -66,7 +68,7 @@ struct HistoryReportTests {
         }
     }
 
-    @Test("in JSON has every point") func json() throws {
+    @Test("the report in JSON has every point") func json() throws {
         let text = try HistoryReport.text(of: try Self.history(runs: 16), format: .json)
         let object = try #require(try JSONSerialization.jsonObject(with: Data(text.utf8)) as? [String: Any])
         let series = try #require(object["series"] as? [[String: Any]])

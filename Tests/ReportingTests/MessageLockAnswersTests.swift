@@ -32,7 +32,7 @@ struct MessageLockAnswersTests {
         return record
     }
 
-    @Test("name the lock that is granted most often, and what a grant costs")
+    @Test("the answers name the lock that is granted most often, and what a grant costs")
     func answers() {
         let broken = Verdict.violated(Counterexample(summary: "both inside"))
         let sentences = MessageLockAnswers.sentences(for: [
@@ -54,7 +54,7 @@ struct MessageLockAnswersTests {
             ])
     }
 
-    @Test("show no difference if repetitions overlap, and are empty for a single lock")
+    @Test("the answers show no difference if repetitions overlap, and are empty for a single lock")
     func repetitions() {
         let alike = [4, 5, 6].flatMap { rate in
             [trial("lamport", grants: rate * 1_000), trial("maekawa", grants: rate * 1_000 + 500)]
@@ -67,7 +67,7 @@ struct MessageLockAnswersTests {
         #expect(MessageLockAnswers.sentences(for: [trial("lamport", grants: 1_000), Fixtures.raft]).isEmpty)
     }
 
-    @Test("report which locks stop working after a crash")
+    @Test("the answers report which locks stop working after a crash")
     func crashes() throws {
         let kill = try TimedFault(parsing: "1s kill 3")
         func struck(_ name: String, served: Double) -> TrialRecord {

@@ -28,7 +28,7 @@ struct ReadingTests {
         return text.split(separator: "\n").filter { $0.hasPrefix("raft[") }
     }
 
-    @Test("tells rows apart by every setting that differs, on a terminal of 80 columns")
+    @Test("the report tells rows apart by every setting that differs, on a terminal of 80 columns")
     func settings() throws {
         let synced = Self.lines(Self.pair { $0.plan.durability = .memory })
         #expect(synced.count == 2 && synced[0].contains("synced") && synced[1].contains("memory"), "\(synced)")
@@ -39,14 +39,14 @@ struct ReadingTests {
         #expect((synced + sizes + keys).allSatisfy { $0.contains("/s") }, "throughput stays")
     }
 
-    @Test("lists shared settings above the table")
+    @Test("the report lists shared settings above the table")
     func caption() throws {
         let text = Report.summary(
             of: Self.results(Self.pair { $0.plan.durability = .memory }), in: TextStyle(width: 300))
         #expect(text.contains("3 nodes, 16 clients, 16 operations at a time each, closed loop, 50 % get, 50 % put"))
     }
 
-    @Test("merges repetitions into one row with their median and range")
+    @Test("the report merges repetitions into one row with their median and range")
     func repetitions() throws {
         let records = (1...3).map { repetition in
             var record = Fixtures.raft
@@ -60,7 +60,7 @@ struct ReadingTests {
         #expect(text.contains("| 8.00 k/s (6.00 k/s – 10.0 k/s) |"), "\(text)")
     }
 
-    @Test("shows the whole window, with an outage at its end")
+    @Test("the report shows the whole window, with an outage at its end")
     func outage() throws {
         var record = Fixtures.raft
         record.timeline = Fixtures.latencies(center: 60_000, perInterval: 100, intervals: 30, seed: 9).timeline
@@ -74,7 +74,7 @@ struct ReadingTests {
         #expect(course.contains("▁▁▁▁▁▁▁▁"), "\(course)")
     }
 
-    @Test("describes a fault's impact on clients")
+    @Test("the report describes a fault's impact on clients")
     func faults() throws {
         let sentences = FaultAnswers.sentences(for: [Fixtures.partitioned])
         #expect(
@@ -84,14 +84,14 @@ struct ReadingTests {
             ])
     }
 
-    @Test("begins with the violations")
+    @Test("the report begins with the violations")
     func violations() {
         let sentences = Answers.sentences(for: Fixtures.results)
         #expect(sentences.first?.tone == .bad)
         #expect(sentences.first?.text.contains("no order explains key k7") == true)
     }
 
-    @Test("names the server that really answered")
+    @Test("the report names the server that really answered")
     func external() {
         var record = Fixtures.raft
         record.plan.subject = .external
@@ -101,7 +101,9 @@ struct ReadingTests {
         #expect(text.contains("redis 7.0.15") && !text.contains("raft["), "\(text)")
     }
 
-    @Test("mentions missing trials and damaged or newer files in every format", arguments: ReportFormat.allCases)
+    @Test(
+        "the report mentions missing trials and damaged or newer files in every format",
+        arguments: ReportFormat.allCases)
     func problems(format: ReportFormat) throws {
         let newer = RecordError.newerSchema(
             path: "trials/1.json", found: "coordbench.trial/9", newest: "coordbench.trial/1")
@@ -115,7 +117,9 @@ struct ReadingTests {
         #expect(text.contains("No trial was measured."))
     }
 
-    @Test("as a page needs no other file, and stays below a megabyte for as many trials as the default suite has")
+    @Test(
+        "the HTML report is self-contained, and stays below a megabyte for a run the size of the default suite"
+    )
     func page() throws {
         let records = (1...70).map { number in
             var record = Fixtures.raft

@@ -29,7 +29,7 @@ struct SagaAnswersTests {
         }
     }
 
-    @Test("report the gain over two-phase commit and the anomalies that users see")
+    @Test("the answers report the gain over two-phase commit and the anomalies that users see")
     func answers() {
         let sentences = SagaAnswers.sentences(
             for: trials("2pc", rate: 10_000) + trials("saga", rate: 20_000, dirty: 0.5)
@@ -44,7 +44,7 @@ struct SagaAnswersTests {
                 + "transfer was half done for 1.20 ms on average. At rest all sums were right.")
     }
 
-    @Test("name each load and any parked transactions, and are empty without such protocols")
+    @Test("the answers name each load and any parked transactions, and are empty without such protocols")
     func loads() {
         let few = trials("2pc", rate: 1_000) + trials("saga", rate: 3_000, parked: 7)
         let many = trials("2pc", rate: 9_000, accounts: 10_000) + trials("saga", rate: 3_000, accounts: 10_000)

@@ -35,7 +35,7 @@ struct ThreadLockAnswersTests {
         return record
     }
 
-    @Test("name the fastest and the fairest lock, what fairness costs, and threads that share processors")
+    @Test("the answers name the fastest and the fairest lock, what fairness costs, and threads that share processors")
     func answers() throws {
         let slow = [UInt64](repeating: 50_000, count: 8)
         let fast: [UInt64] = [2_600_000, 200_000, 200_000, 200_000, 200_000, 200_000, 200_000, 200_000]
@@ -57,7 +57,7 @@ struct ThreadLockAnswersTests {
             ])
     }
 
-    @Test("show no difference if repetitions overlap, and tell loads apart by their groups")
+    @Test("the answers show no difference if repetitions overlap, and tell loads apart by their groups")
     func repetitions() throws {
         let trials = try ["hot", "cold"].flatMap { group in
             try [4, 5, 6].flatMap { rate in
@@ -75,7 +75,7 @@ struct ThreadLockAnswersTests {
         #expect(sentences.contains { $0.hasPrefix("cold: With 2 threads") })
     }
 
-    @Test("are empty without two locks to compare")
+    @Test("the answers are empty without two locks to compare")
     func nothing() throws {
         #expect(ThreadLockAnswers.sentences(for: []).isEmpty)
         #expect(ThreadLockAnswers.sentences(for: [try trial("tas", [5, 5]), Fixtures.jump]).isEmpty)

@@ -73,7 +73,7 @@ struct FaultWorldTests {
         return FaultRates.Kind.allCases.filter { !$0.isParticular && !world.allows($0) }
     }
 
-    @Test("random faults keep to the fault model")
+    @Test("random faults respect the fault model")
     func kinds() {
         #expect(omitted(FaultModel(tolerated: 1, replacesNodes: true)) == [])
         #expect(omitted(FaultModel(tolerated: 0)) == [.bitFlip, .misdirectedWrite, .wipe])

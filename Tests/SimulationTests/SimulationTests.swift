@@ -81,7 +81,7 @@ struct SimulationTests {
         #expect(other.trace != first.trace)
     }
 
-    @Test("the trace changes nothing and keeps to its limit")
+    @Test("the trace changes nothing and stays within its limit")
     func traceLimit() throws {
         var options = SimulationOptions.chaos(for: TallySystem.self, seed: 3)
         let silent = try Simulation(TallySystem.self, options: options).run()

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("One thread's use of a lock")
 struct LockHandleTests {
-    @Test("a release without a hold is refused, and the holder keeps the lock")
+    @Test("a release by a non-holder is refused, and the holder keeps the lock")
     func foreignRelease() throws {
         let lock = MCSLock()
         var holder = LockHandle(lock, seed: 1)

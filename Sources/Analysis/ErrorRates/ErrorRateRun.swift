@@ -16,7 +16,7 @@ package struct ErrorRateSubject: RecordFile {
     package var turnNanoseconds: UInt64
     package var host: HostFacts
     package var slowdowns: PlantedSlowdowns
-    /// The gate's metrics, as ``ComparedMetric`` reads them.
+    /// The gate's metrics in the syntax of ``ComparedMetric``.
     package var metrics: [String]
 }
 

@@ -2,7 +2,7 @@ import Harness
 import Measurement
 import Records
 
-/// Judges figures of the simulator: a condition holds or doesn't, without any noise.
+/// Checks conditions against the simulator's figures, which are deterministic.
 struct ExactJudge {
     let baseline: BaselineSource
     var toolchain = Toolchain.current

@@ -28,7 +28,7 @@ struct ParticipantStanding: Sendable {
 
     mutating func linkDown(at now: UInt64) { unlinkedAt = unlinkedAt ?? now }
 
-    /// Notes that a vote is overdue. If the participant has sent another message since `start`, it is alive and only
+    /// Records that a vote is overdue. If the participant has sent another message since `start`, it is alive and only
     /// waiting for locks.
     mutating func missVote(since start: UInt64) { if heardAt < start { isSilent = true } }
 
@@ -56,7 +56,7 @@ extension TransactionTable {
         return true
     }
 
-    /// Notes which participants of an overdue transaction haven't answered.
+    /// Records which participants of an overdue transaction haven't answered.
     mutating func noteSilence(of place: Int) {
         var missing = transactions[place].participants.subtracting(transactions[place].heard)
         // The last agent is asked separately, after all other participants have voted.

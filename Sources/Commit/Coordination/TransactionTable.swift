@@ -219,7 +219,7 @@ struct TransactionTable: Sendable {
         remove(place)
     }
 
-    /// Notes that a participant knows an outcome.
+    /// Records that a participant knows an outcome.
     ///
     /// - Returns: whether this was the last acknowledgement, in which case the transaction is forgotten.
     @discardableResult

@@ -90,7 +90,7 @@ struct PaxosCommitLeader: CoordinatorRole {
         confirm(place, own, now, &effects)
     }
 
-    /// Notes that an acceptor has accepted all votes. The transaction commits once a majority of acceptors has done so.
+    /// Records that an acceptor has accepted all votes. The transaction commits once a majority has done so.
     private mutating func confirm(
         _ place: Int, _ acceptor: Int, _ now: UInt64, _ effects: inout Effects<PaxosCommit>
     ) {

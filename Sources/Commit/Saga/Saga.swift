@@ -94,7 +94,7 @@ struct SagaCoordinator: LongLivedCoordinator {
         }
     }
 
-    /// Compensates the step before the present one, or ends the saga.
+    /// Compensates the step before the current one, or ends the saga.
     private mutating func compensateNext(_ place: Int, _ now: UInt64, _ effects: inout Effects<Saga>) {
         let isByHand = table.transactions[place].kind == .correction
         guard table.transactions[place].position > (table.settings.fault == .skipCompensation ? 1 : 0) else {

@@ -12,13 +12,13 @@ struct HalfDoneTransfers: Sendable {
 
     init(total: Int64) { self.total = total }
 
-    /// Notes an amount that was moved between participants.
+    /// Records an amount that was moved between participants.
     mutating func move(_ amount: Int64, from sent: UInt64, to received: UInt64) {
         moved += Double(amount)
         (first, last) = (min(first, sent), max(last, received))
     }
 
-    /// Notes an audit's sum.
+    /// Records an audit's sum.
     mutating func audit(_ found: Int64) {
         audits += 1
         if found != total { wrongAudits += 1 }

@@ -81,7 +81,7 @@ extension Shard {
         branches[index].state = .decidedByHand(committed: committed)
     }
 
-    /// Notes the outcome of a branch that was decided by hand.
+    /// Records the outcome of a branch that was decided by hand.
     mutating func learn<Node: ProtocolNode>(_ index: Int, committed: Bool, _ effects: inout Effects<Node>) {
         guard case .decidedByHand(let byHand) = branches[index].state else { return }
         let kind = committed ? RecordKind.commit : .abort

@@ -90,7 +90,7 @@ struct Shard: Sendable {
         decidedNow.removeAll(keepingCapacity: true)
     }
 
-    /// Notes a decision. It counts only once its record is durable, because an earlier crash would undo it.
+    /// Records a decision. It counts only once its record is durable, because an earlier crash would undo it.
     mutating func note(_ decision: Decision, after ticket: Ticket) {
         if ticket == .none { decidedNow.append(decision) } else { undurable.append((ticket, decision)) }
     }
@@ -265,7 +265,7 @@ struct Shard: Sendable {
         branches[index].waitsSince = meter.now
     }
 
-    /// Notes that others are asked about a branch in doubt.
+    /// Records that others are asked about a branch in doubt.
     mutating func noteInquiry<Node: ProtocolNode>(_ index: Int, _ now: UInt64, _ effects: inout Effects<Node>) {
         branches[index].since = now
         branches[index].inquiries += 1

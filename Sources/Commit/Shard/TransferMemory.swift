@@ -62,7 +62,7 @@ struct TransferMemory: Sendable {
         return standing(of: id) != .unused
     }
 
-    /// Notes that a transfer has committed, or never will.
+    /// Records that a transfer has committed, or never will.
     mutating func note(_ id: UInt64, committed: Bool) {
         guard id != 0 else { return }
         let (user, count) = Self.split(id)

@@ -7,7 +7,7 @@ struct ThreePhaseOptions: SystemOptions {
     }
 
     var bank: BankOptions
-    /// Whether simulations keep to the protocol's bound on delays.
+    /// Whether simulations respect the protocol's bound on delays.
     let isTimingBounded: Bool
     let fault: ThreePhaseFault?
 

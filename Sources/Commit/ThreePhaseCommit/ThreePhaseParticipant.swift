@@ -147,7 +147,7 @@ struct ThreePhaseParticipant: ParticipantRole {
         }
     }
 
-    /// Ends a transaction in the coordinator's place. The record is durable before the others are told.
+    /// Ends a transaction in the coordinator's place. The record is durable before the others are notified.
     private mutating func decide(_ index: Int, committed: Bool, _ effects: inout Effects<ThreePhaseCommit>) {
         let (id, others) = (shard.branches[index].id.rawValue, shard.others(in: index))
         shard.end(index, committed: committed, &effects)

@@ -38,7 +38,7 @@ struct TwoPhaseOptions: SystemOptions {
         bank.keepsLocks = fault != .releaseBeforeDecision
     }
 
-    /// Whether an abort is recorded before others are told.
+    /// Whether an abort is recorded before others are notified.
     var recordsAborts: Bool { presumption == .nothing }
     /// Whether participants acknowledge aborts. They must if a forgotten abort would count as a commit.
     var acknowledgesAborts: Bool { presumption != .abort }

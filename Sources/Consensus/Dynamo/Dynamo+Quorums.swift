@@ -59,7 +59,7 @@ extension Dynamo {
         var generation: UInt32 = 0
     }
 
-    /// Why a write can't be made.
+    /// Why a write can't be performed.
     private struct RefusedWrite: Error {
         static let context = RefusedWrite(reason: "the context was not issued by any node")
         let reason: String
@@ -143,7 +143,7 @@ extension Dynamo {
         return Version(wall: min(now.wall, DynamoLimits.number), dot: Dot(actor: actor, counter: counter))
     }
 
-    /// A node has stored a write durably; W of them are enough for the client (section 4.5).
+    /// Records that a node stored a write durably. The client is answered after W nodes have (section 4.5).
     mutating func noteWritten(_ name: DynamoPart.OperationName, by node: Int, effects: inout Effects<Self>) {
         guard let slot = operations.slot(of: name, incarnation: incarnation, .write) else { return }
         operations[slot].answered.insert(node)

@@ -60,7 +60,7 @@ extension Dynamo {
         deletedAt < now.wall && now.wall - deletedAt > grace
     }
 
-    /// Notes a tombstone, to be collected in time.
+    /// Records a tombstone, to be collected in time.
     private mutating func trackTombstone(_ record: VersionedRecord, at now: Now, effects: inout Effects<Self>) {
         tombstones.append(Tombstone(deletedAt: record.cell.deletedAt, key: record.key, hash: record.hash))
         setCollection(at: now, effects: &effects)
@@ -92,7 +92,7 @@ extension Dynamo {
         setCollection(at: now, effects: &effects)
     }
 
-    /// Notes the tombstones that were recovered.
+    /// Records the tombstones that were recovered.
     mutating func trackRecoveredTombstones(at now: Now, effects: inout Effects<Self>) {
         var found: [Tombstone] = []
         for partition in store.partitions where store.tombstones > 0 {
@@ -147,7 +147,7 @@ extension Dynamo {
         return true
     }
 
-    /// Notes that some replicas lack a write that this node holds.
+    /// Records that some replicas lack a write that this node holds.
     mutating func owe(_ record: VersionedRecord, to targets: NodeSet, at now: Now, effects: inout Effects<Self>) {
         revisions += 1
         if let position = hints.find(record.key, hash: record.hash) {

@@ -73,7 +73,7 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
     @usableFromInline var scout: Scout
 
     // Leader.
-    /// The other nodes, in the order of their numbers.
+    /// The other nodes, in numerical order.
     @usableFromInline var peers: ContiguousArray<AcceptorProgress>
     @usableFromInline var tally = Tally()
     /// Nothing is proposed beyond this slot.

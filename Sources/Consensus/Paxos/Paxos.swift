@@ -33,7 +33,7 @@ public struct Paxos<Machine: StateMachine>: ProtocolNode, Sendable {
     let quorums: QuorumSizes
     /// The true phase-2 quorum size, unaffected by planted faults.
     let choosingQuorum: Int
-    /// The other nodes, in the order of their numbers.
+    /// The other nodes, in numerical order.
     let peers: [NodeID]
     var random = SeededGenerator(seed: 0)
     var incarnation = UInt64(0)

@@ -65,7 +65,7 @@ struct MultiPaxosPromises: Invariant {
 struct PaxosPromises: Invariant {
     typealias Node = Paxos<KeyValueStore>
 
-    /// What each acceptor has promised durably, slot by slot from 1.
+    /// Each acceptor's durable promises, by slot from 1.
     private var kept = GrowingArray(of: GrowingArray(of: Ballot.zero))
 
     var name: String { "promises" }
@@ -106,7 +106,7 @@ struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
     }
 
     private struct History {
-        /// What was accepted anywhere, in the order in which it was seen first; mostly one proposal.
+        /// The proposals that any acceptor accepted, in the order first seen; usually only one.
         var proposals: [Proposal] = []
         /// A proposal whose value is chosen, and the lowest ballot known in which it is.
         var chosen: Int?

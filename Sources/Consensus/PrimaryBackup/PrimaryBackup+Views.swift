@@ -54,7 +54,7 @@ extension PrimaryBackup {
         effects.send(.viewAcceptance(view.number), to: from, after: hardStateTicket)
     }
 
-    /// A node has accepted the proposed view, or a former one.
+    /// Handles a node's acceptance of the proposed view or an earlier one.
     mutating func accepted(_ number: ViewNumber, by position: Int, effects: inout Effects<Self>) {
         guard role == .primary, number.epoch == promised, !peers[position].isReplacement else { return }
         peers[position].acceptedChange = max(peers[position].acceptedChange, number.change)

@@ -79,7 +79,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
     public typealias Response = Machine.Response
 
     @usableFromInline let options: PrimaryBackupOptions
-    /// All nodes in the order of their numbers.
+    /// All nodes in numerical order.
     @usableFromInline let nodes: ContiguousArray<NodeID>
     /// This node's position in `nodes`.
     let place: Int
@@ -114,7 +114,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
     @usableFromInline var acknowledgement = Acknowledgement()
 
     // As primary.
-    /// The other nodes, in the order of their numbers.
+    /// The other nodes, in numerical order.
     @usableFromInline var peers: ContiguousArray<Backup>
     /// The primary before this one, if there was one.
     var predecessor: NodeID?

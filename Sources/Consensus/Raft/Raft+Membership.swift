@@ -99,7 +99,7 @@ extension Raft {
             isCounted ? [.incoming, .outgoing] : configuration.voice(of: peer, disk: peers[position].disk)
     }
 
-    /// Notes the disk of a message's sender. False for a message from a disk that has been replaced since.
+    /// Records the disk of a message's sender. False for a message from a disk that has been replaced since.
     @inlinable
     mutating func isCurrent(_ disk: DiskNumber, of position: Int) -> Bool {
         if disk == peers[position].disk { return true }

@@ -57,7 +57,7 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
     @usableFromInline var role = RaftRole.follower
     /// log[], commitIndex, lastApplied and the state machine; the leader, once known; clients and snapshots.
     @usableFromInline package var replica: Replica<Machine, EntryLog>
-    /// The other servers, in the order of their numbers, with nextIndex[] and matchIndex[].
+    /// The other servers, in numerical order, with nextIndex[] and matchIndex[].
     @usableFromInline var peers: ContiguousArray<Peer>
     @usableFromInline let options: RaftOptions
 

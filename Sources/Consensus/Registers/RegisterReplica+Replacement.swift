@@ -28,7 +28,7 @@ public struct Replacements: Hashable, Sendable {
         list.first { Int($0.place) == place }?.incarnation ?? 0
     }
 
-    /// Notes a replacement. False if it was known.
+    /// Records a replacement. False if it was known.
     mutating func note(_ incarnation: UInt64, at place: Int) -> Bool {
         guard incarnation > self.incarnation(at: place) else { return false }
         let position = list.firstIndex { Int($0.place) >= place } ?? list.count

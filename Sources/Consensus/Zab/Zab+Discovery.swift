@@ -28,14 +28,14 @@ extension Zab {
         effects.setTimer(ZabTimer.attempt, at: now.monotonic + options.heartbeatInterval)
     }
 
-    /// Begins anew with the same leader.
+    /// Starts over with the same leader.
     mutating func followAgain(at now: Now, effects: inout Effects<Self>) {
         guard let leader = replica.leader else { return }
         stopServing(effects: &effects)
         follow(leader, at: now, effects: &effects)
     }
 
-    /// CEPOCH.
+    /// Sends CEPOCH to the leader.
     func tellEpoch(effects: inout Effects<Self>) {
         guard let leader = replica.leader else { return }
         effects.send(
@@ -45,7 +45,7 @@ extension Zab {
             to: leader, after: hardStateTicket)
     }
 
-    /// CEPOCH at the leader.
+    /// Handles CEPOCH at the leader.
     mutating func discover(
         _ follower: NodeID, session: UInt64, accepted: Epoch, of leader: NodeID?, isReplacement: Bool, at now: Now,
         effects: inout Effects<Self>
@@ -103,7 +103,7 @@ extension Zab {
         if hears(bond, from: from, at: now) { tellHistory(effects: &effects) }
     }
 
-    /// ACK-E.
+    /// Sends ACK-E to the leader.
     ///
     /// - Parameter end: overrides the reported end of the history, for a planted fault.
     func tellHistory(endingAt end: HistoryPoint? = nil, effects: inout Effects<Self>) {
@@ -114,7 +114,7 @@ extension Zab {
             to: leader, after: hardStateTicket)
     }
 
-    /// ACK-E at the leader. After phase 1 it says how far the follower's history has come in phase 2.
+    /// Handles ACK-E at the leader. In phase 2 the message reports the follower's synchronisation progress.
     mutating func epochAccepted(
         _ bond: Bond, current: Epoch, last: HistoryPoint, isPromise: Bool, from: NodeID, at now: Now,
         effects: inout Effects<Self>
@@ -166,7 +166,7 @@ extension Zab {
         return position
     }
 
-    /// Whether a message comes from the leader in the present attempt; notes that it was heard.
+    /// Returns whether a message is from the leader of the current attempt, and if so records the contact.
     @inlinable
     mutating func hears(_ bond: Bond, from: NodeID, at now: Now) -> Bool {
         guard role == .following, from == replica.leader, bond == following.bond, bond.epoch != .zero else {
@@ -185,7 +185,7 @@ extension Zab {
 /// history meanwhile, but counts only once it follows an established leader whose epoch is at least every reported one.
 @usableFromInline
 struct Introduction: Sendable {
-    /// The epochs that the others had accepted, in the order of their numbers.
+    /// The accepted epoch of each other process, ordered by node number.
     var accepted: ContiguousArray<Epoch?>
     /// The first valid session of each peer; sessions of earlier incarnations are ignored.
     var firstSession: ContiguousArray<UInt64>
@@ -216,7 +216,7 @@ extension Zab {
         effects.send(.introduced(first, acceptedEpoch), to: from, after: hardStateTicket)
     }
 
-    /// Another process has forgotten this one's predecessor.
+    /// Handles a peer's confirmation that it has discarded this process's old incarnation.
     mutating func noteIntroduction(
         _ first: UInt64, _ epoch: Epoch, from: NodeID, at now: Now, effects: inout Effects<Self>
     ) {
@@ -225,7 +225,7 @@ extension Zab {
         joinIfIntroduced(at: now, effects: &effects)
     }
 
-    /// Follows again, to be counted, if all conditions hold.
+    /// Rejoins the leader as a voting follower once all conditions for readmission hold.
     mutating func joinIfIntroduced(at now: Now, effects: inout Effects<Self>) {
         guard isReplacement, role == .following, phase == .broadcast,
             following.newLeaderTicket <= replica.durable.persistedThrough,

@@ -9,7 +9,7 @@ struct FastElection: Sendable {
     var round = UInt64(0)
     /// The best vote seen in this round, which this process adopts.
     var vote = Vote(epoch: .zero, zxid: .zero, candidate: NodeID(0))
-    /// The others' votes of the round, in the order of their numbers.
+    /// The others' votes of the round, in numerical order.
     var votes: ContiguousArray<Vote?>
     /// The leaders that peers have reported since this process started looking.
     var settled: ContiguousArray<NodeID?>

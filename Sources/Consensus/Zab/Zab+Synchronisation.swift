@@ -78,7 +78,7 @@ extension Zab {
         learners[position].mended = .zero
     }
 
-    /// ACK-LD.
+    /// Handles ACK-LD.
     mutating func accepted(
         newLeader bond: Bond, _ index: LogIndex, from: NodeID, at now: Now, effects: inout Effects<Self>
     ) {

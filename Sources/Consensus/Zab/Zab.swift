@@ -88,7 +88,7 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
     @usableFromInline package var replica: Replica<Machine, EntryLog>
     @usableFromInline let options: ZabOptions
     @usableFromInline let quorum: Int
-    /// The other processes, in the order of their numbers, and what a leader knows of them.
+    /// The other processes, in numerical order, and what a leader knows of them.
     @usableFromInline var learners: ContiguousArray<Learner>
     @usableFromInline var election: FastElection
     @usableFromInline var introduction: Introduction

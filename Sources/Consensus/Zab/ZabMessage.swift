@@ -189,7 +189,7 @@ public enum Synchronisation: UInt8, WireCase, Sendable {
     case snapshot
 }
 
-/// PROPOSE.
+/// The PROPOSE message.
 public struct Propose: Hashable, Sendable {
     /// The bond.
     public var bond: Bond

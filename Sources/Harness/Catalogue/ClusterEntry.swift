@@ -35,12 +35,12 @@ public struct ClusterEntry: Sendable {
     package let checkOptions: @Sendable (VariantOptions, String?) throws(OptionError) -> Void
     /// Checks that options are valid for a number of nodes.
     package let checkNodes: @Sendable (VariantOptions, Int) throws(OptionError) -> Void
-    /// Makes the clients and the load of a trial on it.
+    /// Creates a trial's clients and load for this system.
     let makeSession:
         @Sendable (PlannedTrial, [SocketAddress], _ preferred: NodeID, EventLoop, ArrivalTrace?) throws -> LoadSession
     /// Runs one node until its standard input ends; returns why it halted, nil when it was told to stop.
     package let runNode: @Sendable (NodeRequest) throws -> String?
-    /// Starts a whole cluster whose nodes share this process; some of them as replacements of themselves.
+    /// Starts a cluster whose nodes all run in this process. The nodes in `replaced` start as replacements.
     let startShared:
         @Sendable (VariantOptions, NodeConfiguration, _ dataFolder: String?, _ replaced: [Int]) throws
             -> any RunningCluster
@@ -99,7 +99,7 @@ public struct ClusterEntry: Sendable {
         try ClusterTrial.run(self, plan, environment)
     }
 
-    /// Starts a trial on it that is measured in turns.
+    /// Starts a trial of this system that is measured in turns.
     func hold(_ plan: PlannedTrial, _ environment: TrialEnvironment) throws -> any HeldTrial {
         try ClusterTrial(self, plan, environment)
     }

@@ -14,12 +14,12 @@ package final class ServedFolder {
     /// The names of temporary folders begin with this and end with six random characters.
     private static let temporaryPrefix = "coordbench-serve-"
 
-    /// Makes the folder if there is none, and locks it.
+    /// Creates the folder if there is none, and locks it.
     ///
     /// - Parameters:
     ///   - named: the folder that the user names, or nil.
     ///   - system: the system's name, shown to other processes that find the folder locked.
-    /// - Throws: `RuntimeError.inUse` where another process serves from it, `RecordError` if it can't be made.
+    /// - Throws: `RuntimeError.inUse` ifanother process serves from it, `RecordError` if it can't be created.
     package init(_ named: String?, serving system: String) throws {
         isTemporary = named == nil
         let parent = Self.temporaryParent

@@ -29,7 +29,7 @@ struct UnservedOperations {
         slots[Int(min(start / slotNanoseconds, Self.slotCount - 1))] &+= count
     }
 
-    /// The window has ended, and was this long.
+    /// Records the end of the window and its length.
     mutating func endWindow(after length: UInt64) {
         for (slot, count) in slots.enumerated() where count > 0 {
             // Assume the slot's latest start, which gives a lower bound for all its operations.

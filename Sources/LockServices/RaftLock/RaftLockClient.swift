@@ -183,7 +183,7 @@ public struct RaftLockClient: RetryingClient {
         ask(.withdraw(session: wait.session, number: wait.number), id: .unlisted, of: server, &effects)
     }
 
-    /// Notes that a request was never sent.
+    /// Records that a request was never sent.
     public mutating func noteUnsent(_ slot: Int) { requests[slot].sendings -= 1 }
 
     // MARK: Servers

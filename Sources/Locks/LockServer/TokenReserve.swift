@@ -50,7 +50,7 @@ struct TokenReserve: Sendable {
         write(through: next - 1 + Self.block, lease: written.longestLease, &effects)
     }
 
-    /// Notes that the previous incarnation's leases have expired, so the next write needn't cover them.
+    /// Records that the previous incarnation's leases have expired, so the next write needn't cover them.
     mutating func formerLeasesPassed() {
         written.longestLease = 0
         durable.longestLease = 0

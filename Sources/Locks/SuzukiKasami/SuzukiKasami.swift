@@ -67,7 +67,7 @@ public struct SuzukiKasami: MutualExclusion {
         pass(to: Int(next), &moves)
     }
 
-    /// Notes a request, and sends the token if it is idle here; or enters with the token.
+    /// Records a request, and sends the token if it is idle here; or enters with the token.
     public mutating func receive(_ message: Message, from sender: Timestamp, _ moves: inout Moves<Message>) {
         switch message {
         case .request(let number):

@@ -1,6 +1,6 @@
 /// An unplanned event of a cluster's member: its process ended, or was stopped for some time.
 public struct NodeIncident: Sendable, Equatable {
-    /// Which member.
+    /// The member's number.
     public var node: Int
     /// How the process ended; nil if it is still running.
     public var end: String?

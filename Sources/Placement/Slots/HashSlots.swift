@@ -3,7 +3,7 @@ import ProtocolKit
 /// A fixed number of slots divided among the nodes, as in Redis Cluster: the slot comes from the key alone, and a table
 /// says which node has it. The table is shared state, so it depends on all earlier changes.
 ///
-/// Nodes begin with consecutive slots, as `redis-cli --cluster create` assigns them. A newcomer takes its share from
+/// Nodes begin with consecutive slots, as `redis-cli --cluster create` assigns them. A new node takes its share from
 /// those that have most, and the slots of one that leaves go to those that have least.
 public struct HashSlots: PlacementFunction {
     /// The settings.

@@ -38,8 +38,8 @@ public struct FaultModel: Sendable, Hashable {
     public var delays: Delays
     /// Whether a node that has crashed can start again from its log. Otherwise it is down permanently.
     public var restarts: Bool
-    /// Whether a node that has lost its disk can be started again under its name: it is told so by
-    /// ``Recovery/isReplacement``. It doesn't count until it is up to date, and in some systems it never counts again.
+    /// Whether a node that lost its disk can restart with the same identity and ``Recovery/isReplacement`` set. It
+    /// doesn't count towards quorums until it has caught up, and in some systems never again.
     public var replacesNodes: Bool
     /// Whether clients are a part of the algorithm, like lease holders: they crash, pause, and have clocks of their
     /// own.

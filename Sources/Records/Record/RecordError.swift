@@ -10,7 +10,7 @@ package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A field is missing, has the wrong type or is invalid.
     case wrongField(path: String, field: String, reason: String)
     case notResults(path: String)
-    /// The folder can't be made or written into.
+    /// The folder can't be created or written to.
     case cannotCreate(path: String, reason: String)
     /// The folder already holds results, and replacing them is not allowed.
     case alreadyThere(path: String)

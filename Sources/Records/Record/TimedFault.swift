@@ -7,7 +7,7 @@ import ProtocolKit
 package struct TimedFault: Sendable, Hashable, Codable {
     /// The time of injection, relative to the window's start.
     package var afterNanoseconds: UInt64
-    /// The fault, as ``Fault`` reads it, with `leader` for a node.
+    /// The fault in the syntax of ``Fault``; `leader` may be used in place of a node.
     package var text: String
 
     /// Reads a time and a fault.
@@ -40,7 +40,7 @@ package struct TimedFault: Sendable, Hashable, Codable {
         return String(resolved.dropLast())
     }
 
-    /// The fault, with `leader` resolved; `restart` without a node as if the leader had been killed.
+    /// Returns the fault with `leader` resolved. A bare `restart` restarts the leader.
     package func fault(leader: NodeID) throws(FaultTextError) -> Fault {
         var sequence = FaultSequence(down: [leader])
         return try fault(leader: leader, in: &sequence)
@@ -51,7 +51,7 @@ package struct TimedFault: Sendable, Hashable, Codable {
         try sequence.read(Self.resolve(text, leader: leader))
     }
 
-    /// Clients that a partition puts on the side that it names; nil for another fault.
+    /// The clients on the named side of a partition; nil for other faults.
     package var separatedClients: [Int]? {
         guard case .partition(_, let clients)? = try? fault(leader: NodeID(0)) else { return nil }
         return clients
@@ -59,7 +59,7 @@ package struct TimedFault: Sendable, Hashable, Codable {
 }
 
 extension TimedFault: CustomStringConvertible {
-    /// As ``init(parsing:)`` reads it: `2s partition leader|rest`.
+    /// The text form, which ``init(parsing:)`` accepts: `2s partition leader|rest`.
     package var description: String { "\(DurationText.write(afterNanoseconds)) \(text)" }
 }
 

@@ -22,11 +22,11 @@ package struct ResultsFolder {
         files = try OwnFiles(in: path)
     }
 
-    /// Makes the folder and writes `run.json`.
+    /// Creates the folder and writes `run.json`.
     ///
     /// With `replacing` an earlier run's own files in it are removed first; nothing else is touched.
     ///
-    /// - Throws: ``RecordError/cannotCreate(path:reason:)`` if it can't be made or written into,
+    /// - Throws: ``RecordError/cannotCreate(path:reason:)`` if it can't be created or written to,
     ///   ``RecordError/alreadyThere(path:)`` if there is a run in it.
     package static func create(
         at path: String, run: RunRecord, replacing: Bool
@@ -84,10 +84,10 @@ package struct ResultsFolder {
         return "\(path)/\(name)"
     }
 
-    /// Corrects how many trials were planned, which ``finish(at:isInterrupted:audits:)`` writes.
+    /// Updates the number of planned trials. ``finish(at:isInterrupted:audits:)`` saves it.
     package mutating func setPlannedTrials(_ count: Int) { run.plannedTrials = count }
 
-    /// Notes the run's end, and the simulations of its systems.
+    /// Records the end of the run and the simulation results of its systems.
     ///
     /// - Parameter plannedTrials: the number of trials, if it was only estimated before.
     package mutating func finish(
@@ -114,7 +114,7 @@ package struct ResultsFolder {
         try run.write(to: "\(path)/run.json")
     }
 
-    /// A trial's file name without its ending: `001-raft-batch-64-n3-synced-c16x16-r1`; letters, digits and dashes.
+    /// A trial's file name without its extension: `001-raft-batch-64-n3-synced-c16x16-r1`; letters, digits and dashes.
     package static func fileStem(of plan: PlannedTrial) -> String {
         let number = String(plan.number)
         let padded = String(repeating: "0", count: max(0, 3 - number.count)) + number
@@ -151,8 +151,8 @@ package struct LoadedResults: Sendable {
 
     /// Returns the trials if the run is complete and undamaged.
     ///
-    /// - Throws: the first of ``problems``. For comparisons and gates, which must not judge half of a run; a report
-    ///   shows what there is, with the problems beside it.
+    /// - Throws: the first of ``problems``. Comparisons and gates use this method because they must not judge a partial
+    ///   run. Reports instead show the available trials and list the problems.
     package func complete() throws(RecordError) -> [TrialRecord] {
         if let problem = problems.first { throw problem }
         return records
@@ -165,7 +165,7 @@ extension ResultsFolder {
     /// Includes a trial that was written just before a crash and is not yet listed in `run.json`. Other files are
     /// ignored.
     ///
-    /// - Throws: ``RecordError/notResults(path:)`` without a `run.json`, or the error in it.
+    /// - Throws: ``RecordError/notResults(path:)`` if `run.json` is missing, or the error from reading it.
     package static func load(from path: String) throws(RecordError) -> LoadedResults {
         guard AtomicFile.exists("\(path)/run.json") else { throw .notResults(path: path) }
         let run = try RunRecord.load(from: "\(path)/run.json")

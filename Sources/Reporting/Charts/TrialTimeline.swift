@@ -5,7 +5,7 @@ import Records
 enum TrialTimeline {
     /// One or several intervals of the timeline.
     struct Step {
-        /// Where it begins and ends, in seconds.
+        /// The start and end, in seconds.
         var range: ClosedRange<Double>
         var served: UInt64
         var errors: UInt64
@@ -14,7 +14,7 @@ enum TrialTimeline {
         var perSecond: Double { Double(served) / max(1e-9, range.upperBound - range.lowerBound) }
     }
 
-    /// The minimum median number of answers per step for an empty step to count as an outage.
+    /// An empty step counts as an outage only if the median step has at least this many answers.
     private static let usualAnswers = 5.0
 
     /// Splits the window into at most `most` equal steps, including empty ones at its end.

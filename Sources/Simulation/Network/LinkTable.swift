@@ -69,7 +69,7 @@ struct LinkTable {
     /// The number of the connection that is up.
     func currentEpoch(_ a: Int, _ b: Int) -> UInt32 { epochs[pair(a, b)] }
 
-    /// The sender has handled the notice that a connection is up.
+    /// Records that the sender has handled the notice that a connection is up.
     mutating func learn(_ from: Int, _ to: Int, epoch: UInt32) { known[direction(from, to)] = epoch }
 
     /// Adds a message to a link's send queue.

@@ -20,7 +20,7 @@ public final class MalthusianLock: TryLock, @unchecked Sendable {
     public struct Options: SystemOptions, Equatable {
         /// How threads wait.
         public var waiting: Waiting
-        /// One release in so many hands the lock to the eldest passive thread.
+        /// One in this many releases hands the lock to the oldest passive thread.
         public var fairnessInterval: UInt32
 
         /// Creates options; the interval is the paper's.
@@ -208,7 +208,7 @@ private struct PassiveList {
         return node
     }
 
-    /// Notes that a thread that was called has queued again.
+    /// Records that a thread that was called has queued again.
     @inline(__always)
     mutating func noteArrival(of node: QueueNode) {
         if called == node { called = nil }

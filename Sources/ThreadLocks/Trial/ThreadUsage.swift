@@ -25,7 +25,7 @@ struct ThreadUsage {
 }
 
 extension ThreadLockThreadResult {
-    /// Notes the calling thread's usage since `start`.
+    /// Records the calling thread's usage since `start`.
     mutating func note(since start: ThreadUsage) {
         let usage = ThreadUsage.now()
         userCPUNanoseconds = usage.user - start.user

@@ -14,11 +14,11 @@ final class LockBoard: Sendable {
     /// The highest token of a lock that any player has received so far.
     func token(of name: String) -> Int64 { locks.withLock { $0[name]?.token ?? 0 } }
 
-    /// A player has received a grant.
+    /// Records that a player received a grant, and checks the grant.
     ///
     /// - Parameters:
     ///   - former: the highest token that had been received when the player asked.
-    ///   - leaseEnd: the lease's end if it had begun when the player asked.
+    ///   - leaseEnd: the earliest possible end of the lease, counted from the request.
     /// - Returns: a description of the violation, or nil.
     func take(_ name: String, player: Int, token: Int64, former: Int64, leaseEnd: UInt64) -> String? {
         locks.withLock { locks in
@@ -32,7 +32,7 @@ final class LockBoard: Sendable {
         }
     }
 
-    /// A player gives a lock back, or has lost its connection and with it the lock.
+    /// Records that a player released a lock, or lost it together with its connection.
     func drop(_ name: String, player: Int) {
         locks.withLock { if $0[name]?.holder?.player == player { $0[name]?.holder = nil } }
     }

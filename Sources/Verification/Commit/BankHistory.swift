@@ -1,6 +1,6 @@
 /// A transfer from one account to another, or to several consecutive accounts, as its client saw it.
 public struct TransferRecord: Sendable, Hashable {
-    /// What the client was told.
+    /// The outcome reported to the client.
     public enum Outcome: UInt8, Sendable, Hashable, CaseIterable, Codable {
         /// The money has moved.
         case committed
@@ -20,7 +20,7 @@ public struct TransferRecord: Sendable, Hashable {
     public var amount: Int64
     /// The number of consecutive receiving accounts, starting at `to`.
     public var receivers: UInt16
-    /// What the client was told.
+    /// The outcome reported to the client.
     public var outcome: Outcome
     /// The client.
     public var client: UInt16
@@ -68,7 +68,7 @@ public struct TransferRecord: Sendable, Hashable {
 
 /// One durable line of a participant's log.
 public struct ParticipantEntry: Sendable, Hashable {
-    /// What the participant did.
+    /// The participant's action.
     public enum Step: UInt8, Sendable, Hashable, CaseIterable, Codable {
         /// Voted yes: it is prepared and can't abort by itself any more.
         case votedYes

@@ -4,7 +4,7 @@ public struct ConsistencyViolation: Sendable, Hashable {
     public var model: ConsistencyModel
     /// The key, if a single key shows the violation.
     public var key: UInt32?
-    /// What is wrong, in a line.
+    /// A one-line summary of the violation.
     public var reason: String
     /// The operations that show the violation, without duplicates and minimised as far as the budget allowed.
     public var operations: [KeyValueOperation]

@@ -8,7 +8,7 @@ struct OrderReplay {
     enum Outcome {
         case explained
         case unexplained(Finding)
-        /// The bound was reached on this key.
+        /// The search budget ran out on this key.
         case undecided(UInt32)
     }
 

@@ -56,7 +56,7 @@ public enum OrderWitness {
     }
 }
 
-/// What is wrong, and the operations that show it.
+/// A violation and the operations that show it.
 struct Finding {
     var summary: String
     var operations: [Int]

@@ -2,7 +2,7 @@
 public struct HistoryError: Error, Hashable, CustomStringConvertible {
     /// The line, from 1; 0 for the file as a whole.
     public var line: Int
-    /// What is wrong.
+    /// A description of the error.
     public var what: String
     /// How to put it right.
     public var remedy: String

@@ -13,7 +13,7 @@ struct TupleReading {
     private(set) var waiting: [HistoryEvent] = []
 
     init(_ model: HistoryModel) {
-        // A map always has keys, and a lock holds no list.
+        // A map always has keys, and a lock's value is never a list.
         isKeyed = model == .kv || model == .mutex ? true : nil
     }
 

@@ -15,7 +15,7 @@ struct BaselineTests {
             of: try GateFixtures.results(of: gate, latency: { latency + UInt64($0.repetition) * 100_000 }))
     }
 
-    @Test("keeps medians with their spread for each cell, kind and metric")
+    @Test("a baseline keeps medians with their spread for each cell, kind and metric")
     func medians() throws {
         let baseline = try made()
         let key = try #require(
@@ -32,7 +32,7 @@ struct BaselineTests {
         #expect(Set(baseline.figures.keys.map(\.operation)) == ["get", "put", "all"])
     }
 
-    @Test("round-trips through deterministic text")
+    @Test("a baseline round-trips through deterministic text")
     func roundTrip() throws {
         let baseline = try made()
         let read = try Baseline(parsing: baseline.text, path: "b.csv")
@@ -44,7 +44,7 @@ struct BaselineTests {
         #expect(Array(lines[12...]) == lines[12...].sorted(), "the figures are sorted")
     }
 
-    @Test("says what an update changes")
+    @Test("a baseline says what an update changes")
     func changes() throws {
         let (old, new) = (try made(), try made(latency: 2_000_000))
         let changes = BaselineChange.between(old, new)
@@ -54,7 +54,7 @@ struct BaselineTests {
         #expect(BaselineChange.between(Baseline(), new).allSatisfy { $0.before == nil && $0.relative == nil })
     }
 
-    @Test("stores only correct and valid trials, keeps other cells, and drops another machine's figures")
+    @Test("a baseline stores only correct and valid trials, keeps other cells, and drops another machine's figures")
     func take() throws {
         let gate = try GateFixtures.stored("p99 < 5ms", trials: "{systems: [raft, zab], repetitions: 3}")
         let metrics = [try #require(Metric.named("latency_p99"))]
@@ -80,7 +80,7 @@ struct BaselineTests {
     }
 
     @Test(
-        "that is damaged is refused at its line",
+        "a baseline that is damaged is refused at its line",
         arguments: [
             (0, "section,subject", ":1: the baseline header is missing"),
             (3, "host,,,processor", ":4: not 8 cells"), (14, "measured,\"raft", ":15: not 8 cells"),
@@ -99,13 +99,13 @@ struct BaselineTests {
         #expect(error?.description.contains("b.csv" + message) == true, "\(String(describing: error))")
     }
 
-    @Test("parses the same with Windows line endings")
+    @Test("a baseline parses the same with Windows line endings")
     func windowsLines() throws {
         let made = try made()
         #expect(try Baseline(parsing: made.text.replacing("\n", with: "\r\n"), path: "b.csv") == made)
     }
 
-    @Test("is refused if it is truncated, lacks host facts or has another schema")
+    @Test("a baseline is refused if it is truncated, lacks host facts or has another schema")
     func otherDamage() throws {
         let text = try made().text
         #expect(throws: BaselineError.self) { try Baseline(parsing: String(text.dropLast(20)), path: "b.csv") }
@@ -121,7 +121,7 @@ struct BaselineTests {
 
 @Suite("A cell")
 struct CellTests {
-    @Test("is the same for all repetitions of a trial, and differs if any setting does")
+    @Test("a cell is the same for all repetitions of a trial, and differs if any setting does")
     func distinct() throws {
         func cells(_ trials: String) throws -> [Cell] {
             let gate = try GateFixtures.stored("p99 < 5ms", trials: trials)

@@ -15,7 +15,7 @@ struct ComparisonTests {
             metrics: try metrics.map { text throws(ComparisonError) in try ComparedMetric(parsing: text) })
     }
 
-    @Test("gives a verdict with numbers, according to the metric's direction")
+    @Test("a paired comparison gives a verdict with numbers, according to the metric's direction")
     func verdicts() throws {
         let slower = Comparison.paired(
             try InventedTrials.blocks(12, ratio: 0.9), options: try looking(at: "throughput"))
@@ -44,7 +44,7 @@ struct ComparisonTests {
         #expect(same.cells[0].shifts[0].reason.contains("would have been detected in four runs out of five"))
     }
 
-    @Test("never claims a detectable change smaller than its interval allows")
+    @Test("a paired comparison never claims a detectable change smaller than its interval allows")
     func outliers() throws {
         let judge = ShiftJudge(options: try looking(at: "throughput"), count: 1)
         let metric = try ComparedMetric(parsing: "throughput")
@@ -56,7 +56,7 @@ struct ComparisonTests {
         #expect(try #require(shift.minimumDetectable) >= -interval.lower)
     }
 
-    @Test("defaults to the load's usual metrics, omitting unmeasured ones")
+    @Test("a comparison defaults to the load's usual metrics, omitting unmeasured ones")
     func usual() throws {
         let result = Comparison.paired(try InventedTrials.blocks(12))
         #expect(result.cells[0].shifts.map(\.metric) == ["throughput_per_s", "server_cpu_us_per_op"])
@@ -68,7 +68,7 @@ struct ComparisonTests {
             ])
     }
 
-    @Test("is inconclusive if the control differs from A, whatever B does")
+    @Test("a paired comparison is inconclusive if the control differs from A, whatever B does")
     func control() throws {
         let result = Comparison.paired(
             try InventedTrials.blocks(12, ratio: 0.5, control: 0.9), options: try looking(at: "throughput"))
@@ -84,7 +84,7 @@ struct ComparisonTests {
         #expect(blind.cells[0].shifts[0].reason.contains("but the control is inconclusive"))
     }
 
-    @Test("with too few pairs for the level is inconclusive and says how many would do")
+    @Test("a comparison with too few pairs for the level is inconclusive and says how many would do")
     func tooFew() throws {
         let few = Comparison.paired(try InventedTrials.blocks(6, ratio: 0.5), options: try looking(at: "throughput"))
         #expect(few.verdict == .inconclusive)
@@ -99,7 +99,7 @@ struct ComparisonTests {
         #expect(Comparison.paired([]).verdict == .inconclusive)
     }
 
-    @Test("with a value that is missing or zero is inconclusive, never a pass")
+    @Test("a comparison with a value that is missing or zero is inconclusive, never a pass")
     func missing() throws {
         var records = try InventedTrials.blocks(12)
         records[4].server.processorNanoseconds = nil
@@ -115,7 +115,7 @@ struct ComparisonTests {
         #expect(never.verdict == .inconclusive && never.cells[0].shifts[0].reason == "lookup_ns was not measured")
     }
 
-    @Test("lacking a trial of a block is inconclusive")
+    @Test("a comparison lacking a trial of a block is inconclusive")
     func cutOff() throws {
         let records = try InventedTrials.blocks(12, ratio: 0.9).dropLast()
         let result = Comparison.paired(Array(records), options: try looking(at: "throughput"))
@@ -130,7 +130,7 @@ struct ComparisonTests {
         #expect(Comparison.paired(try InventedTrials.blocks(12, ratio: 0.8), options: options).verdict == .regressed)
     }
 
-    @Test("with a violated trial is violated, even if it only warmed the machine up")
+    @Test("a comparison with a violated trial is violated, even if it only warmed the machine up")
     func violated() throws {
         var records = try InventedTrials.blocks(12)
         var first = try InventedTrials.record(arm: .b, block: 0)
@@ -146,7 +146,7 @@ struct ComparisonTests {
         #expect(result.cells[0].shifts[0].verdict == .inconclusive)
     }
 
-    @Test("tolerates a few disturbed trials, but no other invalid trial")
+    @Test("a paired comparison tolerates a few disturbed trials, but no other invalid trial")
     func validity() throws {
         func verdict(_ marked: Int, _ reason: Validity.Reason, allowing isDebug: Bool = false) throws
             -> ComparisonVerdict
@@ -167,7 +167,7 @@ struct ComparisonTests {
         #expect(try verdict(1, .unbalanced, allowing: true) == .inconclusive)
     }
 
-    @Test("tolerates and reports machine-wide noise if the trials took turns")
+    @Test("a paired comparison tolerates and reports machine-wide noise if the trials took turns")
     func shared() throws {
         func outcome(_ reasons: [Validity.Reason]) throws -> ComparisonOutcome {
             var records = try InventedTrials.blocks(20)
@@ -187,7 +187,7 @@ struct ComparisonTests {
         #expect(try outcome([.errors]).verdict == .inconclusive)
     }
 
-    @Test("of unchecked trials can regress but never pass")
+    @Test("a comparison of unchecked trials can regress but never pass")
     func unjudged() throws {
         func verdict(_ ratio: Double, isJudged: Bool) throws -> ComparisonVerdict {
             var records = try InventedTrials.blocks(12, ratio: ratio)
@@ -203,7 +203,7 @@ struct ComparisonTests {
         #expect(try verdict(0.8, isJudged: true) == .inconclusive, "a vacuous trial is no trial")
     }
 
-    @Test("ignores warm-up trials")
+    @Test("a paired comparison ignores warm-up trials")
     func warmUp() throws {
         let warm = try PairedPlace.Arm.allCases.map {
             try InventedTrials.record(arm: $0, block: 0, throughput: $0 == .b ? 1 : 1_000_000)
@@ -213,7 +213,7 @@ struct ComparisonTests {
         #expect(Comparison.paired(warm + records, options: options) == Comparison.paired(records, options: options))
     }
 
-    @Test("parses metric names with an optional kind, and suggests a correction for typos")
+    @Test("a paired comparison parses metric names with an optional kind, and suggests a correction for typos")
     func metrics() throws {
         #expect(try ComparedMetric(parsing: "put.p99").description == "put.latency_p99_ns")
         #expect(try ComparedMetric(parsing: "all.throughput") == ComparedMetric(parsing: "throughput_per_s"))
@@ -236,7 +236,7 @@ struct ComparisonTests {
         #expect(throws: ComparisonError.level(0)) { try ComparisonOptions(metrics: [], level: 0) }
     }
 
-    @Test("reads back from its own JSON")
+    @Test("a paired comparison reads back from its own JSON")
     func roundTrip() throws {
         let result = Comparison.paired(try InventedTrials.blocks(12, ratio: 0.9))
         #expect(try ComparisonOutcome.decode(try result.encoded(), path: "x") == result)

@@ -38,7 +38,7 @@ struct UnpairedTests {
         try ComparisonOptions(metrics: [try ComparedMetric(parsing: "throughput")])
     }
 
-    @Test("sees a difference between repetitions of equal settings")
+    @Test("a comparison of runs sees a difference between repetitions of equal settings")
     func difference() throws {
         let a = try Self.results("monday", repetitions: 10, clients: [1, 4], seed: 2)
         let b = try Self.results("friday", repetitions: 10, ratio: 0.9, clients: [1, 4])
@@ -51,7 +51,7 @@ struct UnpairedTests {
         #expect(try Comparison.unpaired(b, b, options: try options()).verdict == .noChangeShown)
     }
 
-    @Test("of single repetitions is inconclusive and says what to do")
+    @Test("a comparison of single repetitions is inconclusive and says what to do")
     func single() throws {
         let result = try Comparison.unpaired(
             try Self.results("a", repetitions: 1), try Self.results("b", repetitions: 1, ratio: 0.1),
@@ -61,7 +61,7 @@ struct UnpairedTests {
         #expect(result.cells[0].shifts[0].shift.map { abs($0 + 0.9) < 0.02 } == true, "the ratio is shown")
     }
 
-    @Test("compares different variants if each side has one, and refuses runs with no common settings")
+    @Test("two runs can compare different variants if each side has one, and refuses runs with no common settings")
     func variants() throws {
         let (a, b) = (
             try Self.results("a", repetitions: 10), try Self.results("b", repetitions: 10, variant: "zab")
@@ -74,7 +74,7 @@ struct UnpairedTests {
         }
     }
 
-    @Test("compares a system with an external server under the same load")
+    @Test("two runs can compare a system with an external server under the same load")
     func elsewhere() throws {
         var server = try Self.results("server", repetitions: 10, ratio: 3, variant: "redis")
         for index in server.records.indices {
@@ -89,7 +89,7 @@ struct UnpairedTests {
         #expect(result.answers[0].hasPrefix("The throughput of server is 3.0 times that of ours ("))
     }
 
-    @Test("refuses hosts that differ, and with --across-hosts gives ratios without a verdict")
+    @Test("a comparison of runs refuses hosts that differ, and with --across-hosts gives ratios without a verdict")
     func hosts() throws {
         let a = try Self.results("a", repetitions: 10)
         let b = try Self.results(

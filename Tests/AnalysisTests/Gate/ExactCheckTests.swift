@@ -23,7 +23,7 @@ struct ExactCheckTests {
         ).report(on: gate)
     }
 
-    @Test("compares each kind's simulated costs with the paper and with fixed numbers")
+    @Test("an exact check compares each kind's simulated costs with the paper and with fixed numbers")
     func costs() throws {
         let report = try report(
             "systems: [unreplicated, 2pc], require: [message_delays == audit, messages_per_op == audit]")
@@ -32,7 +32,7 @@ struct ExactCheckTests {
         #expect(report.checks[0].findings.contains { $0.subject == "unreplicated, 1 node" })
     }
 
-    @Test("fails if a figure differs, and names it")
+    @Test("an exact check fails if a figure differs, and names it")
     func wrong() throws {
         let report = try report(
             "systems: unreplicated, require: [put.message_delays == 2, put.message_delays == 3, put.bytes_per_op > 0]")
@@ -41,7 +41,7 @@ struct ExactCheckTests {
         #expect(report.checks[0].findings[1].reason == "put.message_delays is 2")
     }
 
-    @Test("is inconclusive without the operation or the baseline that it asks for")
+    @Test("an exact check is inconclusive without the operation or the baseline that it asks for")
     func missing() throws {
         #expect(try report("systems: unreplicated, require: pud.message_delays == 2").outcome == .inconclusive)
         let none = try report("systems: unreplicated, require: bytes_per_op == baseline")
@@ -53,7 +53,7 @@ struct ExactCheckTests {
         #expect(other.checks[0].findings[0].reason.contains("--gate FILE"))
     }
 
-    @Test("passes against its own saved baseline, and fails against an altered one")
+    @Test("an exact check passes against its own saved baseline, and fails against an altered one")
     func baseline() throws {
         let check =
             "systems: [unreplicated], seeds: 1..2, operations: 40, require: "
@@ -74,7 +74,7 @@ struct ExactCheckTests {
         #expect(changed.checks[0].findings.contains { $0.reason.contains("the baseline has") })
     }
 
-    @Test("stops between seeds when asked to", .timeLimit(.minutes(20)))
+    @Test("an exact check stops between seeds when asked to", .timeLimit(.minutes(20)))
     func interrupted() throws {
         let exact = try GateFixtures.exact("systems: raft, seeds: 1..100000, require: verdict == correct")
         let interruption = Interruption()
@@ -96,7 +96,7 @@ struct ExactCheckTests {
         return { given.bytes.wrappingAdd(bytesPerStep, ordering: .relaxed).newValue }
     }
 
-    @Test("compares step allocations with a baseline of the same toolchain, within a tolerance")
+    @Test("an exact check compares step allocations with a baseline of the same toolchain, within a tolerance")
     func allocations() throws {
         let check = "systems: unreplicated, require: step_allocated_bytes_per_op <= baseline + 64"
         let exact = try GateFixtures.exact(check)
@@ -133,7 +133,7 @@ struct ExactCheckTests {
         #expect(other.toolchain == .current && other.figures.count == 1)
     }
 
-    @Test("of step allocations requires a tolerance")
+    @Test("an exact check of step allocations requires a tolerance")
     func band() throws {
         for condition in ["== baseline", "<= baseline", "!= baseline"] {
             let error = #expect(throws: ScenarioError.self) {
@@ -143,7 +143,7 @@ struct ExactCheckTests {
         }
     }
 
-    @Test("explains how to replay a failing seed")
+    @Test("an exact check explains how to replay a failing seed")
     func judged() throws {
         // Judges made-up figures, since no sound system breaks its promise for a test.
         let check = try GateFixtures.exact("systems: raft, seeds: 1..2, require: verdict == correct")
@@ -158,7 +158,7 @@ struct ExactCheckTests {
         }
     }
 
-    @Test("fails if only some operations cost what the paper says")
+    @Test("an exact check fails if only some operations cost what the paper says")
     func uneven() throws {
         let check = try GateFixtures.exact("systems: raft, require: messages_per_op == audit")
         let figures = ExactFigures(

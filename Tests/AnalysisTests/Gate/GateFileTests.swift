@@ -7,7 +7,7 @@ import Testing
 
 @Suite("A gate file")
 struct GateFileTests {
-    @Test("is parsed into checks of all three kinds")
+    @Test("a gate file is parsed into checks of all three kinds")
     func reads() throws {
         let gate = try GateFile.parse(
             """
@@ -56,7 +56,7 @@ struct GateFileTests {
         #expect(paired.scenario.matrices.count == 2)
     }
 
-    @Test("has defaults, and expands 'all' to every cluster system")
+    @Test("a gate file has defaults, and expands 'all' to every cluster system")
     func usual() throws {
         let gate = try GateFile.parse(
             """
@@ -76,7 +76,7 @@ struct GateFileTests {
     }
 
     @Test(
-        "with an error is refused with its location and a remedy",
+        "a gate file with an error is refused with its location and a remedy",
         arguments: [
             ("", "g.yaml:1:1: the file is empty"),
             ("checks: []", "g.yaml:1:9: checks is empty"), ("checks: 5", "g.yaml:1:9: checks must be a list"),
@@ -164,7 +164,7 @@ struct GateFileTests {
         #expect(error?.description.contains(message) == true, "\(String(describing: error))")
     }
 
-    @Test("resolves scenario paths relative to itself")
+    @Test("a gate file resolves scenario paths relative to itself")
     func scenarioPath() throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("coordbench-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -177,7 +177,7 @@ struct GateFileTests {
         #expect(GateFixtures.check(gate).scenario?.name == "load")
     }
 
-    @Test("from this repository parses")
+    @Test("every gate file from this repository parses")
     func own() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent().deletingLastPathComponent()

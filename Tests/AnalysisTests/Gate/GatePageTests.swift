@@ -16,7 +16,7 @@ struct GatePageTests {
         }
     }
 
-    @Test("shows a valid gate file with all three kinds of check")
+    @Test("the gating page shows a valid gate file with all three kinds of check")
     func example() throws {
         let text = try #require(try blocks().first)
         let place = Self.root.appendingPathComponent("Benchmarks/Gates/example.yaml").path
@@ -24,7 +24,7 @@ struct GatePageTests {
         #expect(Set(gate.checks.map(\.kind)) == Set(GateCheck.Kind.allCases))
     }
 
-    @Test("has two valid CI workflows that run the gate and publish the JUnit file or the summary")
+    @Test("the gating page has two valid CI workflows that run the gate and publish the JUnit file or the summary")
     func workflows() throws {
         let workflows = try blocks().dropFirst()
         #expect(workflows.count == 2)

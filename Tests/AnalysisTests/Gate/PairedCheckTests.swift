@@ -34,7 +34,7 @@ struct PairedCheckTests {
     }
 
     @Test(
-        "fails on a regression, passes without one, and is inconclusive if a metric is",
+        "a paired check fails on a regression, passes without one, and is inconclusive if a metric is",
         arguments: [
             (ChangeVerdict.regressed, GateOutcome.failed), (.changed, .passed), (.improved, .passed),
             (.noChangeShown, .passed), (.inconclusive, .inconclusive),
@@ -46,7 +46,7 @@ struct PairedCheckTests {
         #expect(report.checks[0].findings[1].shift?.verdict == verdict)
     }
 
-    @Test("is inconclusive if a metric or all cells are missing")
+    @Test("a paired check is inconclusive if a metric or all cells are missing")
     func missing() throws {
         let half = try report([shift("throughput_per_s", .improved)])
         #expect(half.checks[0].findings.map(\.outcome) == [.passed, .inconclusive])
@@ -54,7 +54,7 @@ struct PairedCheckTests {
         #expect(try report(nil).outcome == .inconclusive)
     }
 
-    @Test("is inconclusive if the minimum detectable change exceeds the required resolution")
+    @Test("a paired check is inconclusive if the minimum detectable change exceeds the required resolution")
     func resolution() throws {
         var seen = shift("throughput_per_s", .noChangeShown)
         seen.minimumDetectable = 0.08
@@ -66,7 +66,7 @@ struct PairedCheckTests {
         #expect(report.checks[0].findings[1].reason.contains("a change of 10 % must be detectable"))
     }
 
-    @Test("reflects the comparison's overall verdict and problems")
+    @Test("a paired check reflects the comparison's overall verdict and problems")
     func whole() throws {
         let sound = [shift("throughput_per_s", .improved), shift("latency_p99_ns", .noChangeShown)]
         #expect(try report(sound).outcome == .passed)

@@ -11,7 +11,7 @@ struct StoredCheckTests {
     private func finding(_ report: GateReport) -> GateFinding { report.checks[0].findings[0] }
 
     @Test(
-        "compares results with fixed bounds",
+        "a stored check compares results with fixed bounds",
         arguments: [
             ("latency_p99 < 5ms", GateOutcome.passed), ("latency_p99 < 500us", .failed),
             ("throughput >= 900/s", .passed),
@@ -25,7 +25,7 @@ struct StoredCheckTests {
     }
 
     @Test(
-        "compares results with the baseline",
+        "a stored check compares results with the baseline",
         arguments: [
             ("latency_p99 <= baseline * 1.5", 1_400_000 as UInt64, GateOutcome.passed),
             ("latency_p99 <= baseline * 1.5", 1_600_000, .failed),
@@ -45,7 +45,7 @@ struct StoredCheckTests {
         #expect(finding(report).bound != nil)
     }
 
-    @Test("uses the median of the repetitions, so that one slow trial doesn't fail it")
+    @Test("a stored check uses the median of the repetitions, so that one slow trial doesn't fail it")
     func medians() throws {
         let gate = try GateFixtures.stored("latency_p99 <= baseline * 1.5")
         let before = GateFixtures.baseline(of: try GateFixtures.results(of: gate))
@@ -53,7 +53,7 @@ struct StoredCheckTests {
         #expect(try GateFixtures.report(on: gate, now, baseline: .loaded(before)).outcome == .passed)
     }
 
-    @Test("without a baseline that can be used is inconclusive and says why")
+    @Test("a stored check without a baseline that can be used is inconclusive and says why")
     func noBaseline() throws {
         let gate = try GateFixtures.stored("latency_p99 <= baseline * 1.5")
         let results = try GateFixtures.results(of: gate)
@@ -65,7 +65,7 @@ struct StoredCheckTests {
         #expect(finding(empty).reason.contains("the baseline has no latency_p99_ns of this cell"))
     }
 
-    @Test("refuses a baseline of zero, and one of too few repetitions")
+    @Test("a stored check refuses a baseline of zero, and one of too few repetitions")
     func poorBaseline() throws {
         let gate = try GateFixtures.stored("latency_p99 <= baseline * 1.5")
         let results = try GateFixtures.results(of: gate)
@@ -84,7 +84,7 @@ struct StoredCheckTests {
         }
     }
 
-    @Test("refuses a baseline from too different a machine, unless the machine's floor makes up for it")
+    @Test("a stored check refuses a baseline from too different a machine, unless the machine's floor makes up for it")
     func otherHost() throws {
         let conditions = "latency_p99 <= baseline * 1.5, floor_multiple_p50 <= baseline * 1.5"
         let gate = try GateFixtures.stored(conditions)
@@ -105,7 +105,7 @@ struct StoredCheckTests {
     }
 
     @Test(
-        "lets a latency pass that a late generator can only have made longer",
+        "a stored check lets a latency pass that a late generator can only have made longer",
         arguments: [
             ("rate: 100", "latency_p99 < 5ms", GateOutcome.passed), ("rate: 100", "latency_p99 < 500us", .inconclusive),
             ("rate: 100", "throughput >= 900/s", .inconclusive), ("clients: 4", "latency_p99 < 5ms", .inconclusive),
@@ -119,7 +119,7 @@ struct StoredCheckTests {
         #expect(finding(report).reason.contains("woke 1200 µs late"), "the reader is told all the same")
     }
 
-    @Test("is violated by a broken promise, whatever its conditions say")
+    @Test("a stored check is violated by a broken promise, whatever its conditions say")
     func violated() throws {
         for condition in ["latency_p99 < 5ms", "verdict == correct"] {
             let gate = try GateFixtures.stored(condition)
@@ -135,7 +135,7 @@ struct StoredCheckTests {
         }
     }
 
-    @Test("is inconclusive if a trial is unknown, not valid, or not there")
+    @Test("a stored check is inconclusive if a trial is unknown, not valid, or not there")
     func unsound() throws {
         let gate = try GateFixtures.stored("latency_p99 < 5ms, verdict != violated")
         let unknown = try GateFixtures.results(
@@ -154,7 +154,7 @@ struct StoredCheckTests {
         #expect(try GateFixtures.report(on: gate, empty).checks[0].findings[0].reason.contains("no trial of it"))
     }
 
-    @Test("refuses an incomplete run")
+    @Test("a stored check refuses an incomplete run")
     func cutOff() throws {
         let gate = try GateFixtures.stored("latency_p99 < 5ms")
         var results = try GateFixtures.results(of: gate)

@@ -29,7 +29,7 @@ struct ResultsHistoryTests {
         ResultsHistory(of: runs, metric: try #require(Metric.named(metric)), alpha: alpha)
     }
 
-    @Test("finds the run at which one system slowed down, and no change in the other")
+    @Test("history analysis finds the run at which one system slowed down, and no change in the other")
     func change() throws {
         let history = try history(try Self.runs(20))
         let raft = try #require(history.series.first { $0.cell.hasPrefix("raft") })
@@ -42,7 +42,7 @@ struct ResultsHistoryTests {
         #expect(history.sentence.hasPrefix("1 change in 2 series over 20 runs"))
     }
 
-    @Test("sorts runs by time, whatever order they are given in")
+    @Test("history analysis sorts runs by time, whatever order they are given in")
     func order() throws {
         let runs = try Self.runs(20)
         var generator = SeededGenerator(seed: 3)
@@ -50,12 +50,12 @@ struct ResultsHistoryTests {
         #expect(try history(mixed).series.map(\.points) == history(runs).series.map(\.points))
     }
 
-    @Test("finds nothing if nothing changed")
+    @Test("history analysis finds nothing if nothing changed")
     func quiet() throws {
         #expect(try history(try Self.runs(20, changed: false)).series.allSatisfy { $0.changes.isEmpty })
     }
 
-    @Test("shows too few runs without judging them, and says how many it needs")
+    @Test("history analysis shows too few runs without judging them, and says how many it needs")
     func few() throws {
         let history = try history(try Self.runs(9))
         #expect(history.series.allSatisfy { !$0.isJudged && $0.changes.isEmpty && $0.points.count == 9 })
@@ -65,7 +65,7 @@ struct ResultsHistoryTests {
         #expect(try self.history([]).sentence.contains("No run has"))
     }
 
-    @Test("leaves unsound trials out, and says so")
+    @Test("history analysis leaves unsound trials out, and says so")
     func unsound() throws {
         var runs = try Self.runs(3)
         for index in runs[1].records.indices { runs[1].records[index].validity.refuse(.noisyHost, "steal") }
@@ -74,14 +74,14 @@ struct ResultsHistoryTests {
         #expect(history.series.allSatisfy { $0.points.map(\.run) == ["runs/0", "runs/2"] })
     }
 
-    @Test("reports a host change that coincides with a change point")
+    @Test("history analysis reports a host change that coincides with a change point")
     func host() throws {
         let history = try history(try Self.runs(20) { $0 >= 10 ? 4 : 2 })
         let change = try #require(history.series.first { $0.cell.hasPrefix("raft") }?.changes.first)
         #expect(change.sentence.contains("the machine changed at that point (processors: 2 before, 4 now"))
     }
 
-    @Test("uses the metric's direction to call a change better or worse")
+    @Test("history analysis uses the metric's direction to call a change better or worse")
     func direction() throws {
         let history = try history(try Self.runs(20), metric: "latency_p99")
         let change = try #require(history.series.first { $0.cell.hasPrefix("raft") }?.changes.first)

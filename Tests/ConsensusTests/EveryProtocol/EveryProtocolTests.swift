@@ -6,7 +6,9 @@ import Testing
 
 @Suite("Every protocol")
 struct EveryProtocolTests {
-    @Test("is safe under all faults and live once they are healed", arguments: Subject.all.flatMap(\.survivors))
+    @Test(
+        "every protocol is safe under all faults and live once they are healed",
+        arguments: Subject.all.flatMap(\.survivors))
     func survives(trial: Subject.Trial) throws {
         let (system, seeds) = (trial.subject.system, seedRange(trial.subject.seeds))
         for nodes in trial.nodes {
@@ -21,7 +23,7 @@ struct EveryProtocolTests {
         }
     }
 
-    @Test("answers every operation and keeps its leader without faults", arguments: Subject.all)
+    @Test("every protocol answers every operation and keeps its leader without faults", arguments: Subject.all)
     func undisturbed(subject: Subject) throws {
         let options = SimulationOptions(for: subject.system)
         let summary = try SimulationCampaign.run(subject.system, seeds: 1...2, options: options)
@@ -30,7 +32,8 @@ struct EveryProtocolTests {
         #expect(summary.coverage[.leaderElected] <= 2)
     }
 
-    @Test("has exactly the operation costs stated in its paper", arguments: Subject.all.flatMap(\.audits))
+    @Test(
+        "every protocol has exactly the operation costs stated in its paper", arguments: Subject.all.flatMap(\.audits))
     func costs(trial: Subject.Trial) throws {
         let variant = try Variant(parsing: trial.variant).options
         let rows = try CostAudit.run(trial.subject.system, variant: variant, nodes: trial.nodes)
@@ -41,23 +44,23 @@ struct EveryProtocolTests {
         for row in rows { #expect(row.isEqual, "\(row)") }
     }
 
-    @Test("round-trips its messages and rejects truncation and trailing bytes", arguments: Subject.all)
+    @Test("every protocol round-trips its messages and rejects truncation and trailing bytes", arguments: Subject.all)
     func messages(subject: Subject) throws {
         try subject.checkMessages()
     }
 
-    @Test("has an ordeal or a schedule for every planted fault", arguments: Subject.all)
+    @Test("every protocol has an ordeal or a schedule for every planted fault", arguments: Subject.all)
     func complete(subject: Subject) {
         let shown = subject.planted.map(\.fault) + subject.byHand
         #expect(Set(shown) == Set(subject.system.descriptor.mutations.map(\.name)))
     }
 
-    @Test("fails a check when a planted fault is enabled", arguments: Subject.all.flatMap(\.planted))
+    @Test("every protocol fails a check when a planted fault is enabled", arguments: Subject.all.flatMap(\.planted))
     func caught(planted: Subject.Planted) throws {
         try planted.ordeal.expectCatch(of: planted.fault, by: planted.properties)
     }
 
-    @Test("passes the same seeds without planted faults", arguments: Subject.all.flatMap(\.ordeals))
+    @Test("every protocol passes the same seeds without planted faults", arguments: Subject.all.flatMap(\.ordeals))
     func unmutated(ordeal: Ordeal) throws {
         try ordeal.expectPass()
     }

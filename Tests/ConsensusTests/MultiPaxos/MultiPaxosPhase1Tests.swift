@@ -12,7 +12,7 @@ struct MultiPaxosPhase1Tests {
 
     private func put(_ value: Bytes = "v") -> KeyValueCommand { .put(key: "k", value: value) }
 
-    @Test("is run once for all slots, and the candidate promises last, durably, before it leads")
+    @Test("phase 1 is run once for all slots, and the candidate promises last, durably, before it leads")
     func once() throws {
         var candidate = Stepped(node: 0)
         candidate.campaign()
@@ -31,7 +31,7 @@ struct MultiPaxosPhase1Tests {
         }
     }
 
-    @Test("needs a phase-1 quorum's promises of its own ballot, each in full and counted once")
+    @Test("a candidate needs a phase-1 quorum's promises of its own ballot, each in full and counted once")
     func quorum() {
         var candidate = Stepped(node: 0, of: 5)
         candidate.campaign()
@@ -49,7 +49,7 @@ struct MultiPaxosPhase1Tests {
         #expect(candidate.node.role == .leader)
     }
 
-    @Test("proposes again the value of each slot's highest ballot, and no-ops in the gaps")
+    @Test("a candidate proposes again the value of each slot's highest ballot, and no-ops in the gaps")
     func proposesAgain() throws {
         var candidate = Stepped(node: 0, of: 5)
         let (low, high) = (Ballot.round(2, of: 1), Ballot.round(3, of: 3))
@@ -73,7 +73,7 @@ struct MultiPaxosPhase1Tests {
         #expect(candidate.node.replica.commitIndex == .zero, "found isn't chosen")
     }
 
-    @Test("commits the slots that an acceptor reports as decided")
+    @Test("a candidate commits the slots that an acceptor reports as decided")
     func knownToBeDecided() {
         var candidate = Stepped(node: 0)
         candidate.campaign()
@@ -85,7 +85,7 @@ struct MultiPaxosPhase1Tests {
         #expect(candidate.node.replica.machine.query(KeyValueRequest(.get(key: "k")).payload) == .value("chosen"))
     }
 
-    @Test("raises its ballot after preemption, retries after a timeout, and waits for multi-part promises")
+    @Test("a candidate raises its ballot after preemption, retries after a timeout, and waits for multi-part promises")
     func patience() {
         var candidate = Stepped(node: 0)
         candidate.campaign()
@@ -103,7 +103,7 @@ struct MultiPaxosPhase1Tests {
         #expect(candidate.said(to: 1) == .prepare(ballot), "nothing was promised in it: to begin again is to ask again")
     }
 
-    @Test("never leads the same ballot twice, even after a crash")
+    @Test("a candidate never leads the same ballot twice, even after a crash")
     func ballotsAreUnique() {
         var node = Stepped(leader: 0, by: 1)
         #expect(node.node.ballot == first)
@@ -118,7 +118,7 @@ struct MultiPaxosPromiseTests {
     private let low = Ballot.round(2, of: 1)
     private let high = Ballot.round(2, of: 2)
 
-    @Test("persists a promise before sending it, and rejects lower ballots even after a crash")
+    @Test("an acceptor persists a promise before sending it, and rejects lower ballots even after a crash")
     func promises() throws {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.prepare(high), from: 2)
@@ -135,7 +135,7 @@ struct MultiPaxosPromiseTests {
         #expect(acceptor.hardStates.isEmpty, "and needn't be written again")
     }
 
-    @Test("reports every accepted value from the requested slot onwards, including decided ones")
+    @Test("an acceptor reports every accepted value from the requested slot onwards, including decided ones")
     func tellsAll() throws {
         var acceptor = Stepped(node: 0)
         let values = (1...3).map { LogRecord.command($0, proposedIn: low, Bytes("\($0)")) }
@@ -149,7 +149,7 @@ struct MultiPaxosPromiseTests {
         #expect(promise.decided == LogIndex(2) && promise.next == .zero)
     }
 
-    @Test("splits a large promise into parts")
+    @Test("an acceptor splits a large promise into parts")
     func tellsInParts() throws {
         let options = MultiPaxosOptions.with { $0.batchValues = 1 }
         var acceptor = Stepped(node: 0, options: options)
@@ -169,7 +169,7 @@ struct MultiPaxosPromiseTests {
         #expect(told == Array(1...40))
     }
 
-    @Test("ignores other candidates for the shortest election timeout after hearing from a leader")
+    @Test("an acceptor ignores other candidates for the shortest election timeout after hearing from a leader")
     func loyalty() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.accept(low), from: 1)
@@ -194,7 +194,7 @@ struct MultiPaxosPromiseTests {
         #expect(leader.replies == [.refused(.redirect(NodeID(2)))])
     }
 
-    @Test("never promises or campaigns after losing its disk, even after further restarts")
+    @Test("an acceptor never promises or campaigns after losing its disk, even after further restarts")
     func learner() {
         var acceptor = Stepped(node: 0).restarted(losingDisk: true)
         for _ in 0..<2 {

@@ -11,7 +11,7 @@ struct MultiPaxosLeaderTests {
 
     private func put(_ value: Bytes = "v") -> KeyValueCommand { .put(key: "k", value: value) }
 
-    @Test("chooses a value with a quorum of acceptances, counting its own once it is durable")
+    @Test("the leader chooses a value with a quorum of acceptances, counting its own once it is durable")
     func choosing() throws {
         var leader = Stepped(leader: 0, of: 5, by: 1, 2)
         leader.request(put())
@@ -29,7 +29,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("ignores acceptances from other ballots, from learners, and for unproposed slots")
+    @Test("the leader ignores acceptances from other ballots, from learners, and for unproposed slots")
     func counting() {
         var leader = Stepped(leader: 0, by: 1)
         leader.request(put())
@@ -44,7 +44,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("pipelines Accepts up to the window size")
+    @Test("the leader pipelines Accepts up to the window size")
     func pipeline() {
         var options = MultiPaxosOptions()
         (options.batchValues, options.window) = (1, 2)
@@ -60,7 +60,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.accepts(to: 2).isEmpty, "node 2 has answered nothing")
     }
 
-    @Test("applies values in slot order even if they are chosen out of order")
+    @Test("the leader applies values in slot order even if they are chosen out of order")
     func order() {
         var leader = Stepped(leader: 0, by: 1)
         leader.request(put("first"), 0)
@@ -73,7 +73,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.replies == [.done, .done])
     }
 
-    @Test("resends values that a heartbeat round shows to be lost")
+    @Test("the leader resends values that a heartbeat round shows to be lost")
     func lost() throws {
         var leader = Stepped(leader: 0, by: 1)
         leader.request(put())
@@ -89,7 +89,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.accepts(to: 1).last?.values.first?.index == LogIndex(1))
     }
 
-    @Test("waits for its own disk first with parallel=off")
+    @Test("the leader waits for its own disk first with parallel=off")
     func sequential() {
         var leader = Stepped(leader: 0, by: 1, options: MultiPaxosOptions.with { $0.isParallel = false })
         leader.request(put())
@@ -98,7 +98,7 @@ struct MultiPaxosLeaderTests {
         #expect(leader.accepts(to: 1).isEmpty == false)
     }
 
-    @Test("steps down without a quorum, and its commands wait for the next leader's decision")
+    @Test("the leader steps down without a quorum, and its commands wait for the next leader's decision")
     func stepsDown() {
         for isLost in [false, true] {
             var leader = Stepped(leader: 0, by: 1)
@@ -116,7 +116,7 @@ struct MultiPaxosLeaderTests {
         }
     }
 
-    @Test("catches up a node that lost its disk, despite its earlier acknowledgements")
+    @Test("the leader catches up a node that lost its disk, despite its earlier acknowledgements")
     func replaced() {
         var options = MultiPaxosOptions()
         (options.batchValues, options.window) = (1, 1)
@@ -133,7 +133,7 @@ struct MultiPaxosLeaderTests {
         #expect(cluster[1].node.replica.machine.digest == cluster[0].node.replica.machine.digest)
     }
 
-    @Test("offers a snapshot to an acceptor that needs compacted slots, then sends the rest")
+    @Test("the leader offers a snapshot to an acceptor that needs compacted slots, then sends the rest")
     func snapshot() {
         var options = MultiPaxosOptions()
         (options.replica.snapshotBytes, options.replica.snapshotChunkBytes) = (2_000, 256)
@@ -161,7 +161,7 @@ struct MultiPaxosLeaderTests {
 struct MultiPaxosAcceptorTests {
     private let ballot = Ballot.round(2, of: 1)
 
-    @Test("accepts at or above its promised ballot, raising the promise, and rejects lower ballots")
+    @Test("an acceptor accepts at or above its promised ballot, raising the promise, and rejects lower ballots")
     func promised() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.prepare(ballot), from: 1)
@@ -177,7 +177,7 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.node.promised == higher && acceptor.node.replica.log.ballot(at: LogIndex(1)) == higher)
     }
 
-    @Test("accepts slots out of order and reports those beyond a gap")
+    @Test("an acceptor accepts slots out of order and reports those beyond a gap")
     func gaps() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.accept(ballot, .command(2, proposedIn: ballot), .command(3, proposedIn: ballot)), from: 1)
@@ -187,7 +187,7 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.node.replica.lastApplied == LogIndex(3))
     }
 
-    @Test("answers all Accepts of a pass with one message and doesn't write duplicates")
+    @Test("an acceptor answers all Accepts of a pass with one message and doesn't write duplicates")
     func batches() {
         var acceptor = Stepped(node: 0)
         let values = (1...2).map { LogRecord.command($0, proposedIn: ballot) }
@@ -200,7 +200,7 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.said(to: 1) == .accepted(ballot, through: 2))
     }
 
-    @Test("commits only values that it accepted in the leader's ballot")
+    @Test("an acceptor commits only values that it accepted in the leader's ballot")
     func learning() {
         var acceptor = Stepped(node: 0)
         let old = Ballot.round(1, of: 2)
@@ -213,7 +213,7 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.node.replica.machine.query(KeyValueRequest(.get(key: "k")).payload) == .value("chosen"))
     }
 
-    @Test("keeps exactly its durable acceptances after a crash")
+    @Test("an acceptor keeps exactly its durable acceptances after a crash")
     func recovers() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.accept(ballot, .command(1, proposedIn: ballot)), from: 1)
@@ -225,7 +225,7 @@ struct MultiPaxosAcceptorTests {
         #expect(acceptor.node.promised == ballot)
     }
 
-    @Test("ignores unknown nodes, ballots of other proposers, and slots out of reach")
+    @Test("an acceptor ignores unknown nodes, ballots of other proposers, and slots out of reach")
     func strangers() {
         var acceptor = Stepped(node: 0)
         acceptor.receive(.accept(.round(3, of: 7), .command(1, proposedIn: .round(3, of: 7))), from: 7)

@@ -41,7 +41,7 @@ struct PipelineSimulationTests {
     }
 
     @Test(
-        "is kept under all faults",
+        "a connection's order is kept under all faults",
         arguments: [
             "unreplicated", "raft", "raft[reads=log]", "raft[reads=lease]", "raft[batch=1,pipeline=1]",
             "primary-backup", "primary-backup[reads=lease]", "multi-paxos", "multi-paxos[reads=read-index]",
@@ -56,7 +56,7 @@ struct PipelineSimulationTests {
 
     /// An asynchronous primary loses writes on failover, and Dynamo's quorums needn't intersect while nodes are down.
     @Test(
-        "is kept in fault-free runs of systems that may lose writes",
+        "a connection's order is kept in fault-free runs of systems that may lose writes",
         arguments: [
             "primary-backup[mode=async]", "primary-backup[mode=async,reads=lease]", "dynamo", "dynamo[r=1,w=3]",
             "dynamo[conflicts=version-vectors]", "dynamo[n=2]",
@@ -67,7 +67,7 @@ struct PipelineSimulationTests {
     }
 
     @Test(
-        "is reported as violated if reads don't wait for earlier writes",
+        "a connection's order is reported as violated if reads don't wait for earlier writes",
         arguments: [
             "raft", "raft[reads=lease]", "primary-backup", "multi-paxos[reads=read-index]", "zab", "abd", "voting",
         ])

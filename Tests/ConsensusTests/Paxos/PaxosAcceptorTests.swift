@@ -6,7 +6,7 @@ import Testing
 
 @Suite("A Paxos acceptor")
 struct PaxosAcceptorTests {
-    @Test("promises the highest ballot that it has heard of, once that is durable, and refuses lower ones")
+    @Test("an acceptor promises the highest ballot that it has heard of, once that is durable, and refuses lower ones")
     func promises() throws {
         var acceptor = Stepped(1)
         acceptor.receive(.prepare(1, Ballot(2, 0)), from: 0)
@@ -20,7 +20,7 @@ struct PaxosAcceptorTests {
         #expect(acceptor.said(to: 2) == .promise(1, Ballot(3, 2)))
     }
 
-    @Test("accepts only at or above its promised ballot")
+    @Test("an acceptor accepts only at or above its promised ballot")
     func accepts() throws {
         var acceptor = Stepped(1)
         acceptor.receive(.prepare(1, Ballot(3, 2)), from: 2)
@@ -36,7 +36,7 @@ struct PaxosAcceptorTests {
         #expect(acceptor.said(to: 0) == .accepted(1, Ballot(4, 0)))
     }
 
-    @Test("answers a duplicate without writing it again")
+    @Test("an acceptor answers a duplicate without writing it again")
     func repeated() {
         var acceptor = Stepped(1)
         acceptor.receive(.accept(.decree(1, by: 0), Ballot(2, 0)), from: 0)
@@ -48,7 +48,7 @@ struct PaxosAcceptorTests {
         #expect(acceptor.appended.isEmpty)
     }
 
-    @Test("reports its highest-ballot value to a later proposer")
+    @Test("an acceptor reports its highest-ballot value to a later proposer")
     func tells() {
         var acceptor = Stepped(1)
         acceptor.receive(.accept(.decree(1, by: 0), Ballot(2, 0)), from: 0)
@@ -59,7 +59,7 @@ struct PaxosAcceptorTests {
                 == .promise(1, Ballot(4, 0), PValue(ballot: Ballot(3, 2), record: .decree(1, by: 2))))
     }
 
-    @Test("keeps each slot's durable promises and acceptances after a crash")
+    @Test("an acceptor keeps each slot's durable promises and acceptances after a crash")
     func remembers() {
         var acceptor = Stepped(1)
         acceptor.receive(.accept(.decree(2, by: 0), Ballot(2, 0)), from: 0)
@@ -76,7 +76,7 @@ struct PaxosAcceptorTests {
         #expect(acceptor.said(to: 2) == .promise(3, Ballot(3, 2)), "that acceptance wasn't durable, nor was it sent")
     }
 
-    @Test("only learns after losing its disk, even after further restarts")
+    @Test("an acceptor that lost its disk acts only as a learner, even after further restarts")
     func replaced() {
         var acceptor = Stepped(1)
         acceptor.receive(.prepare(1, Ballot(7, 2)), from: 2)
@@ -96,7 +96,7 @@ struct PaxosAcceptorTests {
         #expect(acceptor.node.replica.lastApplied == LogIndex(1))
     }
 
-    @Test("answers a proposal for a decided slot with the decision")
+    @Test("an acceptor answers a proposal for a decided slot with the decision")
     func decidedSlot() {
         var acceptor = Stepped(1)
         acceptor.receive(.accept(.decree(1, by: 0), Ballot(2, 0)), from: 0)
@@ -108,7 +108,7 @@ struct PaxosAcceptorTests {
                 == .decisions(after: .zero, .init(1, Ballot(2, 0)), [value]))
     }
 
-    @Test("ignores slots out of reach, unknown nodes, and ballots of other proposers")
+    @Test("an acceptor ignores slots out of reach, unknown nodes, and ballots of other proposers")
     func passesOver() {
         var acceptor = Stepped(1)
         acceptor.receive(.prepare(1 + PaxosLimits.reach, Ballot(1, 0)), from: 0)

@@ -27,7 +27,7 @@ struct PaxosLearnerTests {
         return cluster
     }
 
-    @Test("hears of a decision with the next 1a, at no cost")
+    @Test("a learner hears of a decision with the next 1a, at no cost")
     func notice() {
         var learner = Stepped(1)
         learner.receive(.accept(.decree(1, by: 0), Ballot(2, 0)), from: 0)
@@ -37,7 +37,7 @@ struct PaxosLearnerTests {
         #expect(learner.sent(to: 0).map(\.message) == [.promise(2, Ballot(1, 0))])
     }
 
-    @Test("requests the decision if its own value is from a lower ballot")
+    @Test("a learner requests the decision if its own value is from a lower ballot")
     func lowerBallot() {
         var learner = Stepped(1)
         learner.receive(.accept(.decree(1, by: 0, "lost"), Ballot(2, 0)), from: 0)
@@ -50,7 +50,7 @@ struct PaxosLearnerTests {
         #expect(learner.node.replica.log[LogIndex(1)] == chosen.record)
     }
 
-    @Test("learns its own value if it was accepted above the choosing ballot")
+    @Test("a learner learns its own value if it was accepted above the choosing ballot")
     func higherBallot() {
         var learner = Stepped(1)
         learner.receive(.accept(.decree(1, by: 0), Ballot(4, 2)), from: 2)
@@ -58,7 +58,7 @@ struct PaxosLearnerTests {
         #expect(learner.node.replica.lastApplied == LogIndex(1))
     }
 
-    @Test("stores a learned decision under its highest promised ballot")
+    @Test("a learner stores a learned decision under its highest promised ballot")
     func learnedAbovePromise() {
         var learner = Stepped(1)
         learner.receive(.prepare(1, Ballot(7, 0)), from: 0)
@@ -106,7 +106,7 @@ struct PaxosLearnerTests {
         #expect(cluster[2].node.replica.commitIndex > LogIndex(100))
     }
 
-    @Test("disconnects its clients if a fetched snapshot may contain their decree")
+    @Test("a learner disconnects its clients if a fetched snapshot may contain their decree")
     func outcomeUnknown() {
         var cluster = compacted(200)
         cluster[2].request(.increment(key: "n", by: 1))

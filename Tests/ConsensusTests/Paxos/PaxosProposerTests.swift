@@ -9,7 +9,7 @@ import Testing
 struct PaxosProposerTests {
     private func put(_ value: Bytes = "v") -> KeyValueCommand { .put(key: "k", value: value) }
 
-    @Test("needs a majority in both phases and counts itself only after syncing")
+    @Test("a proposer needs a majority in both phases and counts itself only after syncing")
     func bothPhases() throws {
         var proposer = Stepped(0)
         proposer.request(put())
@@ -29,7 +29,7 @@ struct PaxosProposerTests {
         #expect(proposer.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("proposes the value of the highest ballot that phase 1 finds, and its own decree in the next slot")
+    @Test("a proposer proposes the value of the highest ballot that phase 1 finds, and its own decree in the next slot")
     func adopts() throws {
         var proposer = Stepped(0, of: 5)
         proposer.request(put("own"))
@@ -51,7 +51,7 @@ struct PaxosProposerTests {
         #expect(proposer.said(to: 4) == .prepare(2, Ballot(1, 0), .init(1, ballot)))
     }
 
-    @Test("adopts the value that its own acceptor has accepted")
+    @Test("a proposer adopts the value that its own acceptor has accepted")
     func adoptsOwn() {
         var proposer = Stepped(0)
         proposer.receive(.accept(.decree(1, by: 2), Ballot(3, 2)), from: 2)
@@ -62,7 +62,7 @@ struct PaxosProposerTests {
         #expect(proposer.said(to: 1)?.proposal == PValue(ballot: Ballot(4, 0), record: .decree(1, by: 2)))
     }
 
-    @Test("counts no answer of another ballot, phase or slot, and none twice")
+    @Test("a proposer ignores duplicate answers and those for another ballot, phase or slot")
     func counts() {
         var proposer = Stepped(0, of: 5)
         proposer.request(put())
@@ -85,7 +85,7 @@ struct PaxosProposerTests {
         #expect(proposer.node.replica.commitIndex == LogIndex(1))
     }
 
-    @Test("keeps its decree's name when preempted, backs off exponentially and raises its ballot")
+    @Test("a proposer keeps its decree's name when preempted, backs off exponentially and raises its ballot")
     func backsOff() throws {
         var proposer = Stepped(0)
         proposer.request(put())
@@ -103,7 +103,7 @@ struct PaxosProposerTests {
         #expect(proposer.node.decree?.name == name)
     }
 
-    @Test("uses no ballot twice, though none is durable before it is used")
+    @Test("a proposer never reuses a ballot, even though it doesn't persist ballots before use")
     func ballotsAreUnique() {
         var proposer = Stepped(0)
         proposer.request(put("first"))
@@ -114,7 +114,7 @@ struct PaxosProposerTests {
         #expect(proposer.node.proposal?.ballot == Ballot(round: 1, incarnation: 2, node: NodeID(0)))
     }
 
-    @Test("batches waiting commands into a decree and refuses requests when its queue is full")
+    @Test("a proposer batches waiting commands into a decree and refuses requests when its queue is full")
     func batches() throws {
         var options = PaxosOptions()
         options.batchCommands = 2
@@ -136,7 +136,7 @@ struct PaxosProposerTests {
             try Decree(decoding: payload).commands == [put("1"), put("2")].map { KeyValueRequest($0).payload })
     }
 
-    @Test("resends only to acceptors that haven't answered")
+    @Test("a proposer resends only to acceptors that haven't answered")
     func resends() {
         var proposer = Stepped(0)
         proposer.request(put())
@@ -147,7 +147,7 @@ struct PaxosProposerTests {
         #expect(proposer.sent(to: 2).map(\.message) == [.notice(.nothing), .prepare(1, Ballot(1, 0))])
     }
 
-    @Test("yields to another active proposer")
+    @Test("a proposer yields to another active proposer")
     func gives() {
         var proposer = Stepped(0)
         proposer.receive(.prepare(1, Ballot(3, 2)), from: 2)

@@ -74,7 +74,7 @@ struct RaftReplicationTests {
         #expect(leader.node.replica.commitIndex == LogIndex(3))
     }
 
-    @Test("a quorum of five is three, and stale answers don't take a match back")
+    @Test("a quorum of five is three, and stale answers don't lower the match index")
     func quorum() {
         var leader = SteppedServer(of: 5)
         leader.timeOut()
@@ -111,7 +111,7 @@ struct RaftReplicationTests {
     @Test(
         "a leader backs up to its last entry of the conflicting term, or past the term if it has none",
         arguments: [
-            // Leader's log, follower's (figure 7 of the paper, and gaps), where the next probe starts.
+            // The leader's log, the follower's log (figure 7 of the paper, and gaps), and the start of the next probe.
             ([1, 1, 1, 4, 4, 5, 5, 6, 6, 6], [1, 1, 1, 4, 4, 5, 5, 6, 6], 9),
             ([1, 1, 1, 4, 4, 5, 5, 6, 6, 6], [1, 1, 1, 4], 4),
             ([1, 1, 1, 4, 4, 5, 5, 6, 6, 6], [1, 1, 1, 4, 4, 4, 4], 5),
@@ -167,7 +167,7 @@ struct RaftReplicationTests {
         #expect(follower.terms == [1])
     }
 
-    @Test("a follower commits no further than it knows to agree with the leader")
+    @Test("a follower commits only entries that are known to match the leader's log")
     func commitIsBounded() {
         var follower = SteppedServer(1, term: 1, log: [1, 1, 1])
         follower.receive(.appendEntries(AppendEntries(term: 2, after: 1, of: 1, [], commit: 3)), from: 0)
@@ -218,7 +218,7 @@ struct RaftReplicationTests {
         #expect(leader.replies == [.refused(.overloaded)])
     }
 
-    @Test("a link that went down is probed again from what is known to match")
+    @Test("a link that went down is probed again from the match index")
     func linkDown() {
         var leader = SteppedServer.established()
         leader.request(.put(key: "k", value: "v"))

@@ -59,7 +59,7 @@ struct SessionAgeTests {
         return (server, try #require(session))
     }
 
-    @Test("doesn't follow the wall clock: no session ends with the first tick")
+    @Test("a session's age doesn't follow the wall clock: no session ends with the first tick")
     func firstTick() throws {
         var (server, session) = try opened()
         server.wait(seconds: 5, isBusy: true)
@@ -68,7 +68,7 @@ struct SessionAgeTests {
         #expect(server.ask(increment, in: session) == .integer(2))
     }
 
-    @Test("doesn't grow while no commands come")
+    @Test("a session's age doesn't grow while no commands come")
     func idle() throws {
         var (server, session) = try opened()
         server.wait(seconds: 86_400, isBusy: false)
@@ -77,14 +77,14 @@ struct SessionAgeTests {
         #expect(server.ask(increment, in: session) == .integer(1))
     }
 
-    @Test("grows while others send commands: a silent session ends after a minute")
+    @Test("a session's age grows while others send commands: a silent session ends after a minute")
     func silent() throws {
         var (server, session) = try opened()
         server.wait(seconds: 70, isBusy: true)
         #expect(server.ask(increment, in: session) == .refused(.sessionExpired))
     }
 
-    @Test("is counted once if several nodes propose")
+    @Test("a session's age is counted once if several nodes propose")
     func shared() {
         var (one, other) = (SharedTick(), SharedTick())
         func now(_ seconds: UInt64) -> Now { Now(monotonic: .seconds(seconds), wall: 0) }

@@ -31,12 +31,12 @@ struct ZabMutationTests {
     }
 
     @Test(
-        "a leader that asks no quorum answers a read with sync though another has committed a write: a stale read",
+        "a deposed leader that skips the quorum check answers a sync read with stale data",
         arguments: [nil, ZabMutation.syncWithoutQuorum])
     func syncWithoutQuorum(mutation: ZabMutation?) {
         let ensemble = ensemble(mutation, reads: .sync)
         ensemble.establish()
-        // The leader is cut off, and hasn't noticed when the others have committed something.
+        // The leader is cut off, and still hasn't noticed by the time the others commit a write.
         _ = ensemble.pauseTimers(2)
         ensemble.wait(3 * ensemble.options.electionTimeout) { $0.from == NodeID(2) || $0.to == NodeID(2) }
         ensemble.request(.put(key: "a", value: "1"), at: 1)

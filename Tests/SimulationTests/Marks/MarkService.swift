@@ -86,7 +86,7 @@ where Node.Request == MarkRequest, Node.Response == MarkResponse {
     let timeout: UInt64
     var pending: [(request: RequestID, operation: OperationID, server: NodeID)] = []
     var next = UInt64(0)
-    /// Answers taken on the present connection, by server.
+    /// Answers taken on the current connection, by server.
     var taken: [UInt64]
 
     static var takesNotices: Bool { true }

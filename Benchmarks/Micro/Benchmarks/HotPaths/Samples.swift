@@ -13,7 +13,7 @@ func sampleKey(_ number: Int) -> Bytes {
     Bytes("key:\(number)")
 }
 
-/// Aborts on an unexpected answer, since the benchmark would be measuring an error path.
+/// An unexpected answer, which means that the benchmark would be measuring an error path.
 struct WrongAnswer: Error {
     let what: String
 }

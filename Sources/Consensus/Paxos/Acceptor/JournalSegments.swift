@@ -38,7 +38,7 @@ struct JournalSegments: Sendable {
         segments.isEmpty || last &- segments[segments.count &- 1].first &+ 1 >= Self.length
     }
 
-    /// Notes that the next record is for a slot; returns the record's position.
+    /// Records that the next record is for a slot; returns the record's position.
     ///
     /// - Parameter mayBegin: whether the record may start a segment.
     @inlinable
@@ -64,7 +64,7 @@ struct JournalSegments: Sendable {
         return LogIndex(segments[0].first).previous
     }
 
-    /// Notes a recovered record.
+    /// Records a recovered record.
     mutating func recover(_ position: LogIndex, slot: LogIndex, mayBegin: Bool) {
         if segments.isEmpty { last = position.rawValue - 1 }
         _ = append(slot, mayBegin: mayBegin || segments.isEmpty)

@@ -93,7 +93,7 @@ struct ClaimTable: Sendable {
         free.append(slot)
     }
 
-    /// Notes that a claim's user has the lock.
+    /// Records that a claim's user has the lock.
     mutating func hold(_ slot: Int, token: UInt64) {
         claims[slot].step = .hold
         holders[token] = slot

@@ -79,7 +79,7 @@ struct RecipeSession: Sendable {
         noteRenewal(sentAt: answered.sentAt)
     }
 
-    /// Notes a confirmed renewal. Counting from the send time is safe, because the server counts from the later
+    /// Records a confirmed renewal. Counting from the send time is safe, because the server counts from the later
     /// arrival.
     ///
     /// Durations are reduced by 0.2 % to allow for clock drift.
