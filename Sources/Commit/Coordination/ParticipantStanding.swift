@@ -5,7 +5,7 @@ struct ParticipantStanding: Sendable {
     /// Number of outcomes that it hasn't acknowledged.
     var unacknowledged = 0
     /// The transactions delegated to this participant, whose decisions it must remember.
-    var left = Queue<TransactionID>()
+    var left = Fifo<TransactionID>()
     /// When the link to it went down; nil while it is up.
     private var unlinkedAt: UInt64?
     private var heardAt = UInt64(0)

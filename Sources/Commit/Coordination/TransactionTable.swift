@@ -23,9 +23,9 @@ struct TransactionTable: Sendable {
     var incarnation = UInt64(0)
     private var counter = UInt64(0)
     /// Undecided transactions, ordered by number. Decided ones are removed lazily.
-    private var order = Queue<TransactionID>()
+    private var order = Fifo<TransactionID>()
     /// The transactions that wait for a retry, earliest first.
-    private var resting = Queue<(place: Int, id: TransactionID, until: UInt64)>()
+    private var resting = Fifo<(place: Int, id: TransactionID, until: UInt64)>()
     var log: LogWriter
     /// The log is durable up to here.
     var durable = Ticket.none

@@ -13,7 +13,7 @@ struct LongLivedTable: Sendable {
     private(set) var places: [UInt64: Int] = [:]
     private var free: [Int] = []
     /// Transactions in progress, ordered by number. Finished ones are removed lazily.
-    private var order = Queue<TransactionID>()
+    private var order = Fifo<TransactionID>()
     /// Readers that wait until all earlier transactions have ended.
     private var readers: [Int] = []
     private var parkedCount = 0

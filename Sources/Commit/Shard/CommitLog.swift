@@ -148,7 +148,7 @@ struct LogWriter: Sendable {
 /// decision is forgotten once all transactions in progress at its coordinator are newer.
 struct DecidedTransactions: Sendable {
     private var outcomes: [UInt64: Bool] = [:]
-    private var order = Queue<UInt64>()
+    private var order = Fifo<UInt64>()
     /// Nothing below this is prepared any more.
     private(set) var oldest = TransactionID.zero
 

@@ -45,7 +45,7 @@ struct Shard: Sendable {
     var meter: LockMeter
     /// The outcomes of transfers whose payers are here.
     var transfers = TransferMemory()
-    private var answers = Queue<Answer>()
+    private var answers = Fifo<Answer>()
     /// Decisions about each coordinator's transactions.
     var decided: [DecidedTransactions]
     var log: LogWriter
@@ -57,7 +57,7 @@ struct Shard: Sendable {
     /// The ticket of the last one-phase commit. Later reads may depend on it.
     var executed = Ticket.none
     /// Decisions of this participant's own, whose records aren't durable yet.
-    private var undurable = Queue<(ticket: Ticket, decision: Decision)>()
+    private var undurable = Fifo<(ticket: Ticket, decision: Decision)>()
     /// Yes votes and decisions of this step, for the invariants of a simulation.
     var promisedNow: [TransactionID] = []
     private(set) var decidedNow: [Decision] = []

@@ -19,6 +19,10 @@ package struct Fifo<Element: Sendable>: Sendable {
     @inlinable
     package var first: Element? { isEmpty ? nil : storage[head] }
 
+    /// The elements, oldest first.
+    @inlinable
+    package var all: ArraySlice<Element> { storage[head...] }
+
     /// The element at an offset from the front.
     @inlinable
     package subscript(offset: Int) -> Element {
@@ -49,6 +53,21 @@ package struct Fifo<Element: Sendable>: Sendable {
             storage.removeSubrange(0..<head)
             head = 0
         }
+    }
+
+    @inlinable @discardableResult
+    package mutating func popFirst() -> Element? {
+        guard let first else { return nil }
+        removeFirst()
+        return first
+    }
+
+    /// Inserts an element behind all that aren't larger, which keeps a sorted queue sorted.
+    @inlinable
+    package mutating func insert(_ element: Element) where Element: Comparable {
+        var place = storage.count
+        while place > head, storage[place - 1] > element { place -= 1 }
+        storage.insert(element, at: place)
     }
 
     /// Removes the `count` newest elements, which must exist.
