@@ -70,6 +70,15 @@ struct LockSimulationTests {
         #expect(summary.failureCount > 0, "\(name) survived \(summary.seeds) seeds")
     }
 
+    @Test("a clock jump breaks exclusion only if leases follow the wall clock", arguments: [nil, "wall-clock-lease"])
+    func clockJump(mutation: String?) throws {
+        var options = Shape.surviving.options(mutation: mutation)
+        options.variesBySeed = false
+        options.faults = .script(try FaultScript.read("@300ms clock jump 0 5s; @650ms clock jump 0 5s"))
+        let summary = try SimulationCampaign.run(LockServerSystem.self, seeds: 1...5, options: options, workers: 1)
+        #expect(summary.failures.first?.brokenProperty == mutation.map { _ in "mutual-exclusion" })
+    }
+
     @Test("measured costs equal the declared costs")
     func costs() throws {
         let rows = try CostAudit.run(LockServerSystem.self, nodes: [1])

@@ -51,6 +51,8 @@ public struct LockServer: ProtocolNode, Sendable {
     var decisions = UInt64(0)
     /// Locks whose lease has ever expired. Used only by the planted fault `grant-twice`.
     var expiredOnce: Set<Int32> = []
+    /// The time of the previous step. Used only by the planted fault `wall-clock-lease`.
+    private var previousStep: Now?
 
     init(settings: LockServerOptions) {
         self.settings = settings
@@ -58,6 +60,7 @@ public struct LockServer: ProtocolNode, Sendable {
 
     /// Handles one input.
     public mutating func step(_ input: Input<LockServer>, at now: Now, effects: inout Effects<LockServer>) {
+        if !settings.ignoresWallClock { expireLeasesByWallClock(now, &effects) }
         switch input {
         case .request(let request, let token): handle(request, token, now.monotonic, &effects)
         case .clientGone(let connection): giveUp(connection, now.monotonic, &effects)
@@ -67,6 +70,13 @@ public struct LockServer: ProtocolNode, Sendable {
         case .start(let recovery): start(recovery, now.monotonic, &effects)
         case .timer, .message, .linkUp, .linkDown, .snapshotRead, .passEnded: break
         }
+    }
+
+    private mutating func expireLeasesByWallClock(_ now: Now, _ effects: inout Effects<LockServer>) {
+        if let previousStep, now.wall > previousStep.wall {
+            expireLeases(previousStep.monotonic &+ (now.wall - previousStep.wall), &effects)
+        }
+        previousStep = now
     }
 
     private mutating func start(_ recovery: Recovery, _ now: UInt64, _ effects: inout Effects<LockServer>) {

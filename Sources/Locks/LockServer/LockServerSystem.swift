@@ -28,6 +28,7 @@ enum LockServerFault: String, PlantedFault {
     case noWaitAfterRestart =
         "no-wait-after-restart: locks are granted at once after a restart, while former leases run"
     case noFence = "no-fence: the resource accepts stale tokens"
+    case wallClockLease = "wall-clock-lease: leases follow the wall clock, so a jump ends them early"
 }
 
 // The rules that planted faults disable.
@@ -38,6 +39,7 @@ extension LockServerOptions {
     var servesInOrder: Bool { fault != .lifo }
     var waitsAfterRestart: Bool { fault != .noWaitAfterRestart }
     var hasFence: Bool { fault != .noFence }
+    var ignoresWallClock: Bool { fault != .wallClockLease }
 }
 
 /// One lock server and its clients.
