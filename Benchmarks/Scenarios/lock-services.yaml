@@ -63,3 +63,20 @@ trials:
     faults:
       - 2s kill leader
       - 5s restart
+
+  # These locks have no tokens, so nothing protects the data from a late holder. Servers that forget their keys at a
+  # restart are here for the table of failure cases.
+  - group: a holder outlives its lease, without fencing
+    systems: [redis-lock, redlock, "redlock[restart=forget]"]
+    population:
+      - 1 mix acquire=1,release=1 hold 60ms
+      - 3 mix acquire=1,release=1 hold 2ms
+    key-count: 1
+    lease: 20ms
+    repetitions: 1
+
+  # The alternative to a lock: read, compute, compare-and-set, retry.
+  - group: no lock at all
+    systems: optimistic-update
+    clients: 16
+    key-count: [1, 1000]

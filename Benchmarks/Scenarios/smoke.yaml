@@ -21,7 +21,7 @@ trials:
     arrival: poisson
     clients: 8
 
-  - systems: [lock-server, 2pc]
+  - systems: [lock-server, raft-lock, optimistic-update, 2pc]
     durability: synced
     clients: 8
     key-count: 16

@@ -94,6 +94,21 @@ struct ForeignDataTests {
         }
     }
 
+    @Test("locks run on real Redis servers and leave no key behind", arguments: [("redis-lock", 1), ("redlock", 3)])
+    func locks(system: String, count: Int) async throws {
+        try await TemporaryFolder.with { folder in
+            var servers: [RedisServer] = []
+            defer { for server in servers { server.stop() } }
+            for _ in 0..<count { servers.append(try await RedisServer(in: folder)) }
+            let addresses = servers.map { "127.0.0.1:\($0.port)" }.joined(separator: ",")
+            let load = "--clients 4 --key-count 2 --hold 1ms --duration 1s --warm-up 20ms --format csv"
+            let result = try await Command.run(
+                ["run", system, "--connect", addresses] + load.split(separator: " ").map(String.init), in: folder)
+            #expect(result.output.contains(",correct,"), "\(result.testDescription)")
+            for server in servers { #expect(try await server.ask("dbsize") == "\(server.foreignKeys)") }
+        }
+    }
+
     @Test("a run reports a missing or wrong password, names the row after the server, and never stores the password")
     func password() async throws {
         try await withRedis { redis, folder in

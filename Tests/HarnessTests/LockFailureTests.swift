@@ -16,7 +16,7 @@ struct LockFailureTests {
         "a single server keeps exclusion unless it loses data, and fences off stale holders")
     func loneServer() throws {
         let found = try records("lock-server")
-        #expect(found.count == LockFailureRecord.Case.allCases.count)
+        #expect(found.count == LockFailureRecord.Case.allCases.count { !$0.hasPartition })
         for (failure, record) in found {
             #expect((record.brokenRuns > 0) == (failure == .lostData), "\(record)")
             #expect(record.runs == 5 && record.longestWaitNanoseconds != nil)
@@ -24,6 +24,18 @@ struct LockFailureTests {
         let paused = try #require(found[.pausedHolder])
         #expect(
             paused.overlaps > 0 && paused.staleWritesAccepted == 0 && paused.staleWritesRefused ?? 0 > 0, "\(paused)")
+    }
+
+    @Test(
+        "in a partition a single server's failure breaks Redlock, but not a replicated lock",
+        arguments: [
+            ("redlock", [.clockJumpInPartition]), ("raft-lock", []),
+            ("redlock[restart=forget]", [.clockJumpInPartition, .lostDataInPartition]),
+        ] as [(String, Set<LockFailureRecord.Case>)])
+    func partitions(variant: String, broken: Set<LockFailureRecord.Case>) throws {
+        let found = try records(variant).values.filter(\.failure.hasPartition)
+        #expect(found.count { $0.longestWaitNanoseconds != nil } == 2)
+        #expect(Set(found.filter { $0.brokenRuns > 0 }.map(\.failure)) == broken)
     }
 
     @Test("failure cases apply only to lock services in which clients take part")

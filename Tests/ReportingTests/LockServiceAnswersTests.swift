@@ -71,6 +71,14 @@ struct LockServiceAnswersTests {
         #expect(sentence(refused: 3, accepted: 2) == met + " 2 of 5 stale writes were accepted.")
     }
 
+    @Test("messages and syncs are given per pair of acquire and release")
+    func costs() {
+        var trials = ["etcd-recipe", "raft-lock"].map { trial($0, nodes: 3, clients: 4, grants: 100) }
+        for place in trials.indices { trials[place].counters = .init(messages: 800 >> place, syncs: 50) }
+        let sentence = LockServiceAnswers.sentences(for: trials).last
+        #expect(sentence?.hasSuffix("etcd-recipe 8.00 and 0.50; raft-lock 4.00 and 0.50.") == true)
+    }
+
     @Test("locks by messages and lock services are topics of their own")
     func topics() {
         let records = ["raymond", "raft-lock"].map { trial($0, nodes: 3, clients: 1, grants: 1) }
@@ -93,6 +101,12 @@ struct LockServiceAnswersTests {
         let text = Report.summary(of: run, in: TextStyle(width: 200))
         #expect(text.contains("Locks in the known failure cases"))
         #expect(text.contains("broken in 4 of 5 runs") && text.contains("no tokens"))
+        #expect(
+            LockFailureTable.answer(of: records).map(\.text) == [
+                "In simulated failures, lock-server can grant a lock twice if a server loses its data; raft-lock kept "
+                    + "exclusion within leases in every case."
+            ])
+        #expect(text.contains("Lock safety"))
         #expect(LockFailureTable.blocks(of: []).isEmpty)
     }
 }

@@ -39,8 +39,8 @@ struct PlacementAnswersTests {
             PlacementAnswers.sentences(for: records) == [
                 "For a fixed set of 100 nodes, jumpback is the fastest: 4.20 ns a lookup (4 ns to 4.20 ns in 2 runs). "
                     + "modulo takes 1.4 times as long.",
-                "Where any of 100 nodes may fail, memento is the one measured that fits: 20 ns a lookup (measured once).",
-                "Where nodes differ in weight and any may fail, ring is the one measured that fits: 12 ns a lookup "
+                "Where any of 100 nodes may fail, memento is the only suitable one measured: 20 ns a lookup (measured once).",
+                "Where nodes differ in weight and any may fail, ring is the only suitable one measured: 12 ns a lookup "
                     + "(measured once).",
                 "The fullest node has from 1.02 times its share of the keys with jumpback to 1.27 times with ring; keys "
                     + "thrown at random give 1.02.",

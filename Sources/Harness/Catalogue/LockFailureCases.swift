@@ -6,8 +6,8 @@ import Workload
 
 /// Simulates the known failure cases of locks with leases.
 ///
-/// Three clients contend for one lock. The load is the same in all cases, and nothing else goes wrong. Half of the
-/// holds end with a write to the guarded resource, if the locks have tokens.
+/// Clients contend for one lock, and nothing else goes wrong. Half of the holds end with a write to the guarded
+/// resource, if the locks have tokens.
 enum LockFailureCases {
     private static let seeds: ClosedRange<UInt64> = 1...5
     private static let lease = UInt64.milliseconds(100)
@@ -15,7 +15,7 @@ enum LockFailureCases {
     /// The results of a variant of a lock service in every case.
     static func records(of entry: ClusterEntry, _ variant: Variant) throws(OptionError) -> [LockFailureRecord] {
         var records: [LockFailureRecord] = []
-        for failure in LockFailureRecord.Case.allCases {
+        for failure in LockFailureRecord.Case.allCases where entry.descriptor.defaultNodes > 1 || !failure.hasPartition {
             var record = LockFailureRecord(variant: variant.description, failure: failure)
             for seed in seeds {
                 record.add(try Simulation(entry.simulated, options: options(entry, variant, failure, seed)).run())
@@ -38,30 +38,42 @@ enum LockFailureCases {
         options.workload.holdNanoseconds = failure == .lateRelease ? lease + lease / 5 : lease / 5
         options.operationTimeoutNanoseconds = .seconds(2)
         options.livenessOperations = 0
-        if failure == .lostData { options.durability = .memory }
-        options.faults = .script(script(failure))
+        if failure == .lostData || failure == .lostDataInPartition { options.durability = .memory }
+        if failure.hasPartition {
+            partition(&options, around: failure)
+        } else {
+            options.faults = .script(
+                (0..<10).flatMap { faults(failure, at: .milliseconds(70) + UInt64($0) * 4 * lease, client: $0 % 3) })
+        }
         return options
     }
 
-    /// A script that injects the failure ten times.
-    private static func script(_ failure: LockFailureRecord.Case) -> [ScheduledFault] {
-        (0..<10).flatMap { strike -> [ScheduledFault] in
-            let start = UInt64.milliseconds(70) + UInt64(strike) * 4 * lease
-            let server = NodeID(0)
-            switch failure {
-            case .pausedHolder:
-                return [
-                    ScheduledFault(at: start, .client(strike % 3, .pause)),
-                    ScheduledFault(at: start + 2 * lease, .client(strike % 3, .resume)),
-                ]
-            case .lateRelease: return []
-            case .clockJump: return [ScheduledFault(at: start, .clockJump(server, nanoseconds: Int64(10 * lease)))]
-            case .lostData:
-                return [
-                    ScheduledFault(at: start, .kill(server)),
-                    ScheduledFault(at: start + .milliseconds(1), .restart(server)),
-                ]
-            }
+    /// Sets up Kleppmann's example. Client 0 takes the lock on a bare majority while client 1 reaches only the other
+    /// servers. Then server 0 fails and changes sides. The hold outlasts an election on the new majority's side.
+    private static func partition(_ options: inout SimulationOptions, around failure: LockFailureRecord.Case) {
+        options.clients = 2
+        options.operations = 6
+        options.workload.leaseNanoseconds = .seconds(8)
+        options.workload.holdNanoseconds = .seconds(6)
+        options.operationTimeoutNanoseconds = .seconds(10)
+        let minority = (options.nodes / 2 + 1..<options.nodes).map { NodeID(UInt32($0)) }
+        options.faults = .script(
+            [ScheduledFault(at: 0, .partition(minority, clients: [1]))] + faults(failure, at: .seconds(2)) + [
+                ScheduledFault(at: .milliseconds(2_002), .partition([NodeID(0)] + minority, clients: [1])),
+                ScheduledFault(at: .seconds(5), .heal),
+            ])
+    }
+
+    /// One occurrence of a failure, at server 0 or at a client.
+    private static func faults(_ failure: LockFailureRecord.Case, at start: UInt64, client: Int = 0) -> [ScheduledFault] {
+        switch failure {
+        case .pausedHolder:
+            [ScheduledFault(at: start, .client(client, .pause)), ScheduledFault(at: start + 2 * lease, .client(client, .resume))]
+        case .lateRelease: []
+        case .clockJump, .clockJumpInPartition:
+            [ScheduledFault(at: start, .clockJump(NodeID(0), nanoseconds: Int64(UInt64.seconds(10))))]
+        case .lostData, .lostDataInPartition:
+            [ScheduledFault(at: start, .kill(NodeID(0))), ScheduledFault(at: start + .milliseconds(1), .restart(NodeID(0)))]
         }
     }
 }

@@ -10,6 +10,13 @@ package struct LockFailureRecord: Sendable, Codable, Hashable {
         case clockJump = "clock-jump"
         /// One server loses its data and starts again at once.
         case lostData = "lost-data"
+        /// The holder reaches a bare majority. One of those servers has a clock jump, then joins a rival's side.
+        case clockJumpInPartition = "clock-jump-in-partition"
+        /// The same, but the server loses its data.
+        case lostDataInPartition = "lost-data-in-partition"
+
+        /// Whether the case needs several servers.
+        package var hasPartition: Bool { self == .clockJumpInPartition || self == .lostDataInPartition }
     }
 
     package var variant: String

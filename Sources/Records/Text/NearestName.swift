@@ -46,8 +46,6 @@ package enum NearestName {
     /// The end of a sentence about an unknown name: `; did you mean 'raft'?`, or a full stop if no name is near.
     package static func question(for text: String, among names: [String]) -> String {
         let near = candidates(for: text, among: names).map { "'\($0)'" }
-        guard let last = near.last else { return "." }
-        let all = near.count == 1 ? last : near.dropLast().joined(separator: ", ") + " or " + last
-        return "; did you mean \(all)?"
+        return near.isEmpty ? "." : "; did you mean \(near.listed("or"))?"
     }
 }

@@ -57,7 +57,8 @@ enum Answers {
                 topic.sentences(records).prefix(topics.count > 1 ? mostOfTopic : .max).map {
                     Sentence(topic: topic.name, text: $0)
                 }
-            } + FaultAnswers.sentences(for: sound).map { Sentence(topic: "Faults", text: $0) }
+            } + LockFailureTable.answer(of: results.run.lockFailures ?? [])
+            + FaultAnswers.sentences(for: sound).map { Sentence(topic: "Faults", text: $0) }
             + Doubts.sentences(for: results)
     }
 

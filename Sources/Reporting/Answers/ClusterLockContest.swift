@@ -8,6 +8,7 @@ struct ClusterLockRow {
     let rates: [Double]
     /// Medians over the repetitions.
     let messages: Double?
+    let syncs: Double?
     let handOver: Double?
 
     /// Nil if the lock isn't known to be correct, or nothing was granted.
@@ -24,10 +25,13 @@ struct ClusterLockRow {
         rates = records.filter { $0.windowNanoseconds > 0 }
             .map { grants($0) * 1e9 / Double($0.windowNanoseconds) }.filter { $0 > 0 }.sorted()
         guard !rates.isEmpty else { return nil }
-        messages =
+        func perGrant(_ counter: (TrialRecord) -> UInt64?) -> Double? {
             records.compactMap { record in
-                record.counters.messages.flatMap { grants(record) > 0 ? Double($0) / grants(record) : nil }
+                counter(record).flatMap { grants(record) > 0 ? Double($0) / grants(record) : nil }
             }.sorted().median
+        }
+        messages = perGrant(\.counters.messages)
+        syncs = perGrant(\.counters.syncs)
         handOver = records.compactMap { $0.extra("hand_over_ns") }.sorted().median
     }
 
@@ -94,6 +98,16 @@ struct ClusterLockContest {
         return "There a grant takes the fewest messages between nodes with \(known[0].name), "
             + "\(HumanUnits.fixed(least, 1)) on average, and the most with \(known[known.count - 1].name), "
             + "\(HumanUnits.fixed(most, 1))."
+    }
+
+    /// Lists the messages and syncs of each lock for an acquisition with its release.
+    var costOfPair: String? {
+        let costs = rows.compactMap { row -> String? in
+            guard let messages = row.messages, let syncs = row.syncs else { return nil }
+            return "\(row.name) \(HumanUnits.fixed(messages, 2)) and \(HumanUnits.fixed(syncs, 2))"
+        }
+        guard !costs.isEmpty else { return nil }
+        return "\(place), messages between servers and disk syncs per acquire and release: \(costs.joined(separator: "; "))."
     }
 
     /// Names the locks with the fastest and the slowest hand-over.

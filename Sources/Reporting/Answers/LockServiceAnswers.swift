@@ -10,7 +10,7 @@ enum LockServiceAnswers {
         let contests = ClusterLockContest.all(of: calm, isOnAnyNodes: true)
         let hardest = contests.max { $0.clients < $1.clients }
         return contests.compactMap(\.mostTaken)
-            + [hardest?.fastestHandOver, loneClient(calm), outlivedLeases(trials)].compactMap(\.self)
+            + [hardest?.fastestHandOver, hardest?.costOfPair, loneClient(calm), outlivedLeases(trials)].compactMap(\.self)
     }
 
     /// Describes the time that an uncontended client takes to acquire and release a lock.
@@ -31,9 +31,7 @@ enum LockServiceAnswers {
             .sorted { ($0.time, $0.name) < ($1.time, $1.name) }
         guard sorted.count > 1 else { return nil }
         let list = sorted.map { "\(HumanUnits.duration($0.time)) with \($0.name)" }
-        let (others, last) = (list.dropLast().joined(separator: ", "), list[list.count - 1])
-        return
-            "An uncontended client acquires and releases a lock in \(others) and \(last) (medians, \(durability))."
+        return "An uncontended client acquires and releases a lock in \(list.listed()) (medians, \(durability))."
     }
 
     /// Describes how the fenced resource handled writes from users whose lease had expired.
@@ -56,6 +54,20 @@ enum LockServiceAnswers {
 
 /// The table of the known failure cases.
 enum LockFailureTable {
+    /// Says which services kept exclusion in which cases; nothing if no lock service was measured.
+    static func answer(of records: [LockFailureRecord]) -> [Sentence] {
+        let services = records.orderedGroups { $0.variant }.map(\.members)
+        let outcomes = services.orderedGroups { $0.filter { $0.brokenRuns > 0 }.map(\.failure) }
+        let parts = outcomes.map { broken, services in
+            let names = services.map { $0[0].variant }.listed()
+            return broken.isEmpty
+                ? "\(names) kept exclusion within leases in every case"
+                : "\(names) can grant a lock twice if \(broken.map(words).listed("or"))"
+        }
+        let text = "In simulated failures, \(parts.joined(separator: "; "))."
+        return parts.isEmpty ? [] : [Sentence(topic: "Lock safety", text: text)]
+    }
+
     /// The section; nothing if no lock service was measured.
     static func blocks(of records: [LockFailureRecord]) -> [Block] {
         guard let first = records.first else { return [] }
@@ -67,15 +79,16 @@ enum LockFailureTable {
                 ]
             }
         }
-        let titles = ["failure", "system", "exclusion within leases", "stale writes", "longest wait for the lock"]
+        let titles = ["failure", "system", "exclusion within leases", "stale writes", "longest wait"]
         return [
             .section(
                 "Locks in the known failure cases",
                 [
                     .paragraph(
                         "Simulated, \(first.runs) runs each: three clients contend for one lock with leases of 100 "
-                            + "ms. A user that outlives its lease may overlap with the next holder, whatever the "
-                            + "lock does. Then only fencing tokens protect the data."),
+                            + "ms. In a partition two clients hold it for 6 s each, and the failing server moves from "
+                            + "the holder's side to the rival's. A user that outlives its lease may overlap with the "
+                            + "next holder, whatever the lock does. Then only fencing tokens protect the data."),
                     .table(Table(columns: titles.map { Table.Column(title: $0) }, rows: rows)),
                 ])
         ]
@@ -83,10 +96,12 @@ enum LockFailureTable {
 
     private static func words(_ failure: LockFailureRecord.Case) -> String {
         switch failure {
-        case .pausedHolder: "a holder is paused for longer than its lease"
-        case .lateRelease: "locks are released after their leases' end"
-        case .clockJump: "one server's wall clock jumps ahead by a second"
-        case .lostData: "one server starts again without its data"
+        case .pausedHolder: "a holder pauses past its lease"
+        case .lateRelease: "a release comes after the lease"
+        case .clockJump: "a server's clock jumps"
+        case .lostData: "a server loses its data"
+        case .clockJumpInPartition: "a clock jumps in a partition"
+        case .lostDataInPartition: "data is lost in a partition"
         }
     }
 
@@ -105,7 +120,7 @@ enum LockFailureTable {
             return Table.Cell(text: "no tokens", tone: record.overlaps > 0 ? .doubt : .plain)
         }
         if accepted > 0 { return Table.Cell(text: "\(accepted) of \(refused + accepted) accepted", tone: .bad) }
-        return refused == 0 ? Table.Cell(text: "none came") : Table.Cell(text: "all \(refused) refused", tone: .good)
+        return refused == 0 ? Table.Cell(text: "none tried") : Table.Cell(text: "all \(refused) refused", tone: .good)
     }
 
     private static func wait(_ record: LockFailureRecord) -> String {

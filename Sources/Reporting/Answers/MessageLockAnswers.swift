@@ -31,9 +31,7 @@ enum MessageLockAnswers {
         }
         guard !stopped.isEmpty || !served.isEmpty else { return nil }
         func list(_ names: [String]) -> String {
-            let seen = names.uniqued()
-            return seen.count < 2
-                ? seen.joined() : "\(seen.dropLast().joined(separator: ", ")) and \(seen[seen.count - 1])"
+            names.uniqued().listed()
         }
         guard !stopped.isEmpty else { return "After a node was killed, \(list(served)) still granted locks." }
         let others = served.isEmpty ? "" : "; \(list(served)) still did"

@@ -64,7 +64,7 @@ enum PlacementAnswers {
             ? " (\(HumanUnits.duration(best.lookup.low)) to \(HumanUnits.duration(best.lookup.high)) in \(best.runs) runs)"
             : " (measured once)"
         guard let second = sorted.dropFirst().first else {
-            return "\(place), \(best.name) is the one measured that fits: \(figure)\(sure)."
+            return "\(place), \(best.name) is the only suitable one measured: \(figure)\(sure)."
         }
         // Run-to-run variation may be unknown, so require a difference of at least 10 %.
         guard second.lookup.low > best.lookup.high * 1.1 else {

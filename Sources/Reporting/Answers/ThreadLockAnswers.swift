@@ -31,11 +31,8 @@ enum ThreadLockAnswers {
         let crowded = rows.filter { row in row.processors.map { row.threads > $0 } ?? false }
         guard let processors = crowded.first?.processors else { return [] }
         let counts = Set(crowded.map(\.threads)).sorted().map { "\($0)" }
-        let words =
-            counts.count == 1
-            ? counts[0] : "\(counts.dropLast().joined(separator: ", ")) and \(counts[counts.count - 1])"
         return [
-            "Warning: \(words) threads are more than the \(processors) processors of this machine. These figures "
+            "Warning: \(counts.listed()) threads are more than the \(processors) processors of this machine. These figures "
                 + "show how well a lock tolerates preemption of its holder or the next waiter; they differ with more "
                 + "processors."
         ]

@@ -36,14 +36,10 @@ enum RunDocument {
         let systems = records.map(\.plan.systemName).uniqued()
         switch systems.count {
         case 0: return "Nothing was measured"
-        case 1: return systems[0]
-        case 2...4: return systems.dropLast().joined(separator: ", ") + " and " + systems[systems.count - 1]
+        case 1...4: return systems.listed()
         default:
             let topics = Answers.byTopic(records).map(\.topic.name.localizedLowercase)
-            let list =
-                topics.count == 1
-                ? topics[0] : topics.dropLast().joined(separator: ", ") + " and " + topics[topics.count - 1]
-            return "\(systems.count) systems: \(list)"
+            return "\(systems.count) systems: \(topics.listed())"
         }
     }
 

@@ -11,9 +11,6 @@ import Testing
 
 @Suite("Locks on external servers", .serialized, .timeLimit(.minutes(20)))
 struct RedisLockTrialTests {
-    /// Empty Redis servers, as `127.0.0.1:7001,127.0.0.1:7002`, that the tests may use too.
-    private static let redis = ProcessInfo.processInfo.environment["COORDBENCH_REDIS"]
-
     private static let catalogue = SystemCatalogue([
         CatalogueEntry(cluster: ClusterEntry(RedisLockSystem.self)),
         CatalogueEntry(cluster: ClusterEntry(RedlockSystem.self)),
@@ -34,19 +31,6 @@ struct RedisLockTrialTests {
             try Self.run(system, on: addresses)
             for node in cluster.addresses.indices {
                 #expect(try cluster.info(of: node)["keys"] == "0", "server \(node) has keys left")
-            }
-        }
-    }
-
-    @Test("a trial runs on real Redis servers", .enabled(if: redis != nil))
-    func realServers() async throws {
-        let addresses = (Self.redis ?? "").split(separator: ",").map(String.init)
-        try await onThread {
-            try Self.run("redlock", on: addresses)
-            try Self.run("redis-lock", on: [addresses[0]])
-            for address in addresses {
-                let connection = try ControlConnection(to: try SocketAddress(parsing: address))
-                #expect(try connection.ask(["DBSIZE"]) == .integer(0), "\(address) has keys left")
             }
         }
     }
