@@ -119,22 +119,23 @@ extension Zab {
             replica.snapshots.appliedBytes &+= record.payload.count &+ 32
             if record.kind == EntryKind.command.rawValue {
                 let response = replica.machine.apply(record.payload, at: index)
-                if let write { answer(response, to: write, effects: &effects) }
+                if let write { effects.reply(Response(response, at: write.isOrdered ? appliedZxid : nil), to: write.token) }
                 replica.clock.hasCommands = true
                 if index > replica.leadershipStart { replica.uncommittedBytes &-= record.payload.count }
             } else if record.kind == EntryKind.tick.rawValue {
                 replica.machine.applyTick(record.payload)
             }
             if Machine.givesNotices { giveNotices(after: record, isOwn: write != nil, effects: &effects) }
+            // After the notices, because a watch must fire before a read shows the new data.
+            if let write, record.kind == EntryKind.command.rawValue { finish(write, effects: &effects) }
         }
         if !reads.batches.isEmpty { answerConfirmed(effects: &effects) }
     }
 
-    /// Answers a write that was just applied, and the reads pipelined after it.
+    /// Removes an applied write, and answers the reads pipelined after it.
     @inlinable
-    mutating func answer(_ content: Machine.Response, to write: LocalWrites.Write, effects: inout Effects<Self>) {
+    mutating func finish(_ write: LocalWrites.Write, effects: inout Effects<Self>) {
         writes.removeFirst()
-        effects.reply(Response(content, at: write.isOrdered ? appliedZxid : nil), to: write.token)
         while let read = order.takeRead(behind: writes.done, of: write.token.connection) {
             effects.reply(currentAnswer(to: read), to: read.token)
         }

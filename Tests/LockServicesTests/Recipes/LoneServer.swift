@@ -47,8 +47,9 @@ struct LoneServer<System: RecipeSystem> {
         while !node.status.isLeader { pass(milliseconds: 5) }
     }
 
-    mutating func step(_ input: Input<Node>) {
-        node.step(input, at: now, effects: &effects)
+    /// Handles inputs as one pass.
+    mutating func step(_ inputs: Input<Node>...) {
+        for input in inputs { node.step(input, at: now, effects: &effects) }
         while true {
             node.step(.passEnded, at: now, effects: &effects)
             perform()

@@ -88,6 +88,23 @@ struct TreeTests {
         #expect(try tree.ask("CREATE /a x 1") == .refused(.rejected("an ephemeral node belongs to a session")))
     }
 
+    @Test("a watch fires before a pipelined read shows the new data")
+    func watchBeforeData() throws {
+        var server = LoneServer(try ZooKeeperRecipeSystem(options: VariantOptions(), mutation: nil))
+        func request(_ sequence: UInt64, _ text: String) throws -> Input<ZooKeeperRecipeSystem.Node> {
+            let token = RequestToken(connection: ConnectionID(1), sequence: sequence)
+            return .request(try parse(text.split(separator: " ").map(String.init)), token)
+        }
+        server.step(try request(0, "SESSION.OPEN 1000"))
+        guard case .answer(.plain(.number(let session)), _)? = server.words.last else {
+            return #expect(Bool(false), "\(server.words)")
+        }
+        server.step(try request(1, "CREATE /a old 0"), try request(2, "SESSION \(session) 0 WATCH /a"))
+        server.words = []
+        server.step(try request(3, "SET /a new -1"), try request(4, "GET /a"))
+        #expect(server.words.map { if case .notice = $0 { true } else { false } } == [false, true, false])
+    }
+
     @Test("a watch fires once, on the session's latest connection")
     func watches() throws {
         var tree = SpokenStore<TreeOperation>()
