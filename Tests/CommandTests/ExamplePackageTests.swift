@@ -34,6 +34,7 @@ struct ExamplePackageTests {
                     arguments.split(separator: " ").map(String.init), in: scratch,
                     environment: ["COORDBENCH_QUICK": "1"], shell: "exec ./own-system \"$@\"")
                 #expect(statuses.contains(result.status), "\(arguments): \(result.testDescription)")
+                #expect(!arguments.hasPrefix("run") || result.output.contains("2 correct"), "\(result.output)")
             }
             // Exit code 5 is expected, because a trial of a debug build is never valid.
             try await run("run fixed-leader flag --clients 2", expecting: 0, 5)
