@@ -32,7 +32,7 @@ package struct MetricShift: Sendable, Codable, Hashable {
     package var shift: Double?
     /// The relative difference's bounds, which hold for all metrics of the comparison together at the level stated.
     package var interval: ConfidenceInterval?
-    /// Two-sided, adjusted for the number of metrics.
+    /// The two-sided p-value, adjusted for the number of metrics.
     package var pValue: Double?
     /// The robust standard deviation of the relative difference of a single pair; nil if nothing is paired.
     package var noise: Double?

@@ -11,7 +11,7 @@ public enum WireError: Error, Equatable, Sendable {
     /// A value contradicts another.
     case invalid(what: StaticString)
 
-    /// Equal cases with equal payloads.
+    /// Two errors are equal if their cases and payloads are equal.
     public static func == (left: WireError, right: WireError) -> Bool {
         left.description == right.description
     }
@@ -63,7 +63,7 @@ public struct ByteReader {
         Number(littleEndian: try take(MemoryLayout<Number>.size).loadUnaligned(as: Number.self))
     }
 
-    /// Reads a one-byte truth value, 0 or 1.
+    /// Reads a one-byte Boolean, 0 or 1.
     @inlinable
     public mutating func readBool() throws(WireError) -> Bool {
         let byte = try read(UInt8.self)
@@ -79,7 +79,7 @@ public struct ByteReader {
         return Int(value)
     }
 
-    /// Reads bytes that follow their length in 32 bits, into storage of their own.
+    /// Reads bytes with a 32-bit length prefix and copies them into new storage.
     @inlinable
     public mutating func readBytes(limit: Int = 1 << 30) throws(WireError) -> Bytes {
         let count = try readCount(limit: limit, of: "length")
@@ -92,7 +92,7 @@ public struct ByteReader {
         UnsafeRawBufferPointer(start: count == 0 ? base : try take(count), count: count)
     }
 
-    /// Refuses left-over bytes.
+    /// Throws if any bytes are left unread.
     @inlinable
     public func expectEnd() throws(WireError) {
         guard remaining == 0 else { throw .trailingBytes(remaining) }

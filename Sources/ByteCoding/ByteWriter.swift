@@ -38,7 +38,7 @@ public struct ByteWriter: ~Copyable {
     @inlinable
     public var isEmpty: Bool { tail == head }
 
-    /// The waiting bytes; valid until the next change.
+    /// The unconsumed bytes; valid until the next change.
     @inlinable
     public var readable: UnsafeRawBufferPointer {
         UnsafeRawBufferPointer(start: base + head, count: tail &- head)
@@ -62,7 +62,7 @@ public struct ByteWriter: ~Copyable {
         tail = 0
     }
 
-    /// Drops everything after the first `count` waiting bytes.
+    /// Drops everything after the first `count` unconsumed bytes.
     @inlinable
     public mutating func truncate(to count: Int) {
         precondition(count >= 0 && count <= self.count, "truncating beyond the end")
@@ -162,14 +162,14 @@ public struct ByteWriter: ~Copyable {
         write(raw: UnsafeRawBufferPointer(start: literal.utf8Start, count: literal.utf8CodeUnitCount))
     }
 
-    /// Appends bytes after their length in 32 bits.
+    /// Appends bytes with a 32-bit length prefix.
     @inlinable
     public mutating func write(_ bytes: Bytes) {
         write(UInt32(bytes.count))
         write(raw: bytes)
     }
 
-    /// Overwrites four bytes at an offset from the first waiting byte, to fill in a length afterwards.
+    /// Overwrites four bytes at an offset from the first unconsumed byte, to fill in a length afterwards.
     @inlinable
     public mutating func patch(_ value: UInt32, at offset: Int) {
         precondition(offset >= 0 && offset + 4 <= count, "patching outside the buffer")

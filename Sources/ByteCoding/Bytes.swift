@@ -13,7 +13,7 @@ public struct Bytes: Sendable {
     @usableFromInline let lower: UInt32
     @usableFromInline let upper: UInt32
 
-    /// All of an array, without a copy.
+    /// Wraps a whole array without copying it.
     @inlinable
     public init(_ array: [UInt8]) {
         precondition(array.count <= Int(UInt32.max), "Bytes holds at most 4 GiB")
@@ -29,7 +29,7 @@ public struct Bytes: Sendable {
         self.upper = upper
     }
 
-    /// No bytes; doesn't allocate.
+    /// An empty slice, which doesn't allocate.
     @inlinable
     public init() {
         self.init([])
@@ -119,7 +119,7 @@ public struct Bytes: Sendable {
 }
 
 extension Bytes: Hashable {
-    /// Equal contents, wherever they are stored.
+    /// Compares the contents, regardless of their storage.
     @inlinable
     public static func == (left: Bytes, right: Bytes) -> Bool {
         left.count == right.count && right.withUnsafeBytes { left.equals($0) }

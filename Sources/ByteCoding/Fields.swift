@@ -42,7 +42,7 @@ extension Bytes: WireCodable {
 }
 
 extension Optional: WireEncodable where Wrapped: WireEncodable {
-    /// Appends whether there is a value, and the value.
+    /// Appends a presence flag, followed by the value if there is one.
     @inlinable
     public func encode(into writer: inout ByteWriter) {
         writer.write(self != nil)
@@ -78,7 +78,7 @@ extension WireCase {
     @inlinable
     public func encode(into writer: inout ByteWriter) { writer.write(rawValue) }
 
-    /// Reads the number of a case that exists.
+    /// Reads a raw value, and rejects an unknown one.
     @inlinable
     public init(from reader: inout ByteReader) throws(WireError) {
         let number = try reader.read(UInt8.self)

@@ -8,7 +8,7 @@ final class SharedPieces {
 
     private struct Piece {
         var bytes: Bytes
-        /// How many of the buffer's own bytes come before it, counted from when the first piece was added.
+        /// How many of the buffer's own bytes precede the piece, counted from when the first piece was added.
         var position: Int
     }
 
@@ -18,7 +18,7 @@ final class SharedPieces {
     private var taken = 0
     /// The buffer's own bytes taken since the first piece was added.
     private var passed = 0
-    /// Bytes that wait in pieces.
+    /// The number of unconsumed bytes in all pieces.
     @usableFromInline private(set) var count = 0
 
     var isEmpty: Bool { first == pieces.count }
@@ -64,7 +64,8 @@ final class SharedPieces {
 }
 
 extension ByteWriter {
-    /// From now on long ``Bytes`` are referred to, not copied. Such a buffer is emptied with ``take(_:)`` alone.
+    /// Makes the buffer reference long ``Bytes`` instead of copying them. The buffer must then be drained only with
+    /// ``take(_:)``.
     package mutating func shareLongPieces() {
         if shared == nil { shared = SharedPieces() }
     }

@@ -4,7 +4,7 @@
 public func stableHash(_ region: UnsafeRawBufferPointer) -> UInt64 {
     var hash = 0x9E37_79B9_7F4A_7C15 ^ UInt64(region.count)
     var offset = 0
-    // Four independent chains, so that a long value doesn't wait for one multiplication after the other.
+    // Four independent chains, so that the processor can overlap the multiplications for a long value.
     if region.count >= 64 {
         var lanes = (hash, hash &+ 1, hash &+ 2, hash &+ 3)
         while offset + 32 <= region.count {

@@ -27,7 +27,7 @@ extension ByteWriter {
 }
 
 extension WireCodable {
-    /// The binary form in storage of its own.
+    /// Encodes the value into new storage.
     public func encoded() -> Bytes {
         var writer = ByteWriter(capacity: 256)
         encode(into: &writer)

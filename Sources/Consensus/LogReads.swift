@@ -3,7 +3,7 @@ import ProtocolKit
 
 /// How the leader of a replicated log makes reads linearizable.
 public enum LogReads: String, Sendable, CaseIterable {
-    /// Through the log, as a write.
+    /// Reads go through the log, like writes.
     case log
     /// One round of heartbeats confirms the leader for all waiting reads (Ongaro's thesis, section 6.4).
     ///

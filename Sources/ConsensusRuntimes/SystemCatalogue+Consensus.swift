@@ -7,8 +7,8 @@ extension SystemCatalogue {
     /// Adds the replicated systems. The runtimes are compiled for each of them here.
     package mutating func addConsensus() { registerConsensus(&self) }
 
-    /// Adds servers that run elsewhere: no family's own, reached by address. They are loaded as clients of one key-value server
-    /// do it; nothing is known of what an operation must cost there.
+    /// Adds external servers, which belong to no family and are reached by address. The load uses the client for a
+    /// single key-value server. Their theoretical operation costs are unknown.
     package mutating func addServersElsewhere() {
         add(
             CatalogueEntry(

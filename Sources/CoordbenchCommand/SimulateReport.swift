@@ -76,7 +76,7 @@ struct SimulateReport {
         if case .none = request.faults {
             fault = "none"
         } else {
-            // A script without faults isn't the same as none: the seed still draws network, disks and clocks.
+            // An empty script differs from no faults: the seed still randomises the network, disks and clocks.
             fault = FaultScript.write(shrunk.script)
         }
         return command(seeds: "\(shrunk.options.seed)", isTrace: true, fault: fault, shrunk.options)

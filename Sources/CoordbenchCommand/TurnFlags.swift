@@ -2,7 +2,7 @@ import Records
 import ArgumentParser
 import Harness
 
-/// How long the load stays with one cluster, as a flag.
+/// The flag for the length of a turn, during which one cluster is under load.
 struct TurnFlags: ParsableArguments {
     @Option(
         help: """

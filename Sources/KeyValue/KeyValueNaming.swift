@@ -132,7 +132,7 @@ enum KeyValueNaming {
             ? ValueIdentity.integer(number) : ValueIdentity.foreign(digest: UInt64(bitPattern: number))
     }
 
-    /// Whether a load can have counted to a number.
+    /// Whether a load's increments could have produced a number.
     private static func isCountable(_ number: Int64) -> Bool {
         number.magnitude < 1 << 60
     }

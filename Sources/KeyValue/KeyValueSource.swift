@@ -147,7 +147,7 @@ public struct KeyValueSource: OperationSource {
         return nextIdentity
     }
 
-    /// The value of an identity: its size, too, follows from the identity, so that it can be made again.
+    /// Returns the value for an identity. The identity also determines the size, so the value can be regenerated.
     private func value(_ identity: UInt64) -> Bytes {
         if let template { return KeyValueNaming.value(identity: identity, template: template) }
         var sizes = SeededGenerator(seed: identity)
@@ -203,7 +203,7 @@ public struct KeyValueSource: OperationSource {
 extension WorkloadOptions {
     fileprivate var prefixBytes: [UInt8] { keyPrefix.map { Array($0.utf8) } ?? [] }
 
-    /// The same with keys that any number of users can share.
+    /// These options with a uniform key distribution, which any number of users can share.
     fileprivate var spreadEvenly: WorkloadOptions {
         var options = self
         options.keys = .uniform

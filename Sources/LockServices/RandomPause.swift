@@ -3,7 +3,7 @@ import Workload
 
 /// Randomised exponential backoff, from 1 ms up to a limit, which keeps clients from colliding again.
 struct RandomPause: Sendable {
-    /// In nanoseconds.
+    /// The longest pause, in nanoseconds.
     private let longest: UInt64
 
     init(_ options: inout OptionReader) {

@@ -14,7 +14,7 @@ package struct Baseline: Sendable, Equatable {
 
     /// The identity of a figure.
     package struct Key: Sendable, Hashable, Comparable {
-        /// Whether it comes from the simulator.
+        /// Whether the figure comes from the simulator.
         package var isExact: Bool
         /// The cell, or the system and its number of nodes.
         package var subject: String
@@ -23,7 +23,7 @@ package struct Baseline: Sendable, Equatable {
         /// The metric's name in the registry.
         package var metric: String
 
-        /// Exact ones first, then by subject, operation and metric.
+        /// Sorts exact figures first, then by subject, operation and metric.
         package static func < (left: Key, right: Key) -> Bool {
             if left.isExact != right.isExact { return left.isExact }
             return (left.subject, left.operation, left.metric) < (right.subject, right.operation, right.metric)
@@ -37,7 +37,7 @@ package struct Baseline: Sendable, Equatable {
         package var lowest: Double?
         /// The maximum over the repetitions; nil for an exact figure.
         package var highest: Double?
-        /// How many repetitions there were; nil for an exact one.
+        /// The number of repetitions; nil for an exact figure.
         package var repetitions: Int?
     }
 
@@ -147,7 +147,7 @@ package struct HostDistance: Sendable {
     /// Host facts that forbid comparing a metric.
     ///
     /// - Parameters:
-    ///   - synced: whether a disk is waited for, so that the file system matters.
+    ///   - synced: whether operations wait for disk syncs, so that the file system matters.
     ///   - isNormalised: whether the metric is a multiple of the machine's floor.
     package func obstacles(synced: Bool, isNormalised: Bool) -> [HostFacts.Difference] {
         let forbidden = isNormalised ? Self.structural : Self.hard + (synced ? ["file system"] : [])

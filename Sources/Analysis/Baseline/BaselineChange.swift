@@ -17,7 +17,7 @@ package struct BaselineChange: Sendable, Hashable {
         return now / before - 1
     }
 
-    /// The differences between two baselines, in order. Numbers that are written alike count as equal.
+    /// The differences between two baselines, in order. Numbers count as equal if their formatted text is the same.
     package static func between(_ old: Baseline, _ new: Baseline) -> [BaselineChange] {
         Set(old.figures.keys).union(new.figures.keys).sorted().compactMap { key in
             let (before, now) = (old.figures[key], new.figures[key])

@@ -53,7 +53,7 @@ extension Baseline {
         return "\(number)"
     }
 
-    /// Reads a file's text; `path` is for messages.
+    /// Reads a file's text; `path` is used in error messages.
     ///
     /// - Throws: ``BaselineError``.
     package init(parsing text: String, path: String) throws(BaselineError) {
@@ -184,7 +184,7 @@ enum CSVLine {
         return plain.contains(",") || plain.contains("\"") ? "\"\(plain.replacing("\"", with: "\"\""))\"" : plain
     }
 
-    /// The cells of a line; nil if a quote is not closed or text follows one.
+    /// The cells of a line; nil if a quote is not closed or text follows a closing quote.
     static func cells(_ line: String) -> [String]? {
         var cells: [String] = []
         var cell = ""

@@ -20,7 +20,7 @@ package struct Cell: Sendable, Hashable, Comparable, CustomStringConvertible {
 /// The repetitions of one cell in a run.
 package struct CellTrials: Sendable {
     package let cell: Cell
-    /// Its trials, in the order in which they ran.
+    /// The cell's trials, in the order in which they ran.
     package let records: [TrialRecord]
     /// Each trial's rows, cached because they are expensive to compute.
     private let rows: [[MetricRow]]
@@ -43,14 +43,14 @@ package struct CellTrials: Sendable {
         return kinds.count > 1 ? kinds + [OperationRecord.all] : [OperationRecord.all]
     }
 
-    /// A metric's value in each trial that has it; `operation` nil for all kinds together.
+    /// A metric's value in each trial that has it; a nil `operation` selects the aggregate of all kinds.
     package func values(of metric: Metric, operation: String? = nil) -> [Metric.Value] {
         rows.compactMap { rows in
             rows.last { $0.operation.kind == operation ?? OperationRecord.all }.flatMap(metric.value(in:))
         }
     }
 
-    /// A metric's numbers; empty for a text.
+    /// A metric's numeric values; empty for a text metric.
     package func numbers(of metric: Metric, operation: String? = nil) -> [Double] {
         values(of: metric, operation: operation).compactMap {
             if case .number(let number) = $0 { number } else { nil }

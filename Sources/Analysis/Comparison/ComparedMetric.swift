@@ -4,10 +4,10 @@ import Records
 /// A metric of one kind of operation, or of all together: `throughput`, `p99`, `put.p99`.
 package struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
     package let metric: Metric
-    /// The kind of operation; nil for all together.
+    /// The kind of operation; nil for the aggregate of all kinds.
     package let operation: String?
 
-    /// A metric of all kinds, or of one.
+    /// Creates a metric for one kind of operation, or for all kinds.
     package init(_ metric: Metric, operation: String? = nil) {
         self.metric = metric
         self.operation = operation

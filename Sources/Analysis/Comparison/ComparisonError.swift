@@ -10,7 +10,7 @@ package enum ComparisonError: Error, Hashable, Sendable, CustomStringConvertible
     case notPaired(String)
     /// The folders have no cell in common; `difference` is the first load setting that differs, if any.
     case noCommonCells(String, String, difference: String? = nil)
-    /// The hosts differ too much; each difference in words.
+    /// The hosts differ too much. Each string describes one difference.
     case otherHost([String])
     /// The results don't record their host.
     case unknownHost(String)

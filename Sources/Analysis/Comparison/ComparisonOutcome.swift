@@ -1,7 +1,7 @@
 import Harness
 import Records
 
-/// The result of a comparison, the worst first. It decides the exit code.
+/// The result of a comparison, which decides the exit code. The worst case is listed first.
 package enum ComparisonVerdict: String, Sendable, Codable, CaseIterable {
     /// A checker found a violation in a trial of either side.
     case violated
@@ -24,7 +24,7 @@ package struct CellComparison: Sendable, Codable, Hashable {
     package var samples: Int
     /// How B differs from A, metric by metric.
     package var shifts: [MetricShift]
-    /// How the control, which is A again, differs from A; empty if nothing is paired.
+    /// How the control, a second instance of A, differs from A; empty if nothing is paired.
     package var control: [MetricShift]
     /// The reasons why the cell is inconclusive: missing, invalid or violated trials.
     package var problems: [String] = []
@@ -41,7 +41,7 @@ package struct ComparisonOutcome: RecordFile, Hashable {
     package var schema = ComparisonOutcome.currentSchema
     package var a: String
     package var b: String
-    /// Whether A and B took turns in blocks, or are two runs.
+    /// Whether A and B were interleaved in blocks, rather than measured in two separate runs.
     package var isPaired: Bool
     /// Relative differences up to this size are ignored.
     package var margin: Double

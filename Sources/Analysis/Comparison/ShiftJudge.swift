@@ -9,7 +9,7 @@ struct ShiftJudge: Sendable {
     /// How many metrics and cells are judged together.
     let count: Int
 
-    /// A judgement, with the p-value before it is adjusted for the others.
+    /// A judgement, with the p-value before adjustment for multiple comparisons.
     struct Judged {
         var shift: MetricShift
         var pValue: Double?
@@ -120,6 +120,6 @@ struct ShiftJudge: Sendable {
 }
 
 extension ChangeVerdict {
-    /// Whether a difference beyond the margin was shown, whichever way.
+    /// Whether a difference beyond the margin was shown, in either direction.
     var isDifference: Bool { self == .regressed || self == .improved || self == .changed }
 }

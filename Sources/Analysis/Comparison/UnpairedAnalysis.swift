@@ -52,7 +52,7 @@ struct UnpairedAnalysis {
         return (["the hosts differ (\(grave.joined(separator: "; "))), so these are ratios without a verdict"], notes)
     }
 
-    /// A run's trials by their settings, in the run's order.
+    /// Groups a run's trials by their settings, in the run's order.
     private static func sorted(_ records: [TrialRecord]) -> [(plan: PlannedTrial, records: [TrialRecord])] {
         let compared = records.filter { $0.plan.pairing?.arm != .control && $0.plan.pairing?.isWarmUp != true }
         return compared.orderedGroups { Self.key(of: $0.plan) }.map { (plan: $0.key, records: $0.members) }

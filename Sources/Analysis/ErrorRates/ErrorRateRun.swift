@@ -70,7 +70,7 @@ package struct ErrorRateRun {
         var pool = try TrialPool(metrics: subject.metrics.map(ComparedMetric.init(parsing:)))
         if AtomicFile.exists(poolPath) {
             pool = try ErrorRateFiles.pool(at: poolPath)
-            // A block that a crash has cut off is dropped, so that the next begins on a line of its own.
+            // Drop a block that a crash truncated, so that the next block starts on a new line.
             try AtomicFile.write(pool.text, to: poolPath)
         } else {
             try AtomicFile.write(pool.header, to: poolPath)
@@ -182,8 +182,8 @@ package struct ErrorRateRun {
 
     /// Estimates the delays by increasing a trial delay until its effect is measurable, then refining it.
     ///
-    /// Each block has three trials with the delay and three without, so as many clusters take turns as in the pool. The
-    /// pool later measures the actual effect.
+    /// Each block has three trials with the delay and three without, so the number of clusters matches that of a pool
+    /// block. The pool later measures the actual effect.
     private func calibrated(_ environment: TrialEnvironment) throws -> PlantedSlowdowns? {
         var tried = PlantedSlowdowns.firstTry
         var number = 0

@@ -34,7 +34,7 @@ package struct GateLog: Sendable, Hashable {
         return cells.joined(separator: "\t") + "\n"
     }
 
-    /// Reads the table; a last line that was cut off is left out.
+    /// Parses the table, ignoring a truncated last line.
     package init(parsing text: String, path: String) throws {
         for (place, line) in text.split(separator: "\n").enumerated().dropFirst() {
             let cells = line.split(separator: "\t", omittingEmptySubsequences: false)

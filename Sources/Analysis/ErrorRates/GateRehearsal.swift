@@ -21,7 +21,7 @@ package struct GateRehearsal: Sendable {
         self.options = options
     }
 
-    /// Runs by verdict.
+    /// The number of runs with each verdict.
     package struct Tally: Sendable, Hashable, Codable {
         package var counts: [ComparisonVerdict: Int] = [:]
         package var runs: Int { counts.values.reduce(0, +) }

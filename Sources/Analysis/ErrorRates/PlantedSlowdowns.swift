@@ -32,8 +32,8 @@ package struct PlantedSlowdowns: Sendable, Codable, Hashable {
     ///
     /// - Parameters:
     ///   - tried: the delay tried, nanoseconds.
-    ///   - ratio: throughput with it over throughput without.
-    ///   - atOnce: operations under way at once.
+    ///   - ratio: the throughput with the delay divided by the throughput without it.
+    ///   - atOnce: the number of concurrent operations.
     ///   - p99: the 99th percentile of latency without delay, nanoseconds.
     /// - Returns: nil if the delay had no measurable effect.
     package init?(tried: UInt64, ratio: Double, atOnce: Int, p99: Double) {

@@ -11,18 +11,18 @@ package struct TrialPool: Sendable, Hashable {
         case same1 = "same-1"
         case same2 = "same-2"
         case same3 = "same-3"
-        /// With processor time of about 5 % added to every operation.
+        /// The program with about 5 % processor time added to every operation.
         case slower5 = "slower-5"
-        /// With about 10 %.
+        /// The program with about 10 % processor time added to every operation.
         case slower10 = "slower-10"
-        /// With rare pauses that affect only tail latency.
+        /// The program with rare pauses that affect only tail latency.
         case tail = "tail"
 
         package static let same: [Arm] = [.same1, .same2, .same3]
     }
 
     package struct Trial: Sendable, Hashable {
-        /// Its metrics' values, in the pool's order; nil if one was not measured.
+        /// The trial's metric values, in the pool's order; nil if one was not measured.
         package var values: [Double?]
         package var verdict: String
         /// The reasons why the trial is invalid, if any.
@@ -31,7 +31,7 @@ package struct TrialPool: Sendable, Hashable {
 
     /// One trial of every arm, measured together.
     package struct Block: Sendable, Hashable {
-        /// Which uninterrupted recording it belongs to, from 1.
+        /// The number of the block's recording session, starting at 1.
         package var session: Int
         package var started: String
         package var trials: [Arm: Trial]
@@ -98,7 +98,7 @@ extension TrialPool {
                 TrialPoolError(path: path, line: place + 1, reason: reason)
             }
             let cells = cells(line)
-            // Only a last line may be cut off, by a crash.
+            // A crash can truncate only the last line.
             if cells.count < titles.count, place == lines.count - 1 { break }
             guard cells.count == titles.count else { throw wrong("it has \(cells.count) cells, not \(titles.count)") }
             guard let session = Int(cells[0]), let arm = Arm(rawValue: String(cells[3])) else {

@@ -74,7 +74,7 @@ package struct ExactFigures: Sendable {
 
     private static func costs(_ audit: CostAuditRecord) -> [Figure] {
         let expected = audit.expected
-        // If all four figures are the paper's and the audit still differs, some operations cost more or less than the
+        // If all four figures match the paper and the audit still differs, some operations cost more or less than the
         // usual one.
         let isUniform =
             audit.isEqual || audit.messageDelays != expected.messageDelays || audit.messages != expected.messages

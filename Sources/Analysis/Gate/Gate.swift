@@ -5,7 +5,7 @@ import Records
 /// The contents of a gate file: the checks that a change must pass.
 package struct Gate: Sendable {
     package var name: String
-    /// Its purpose, in a line or two.
+    /// A description of one or two lines.
     package var summary: String
     package var checks: [GateCheck]
 }
@@ -50,7 +50,7 @@ package struct ExactCheck: Sendable {
     package var operations: Int
     package var conditions: [Threshold]
 
-    /// Operations of each simulated seed, unless the file says otherwise.
+    /// The default number of operations per simulated seed.
     package static let usualOperations = 200
     package static let mostSeeds: UInt64 = 100_000
 

@@ -82,7 +82,7 @@ extension GateCheckReader {
         path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""
     }
 
-    /// `2%` or `0.02`.
+    /// Parses a fraction such as `2%` or `0.02`.
     static func share(_ text: String) -> Double? {
         text.hasSuffix("%") ? Double(text.dropLast()).map { $0 / 100 } : Double(text)
     }

@@ -44,7 +44,7 @@ package struct GateFile {
         try parse(try ScenarioFile.text(of: path), path: path, catalogue: catalogue)
     }
 
-    /// Reads a file's text; `path` is for messages and for the scenarios that it names.
+    /// Reads a file's text; `path` is used in error messages and to resolve scenario paths.
     ///
     /// - Throws: `ScenarioError` with line and column.
     package static func parse(

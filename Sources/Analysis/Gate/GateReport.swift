@@ -54,11 +54,11 @@ package struct GateFinding: Sendable, Codable, Hashable {
 package struct CheckReport: Sendable, Codable {
     package var name: String
     package var kind: GateCheck.Kind
-    /// Its findings, in order; a check without any is inconclusive.
+    /// The check's findings, in order; a check without any is inconclusive.
     package var findings: [GateFinding]
     package var notes: [String] = []
 
-    /// The worst of its findings; inconclusive without any.
+    /// The worst outcome among the findings; inconclusive if there are none.
     package var outcome: GateOutcome { findings.map(\.outcome).max() ?? .inconclusive }
 
     /// The findings that aren't passes, the worst first.
@@ -75,7 +75,7 @@ package struct GateReport: Sendable, Codable {
     package var schema = GateReport.currentSchema
     package var gate: String
     package var summary: String
-    /// How it ended: the worst of its checks.
+    /// The worst outcome among the gate's checks.
     package private(set) var outcome: GateOutcome
     package let checks: [CheckReport]
 

@@ -25,7 +25,7 @@ package enum BaselineSource: Sendable {
 /// Compares two builds for the named check.
 package typealias PairedComparison = (_ check: String, PairedCheck) throws -> ComparisonOutcome
 
-/// A gate was asked to stop before it had its answer.
+/// A gate was interrupted before it reached a result.
 package struct GateInterrupted: Error, CustomStringConvertible {
     package let description = "stopped before all checks had run: the gate has no verdict"
 }

@@ -27,7 +27,7 @@ package struct ResultsHistory: Sendable {
         package var sentence: String
     }
 
-    /// A cell over the runs that have it.
+    /// One cell's values across the runs that include the cell.
     package struct Series: Sendable, Codable {
         package var cell: String
         package var points: [Point]
@@ -44,13 +44,13 @@ package struct ResultsHistory: Sendable {
     }
 
     package let metric: Metric
-    /// The kind of operation; nil for all together.
+    /// The kind of operation; nil for the aggregate of all kinds.
     package let operation: String?
     /// The significance level for each series.
     package let alpha: Double
     package let runs: Int
     package let series: [Series]
-    /// Trials that were left out, as they are not correct or not valid.
+    /// The number of trials skipped as incorrect or invalid.
     package let leftOut: Int
 
     /// The minimum number of points on each side of a change.
@@ -138,7 +138,7 @@ package struct ResultsHistory: Sendable {
             + "\(MetricText.number(change.before)) before, \(MetricText.number(change.after)) since\(host)"
     }
 
-    /// `12 %`, `0.4 %`.
+    /// Formats a fraction as a percentage: `12 %`, `0.4 %`.
     static func percent(_ share: Double) -> String {
         let percent = share * 100
         let rounded = percent >= 10 ? percent.rounded() : (percent * 10).rounded() / 10

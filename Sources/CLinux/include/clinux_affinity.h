@@ -1,5 +1,5 @@
-// Which processors the calling thread may run on; the CPU_* macros don't reach Swift. Raw system calls, so that
-// nothing depends on _GNU_SOURCE being set before the first system header.
+// Which processors the calling thread may run on; the CPU_* macros aren't imported into Swift. Raw system calls, so
+// that nothing depends on _GNU_SOURCE being set before the first system header.
 #ifndef CLINUX_AFFINITY_H
 #define CLINUX_AFFINITY_H
 #include <errno.h>

@@ -2,14 +2,14 @@ import ProtocolKit
 
 /// A participant as its coordinator sees it: whether it can be reached, and how many outcomes it hasn't acknowledged.
 struct ParticipantStanding: Sendable {
-    /// Number of outcomes that it hasn't acknowledged.
+    /// The number of outcomes that the participant hasn't acknowledged.
     var unacknowledged = 0
     /// The transactions delegated to this participant, whose decisions it must remember.
     var left = Fifo<TransactionID>()
-    /// When the link to it went down; nil while it is up.
+    /// When the link to the participant went down; nil while the link is up.
     private var unlinkedAt: UInt64?
     private var heardAt = UInt64(0)
-    /// Whether a vote was overdue, and no message has come from it since.
+    /// Whether a vote was overdue, and the participant has sent nothing since.
     private var isSilent = false
     /// When a transaction last probed the silent participant.
     private var triedAt = UInt64(0)

@@ -38,7 +38,7 @@ struct Transaction: Sendable {
     /// The kind and the ticket of its last record in the log.
     var record: RecordKind?
     var ticket = Ticket.none
-    /// Whether it was recovered from the log, which doesn't store its work.
+    /// Whether the transaction was recovered from the log, which doesn't store its work.
     var isRecovered = false
     var retries = 0
     /// When the current phase began.

@@ -126,15 +126,15 @@ struct TransactionTable: Sendable {
         return min(oldest, standings[participant].left.first ?? oldest)
     }
 
-    /// Delegates the decision to a participant. It remembers the decision until this node has it on disk or doesn't
-    /// need it.
+    /// Delegates the decision to a participant. The participant remembers the decision until this node has persisted it
+    /// or no longer needs it.
     mutating func leave(_ place: Int, to agent: Int, _ now: UInt64) {
         transactions[place].agent = agent
         transactions[place].enter(.confirming, at: now)
         standings[agent].left.insert(transactions[place].id)
     }
 
-    /// Whether a transaction is decided and this node has it on disk.
+    /// Whether a transaction is decided and the decision is durable at this node.
     private func isSettled(_ id: TransactionID) -> Bool {
         guard let place = numbers[id.rawValue] else { return true }
         return transactions[place].isDecided && transactions[place].ticket <= durable

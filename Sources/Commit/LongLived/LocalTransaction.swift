@@ -41,7 +41,7 @@ public struct LocalTransaction: Hashable, Sendable {
 }
 
 extension LocalTransaction.Kind {
-    /// Whether it undoes a local transaction, which may not have arrived yet.
+    /// Whether this kind undoes a local transaction, which may not have arrived yet.
     var isUndoing: Bool { self == .compensation || self == .cancel }
 
     var signs: Accounts.Signs {
@@ -59,7 +59,7 @@ extension LocalTransaction.Kind {
 /// A participant's answer. The same local transaction always gets the same answer, until it is forgotten.
 public struct LocalAnswer: Hashable, Sendable {
     enum Result: Hashable, Sendable {
-        /// It has been done, now or before, and is durable.
+        /// The local transaction was executed, now or earlier, and is durable.
         case done
         /// The local transaction wasn't executed. For a step or a reservation, the refusal is final.
         case refused(AbortReason)

@@ -3,9 +3,9 @@ import ProtocolKit
 
 /// A long-lived transaction at the node that coordinates it.
 struct LongLivedTransaction: Sendable {
-    /// Its number in the log and for operators; nil if the log has no record of it.
+    /// The transaction's number in the log and for operators; nil if the log has no record of it.
     var id: TransactionID?
-    /// Its number in messages. It differs from ``id`` once an operator has tried the transaction again.
+    /// The transaction's number in messages. It differs from ``id`` once an operator has tried the transaction again.
     var number: TransactionID
     let work: Work
     var participants: NodeSet
@@ -17,20 +17,20 @@ struct LongLivedTransaction: Sendable {
     var position = 0
     /// The participants that haven't answered.
     var awaited = NodeSet()
-    /// Why it aborts, once that is known.
+    /// Why the transaction aborts, once that is known.
     var reason = AbortReason.unavailable
-    /// Whether it waits for an operator.
+    /// Whether the transaction waits for an operator.
     var isParked = false
-    /// Whether it was recovered from the log. The client may have got an answer already, so the transaction can't be
-    /// rolled back any more.
+    /// Whether the transaction was recovered from the log. The client may have got an answer already, so the
+    /// transaction can't be rolled back any more.
     var isRecovered = false
     /// The ticket of its last log record.
     var ticket = Ticket.none
-    /// When it began, or was found in the log.
+    /// When the transaction began, or was found in the log.
     let begun: UInt64
     /// When participants were first asked.
     var since: UInt64
-    /// How often they were asked again.
+    /// The number of times that the request was resent.
     var attempts = 0
     /// How often a compensation was refused.
     var refusals = 0
@@ -50,7 +50,7 @@ struct LongLivedTransaction: Sendable {
         (kind, position, isParked, begun, since) = (record.kind, record.position, record.isParked, now, now)
     }
 
-    /// Whether it pays from or to an account of a range.
+    /// Whether the transaction pays from or to an account of a range.
     func touches(first: UInt32, count: UInt32) -> Bool {
         guard case .pay(let payment) = work else { return false }
         let range = first..<first + count

@@ -55,8 +55,8 @@ public struct OutboxSystem: BankSystem {
     ///
     /// **A transfer**: request, the same request to the payer's participant, its answer and the reply are 4 delays. The
     /// client waits for one sync, however many payees there are. Each of the N − 1 other participants gets a message,
-    /// forces the payment and answers: with the request's own there are 2N messages and N syncs. A message's delivery
-    /// is logged with the next transfer's record.
+    /// forces the payment and answers: including those of the request itself, there are 2N messages and N syncs. A
+    /// message's delivery is logged with the next transfer's record.
     ///
     /// **A refusal** is on disk before it is answered: 4 delays, 2 messages, one sync.
     ///

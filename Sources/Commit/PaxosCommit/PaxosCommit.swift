@@ -16,8 +16,8 @@ import ProtocolKit
 /// Source: Gray & Lamport, "Consensus on Transaction Commit", ACM TODS 31(1), 2006.
 ///
 /// A majority of acceptors holds the decision, not a single node. So no participant blocks while F + 1 acceptors are
-/// up: in doubt it asks another acceptor, which determines the outcome in a later ballot. Two-phase commit is the case
-/// of F = 0.
+/// up: a participant in doubt asks another acceptor, which determines the outcome in a later ballot. Two-phase commit
+/// is the case of F = 0.
 ///
 /// Every acceptor leads the transactions of those clients that ask it.
 public struct PaxosCommit: CommitNode, Sendable {

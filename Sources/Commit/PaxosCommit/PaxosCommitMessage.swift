@@ -5,11 +5,11 @@ import ProtocolKit
 public enum PaxosCommitMessage: Hashable, Sendable {
     /// PREPARE with the work to be done, and the acceptors that the vote goes to.
     case prepare(Assignment)
-    /// Phase 2a of ballot 0, from a participant to an acceptor: it has prepared.
+    /// Phase 2a of ballot 0, from a participant to an acceptor: the participant has prepared.
     case vote(Ballot, participants: NodeSet)
     /// Phase 2b of ballot 0: the votes of all participants are durable at the acceptor.
     case votesAccepted(id: UInt64)
-    /// Phase 1a: take part in no lower ballot.
+    /// Phase 1a: asks an acceptor to promise to reject lower ballots.
     case promise(id: UInt64, ballot: UInt32, participants: NodeSet)
     /// Phase 1b, with the outcome that the acceptor had accepted.
     case promised(id: UInt64, ballot: UInt32, Acceptance?)

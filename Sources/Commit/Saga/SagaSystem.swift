@@ -75,8 +75,9 @@ public struct SagaSystem: BankSystem {
     /// written with the next saga's record.
     ///
     /// **A saga whose payer has insufficient funds**: if the payer's step comes first, its refusal ends the saga: 4
-    /// delays, 2 messages. It is remembered on disk, so 2 sync delays and syncs. If it comes last, N − 1 steps have to
-    /// be compensated: 2N − 1 steps and compensations, each with 2 delays, 2 messages and a sync.
+    /// delays, 2 messages. The refusal is logged, which makes 2 sync delays and 2 syncs. If the payer's step comes
+    /// last, N − 1 steps have to be compensated: 2N − 1 steps and compensations, each with 2 delays, 2 messages and a
+    /// sync.
     ///
     /// **One participant** commits atomically in one local transaction: 4 delays, 2 messages, one sync.
     ///

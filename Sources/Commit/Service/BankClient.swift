@@ -20,7 +20,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
     /// A transaction under way.
     public struct Transaction: Sendable {
         enum Stage: Sendable {
-            /// No request for it can have had an effect so far.
+            /// No request for the transaction can have had an effect so far.
             case new
             /// Its request may have reached a coordinator.
             case sent
@@ -30,7 +30,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
 
         let request: BankRequest
         var stage = Stage.new
-        /// Whether it was aborted because a participant is unavailable, or never sent.
+        /// Whether the transaction was aborted because a participant is unavailable, or never sent.
         var hasFailed = false
     }
 

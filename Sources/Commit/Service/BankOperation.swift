@@ -16,7 +16,7 @@ public enum BankOperation: Hashable, Sendable {
 public enum BankResult: Hashable, Sendable {
     /// The transfer or opening has happened.
     case committed
-    /// It hasn't happened and won't.
+    /// The transaction had no effect and never will.
     case aborted(AbortReason)
     /// The sums by participant, or the balances of a range in order.
     case values([Int64])

@@ -12,9 +12,11 @@ public struct DoubtfulTransaction: Hashable, Sendable {
         case committedByHand = "committed-by-hand"
         /// Decided by hand; the outcome isn't known yet.
         case abortedByHand = "aborted-by-hand"
-        /// It was committed by hand, and has aborted: only this participant has done its work.
+        /// An operator committed the transaction here, but the outcome was abort: only this participant has done its
+        /// work.
         case wronglyCommitted = "WRONGLY-COMMITTED"
-        /// It was aborted by hand, and has committed: only this participant hasn't done its work.
+        /// An operator aborted the transaction here, but the outcome was commit: only this participant hasn't done its
+        /// work.
         case wronglyAborted = "WRONGLY-ABORTED"
     }
 
@@ -22,13 +24,13 @@ public struct DoubtfulTransaction: Hashable, Sendable {
     public var transaction: UInt64
     /// The state of the transaction.
     public var standing: Standing
-    /// The node that coordinates it.
+    /// The transaction's coordinator.
     public var coordinator: Int
     /// How long ago this participant last asked for the outcome, or voted.
     public var milliseconds: UInt64
     /// The client command that started the transaction.
     public var command: String
-    /// The accounts that it locks here. Empty if it locks the whole shard or has been decided.
+    /// The accounts that the transaction locks here. Empty if it locks the whole shard or has been decided.
     public var accounts: [UInt32]
 }
 

@@ -60,7 +60,7 @@ struct Accounts: Sendable {
     }
 
     private mutating func add(_ change: Int64, at place: Int) {
-        // Only a log that another program wrote names accounts that aren't open.
+        // An account can be missing only if another program wrote the log.
         guard let balance = balance(at: place) else { return }
         balances[place] = balance &+ change
         if balance &+ change < 0 { overdrawn = place }

@@ -1,24 +1,24 @@
 import ByteCoding
 import ProtocolKit
 
-/// A transaction's part at a participant.
+/// The part of a transaction that runs at one participant.
 struct Branch: Sendable {
     enum State: Hashable, Sendable {
         /// The slot can be reused.
         case free
-        /// It is about to take its locks, or holds them and is about to vote.
+        /// The branch is about to take its locks, or holds them and is about to vote.
         case starting
-        /// It waits for locks, all of which are held by younger transactions.
+        /// The branch waits for locks, all of which are held by younger transactions.
         case waiting
-        /// It has read under locks that it keeps until its vote.
+        /// The branch has read under locks that it keeps until its vote.
         case reading
-        /// It has voted yes and can't decide unilaterally.
+        /// The participant has voted yes and can't decide unilaterally.
         case prepared
-        /// It has voted yes and knows that all others have (three-phase commit).
+        /// The participant has voted yes and knows that all others have (three-phase commit).
         case committable
-        /// An operator has decided it. The outcome isn't known yet.
+        /// An operator has decided the branch. The outcome isn't known yet.
         case decidedByHand(committed: Bool)
-        /// An operator has decided it, and the actual outcome was the opposite.
+        /// An operator has decided the branch, and the actual outcome was the opposite.
         case contradicted(committedByHand: Bool)
     }
 
@@ -29,9 +29,9 @@ struct Branch: Sendable {
     /// The nodes that the vote goes to.
     let deciders: NodeSet
     let work: Work
-    /// Whether it holds its locks.
+    /// Whether the branch holds its locks.
     var holdsLocks = false
-    /// When it acquired its locks.
+    /// When the branch acquired its locks.
     var lockedAt = UInt64(0)
     /// Whether the node has been down since it voted.
     var isRecovered = false
@@ -39,13 +39,13 @@ struct Branch: Sendable {
     var ticket = Ticket.none
     /// Identifies the lock acquisition of a read-only branch.
     var stamp = UInt64(0)
-    /// When it began, or when other nodes were last asked about it.
+    /// When the branch began, or when other nodes were last asked about it.
     var since: UInt64
     /// Whether the outcome is overdue.
     var isBlocked = false
     /// The start of the waiting time that hasn't been counted yet; initially the time of the yes vote.
     var waitsSince = UInt64(0)
-    /// How often other nodes were asked about it.
+    /// How often other nodes were asked about the branch.
     var inquiries = 0
     /// The nodes that have replied about this branch, for protocols that count replies.
     var heard = NodeSet()
@@ -65,10 +65,10 @@ struct Branch: Sendable {
     /// The record from which the branch and its locks can be restored.
     var record: WorkRecord { WorkRecord(age: age, participants: participants, work: work) }
 
-    /// Whether it has promised to follow the outcome.
+    /// Whether the participant has promised to follow the outcome.
     var isPrepared: Bool { state == .prepared || state == .committable }
 
-    /// Whether an operator has decided it.
+    /// Whether an operator has decided the branch.
     var isDecidedByHand: Bool {
         switch state {
         case .decidedByHand, .contradicted: true

@@ -144,12 +144,12 @@ struct LogWriter: Sendable {
 
 /// The decisions that a participant remembers.
 ///
-/// They keep it from preparing a duplicate or late assignment, and let it answer other participants in doubt. A
-/// decision is forgotten once all transactions in progress at its coordinator are newer.
+/// The decisions keep the participant from preparing a duplicate or late assignment, and let it answer other
+/// participants in doubt. A decision is forgotten once all transactions in progress at its coordinator are newer.
 struct DecidedTransactions: Sendable {
     private var outcomes: [UInt64: Bool] = [:]
     private var order = Fifo<UInt64>()
-    /// Nothing below this is prepared any more.
+    /// Transactions with smaller numbers can no longer be prepared.
     private(set) var oldest = TransactionID.zero
 
     /// Whether a transaction committed, or nil if it isn't remembered.

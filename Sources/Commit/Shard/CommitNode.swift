@@ -8,7 +8,7 @@ protocol CommitNode: ProtocolNode where Message: CommitMessage, Request == Commi
 protocol CommitMessage {
     /// Part of a reading transaction.
     static func read(_ message: ReadMessage) -> Self
-    /// Outcomes whose records are durable at the sender. It won't ask about these transactions again.
+    /// Outcomes whose records are durable at the sender. The sender won't ask about these transactions again.
     static func acknowledge(_ ids: [UInt64]) -> Self
 }
 

@@ -9,21 +9,21 @@ import ProtocolKit
 struct TransferMemory: Sendable {
     /// The state of an id. The raw value is sent as the result of a read.
     enum Standing: Int64 {
-        /// No transfer has used it.
+        /// No transfer has used the id.
         case unused
         case committed
-        /// It was cancelled before it was used, and can't be used any more.
+        /// The id was cancelled before it was used, and can't be used any more.
         case givenUp
-        /// A transfer that uses it is in doubt.
+        /// A transfer with this id is in doubt.
         case pending
-        /// It is older than the window.
+        /// The id is older than the window.
         case forgotten
     }
 
     private struct User {
-        /// The upper half of its ids.
+        /// The upper half of the user's ids.
         var number: UInt32
-        /// The largest lower half so far.
+        /// The user's highest sequence number so far.
         var newest: UInt32
         /// Bitmaps of the committed and the cancelled ids in the window; bit 0 is the newest.
         var committed = UInt64(0)

@@ -26,7 +26,7 @@ struct Payment: Hashable, Sendable {
     var to: UInt32
     /// How many accounts are paid.
     var count: UInt16 = 1
-    /// The amount that each of them gets.
+    /// The amount that each payee receives.
     var amount: Int64
     /// The transfer's id, which a user can ask about; 0 for none.
     var id = UInt64(0)

@@ -25,13 +25,13 @@ public enum ThreePhaseMessage: Hashable, Sendable {
 
 /// The state of a transaction at a participant that doesn't know the outcome.
 public enum Doubt: UInt8, WireCase, Hashable, Sendable {
-    /// It has voted yes.
+    /// The participant has voted yes.
     case uncertain = 1
-    /// It knows that all have voted yes.
+    /// The participant knows that all have voted yes.
     case committable
-    /// It has voted yes and has been down since then, so its state must not count.
+    /// The participant has voted yes and has been down since then, so its state must not count.
     case recovered
-    /// It has forgotten the transaction.
+    /// The participant has forgotten the transaction.
     case forgotten
 }
 

@@ -80,8 +80,8 @@ public struct ABDSystem: ClusterSystem {
     /// The coordinator is one of the replicas, so a phase takes N−1 requests, N−1 replies and two delays.
     ///
     /// - A write queries and stores: 2 + 2 delays and the client's 2, 4(N−1) messages. Its stores are made durable by
-    ///   all replicas at the same time, the coordinator's too: 1 sync delay. The query needs none, and the tag none of
-    ///   its own because it carries the incarnation.
+    ///   all replicas at the same time, the coordinator's too: 1 sync delay. The query needs no sync. Neither does the
+    ///   tag, because it carries the incarnation.
     /// - A read queries and writes back, with the same delays and messages. Without concurrent operations all replicas
     ///   agree, so the value is already durable and needs no sync. (A lagging replica needs 1.)
     /// - A read in one phase answers when a majority is found to hold the same tag durably: that is what the second

@@ -104,7 +104,7 @@ extension Dynamo {
     }
 }
 
-/// The keys whose hash begins with some bits: a node of the Merkle tree.
+/// The keys whose hashes share a prefix: a node of the Merkle tree.
 struct HashRange: Hashable, Sendable, BitwiseCopyable {
     /// The number of bits, a multiple of 4, at most 60.
     let depth: UInt8
@@ -116,7 +116,7 @@ struct HashRange: Hashable, Sendable, BitwiseCopyable {
 
     func contains(_ hash: UInt64) -> Bool { depth == 0 || (hash ^ prefix) >> (64 - UInt64(depth)) == 0 }
 
-    /// The sixteen ranges below.
+    /// The sixteen subranges.
     var children: [HashRange] {
         (0..<16).map { HashRange(depth: depth + 4, prefix: prefix | UInt64($0) << (60 - UInt64(depth))) }
     }

@@ -141,7 +141,7 @@ extension Dynamo {
         return options.hasHints ? nil : linked
     }
 
-    /// Has a replica coordinate a request.
+    /// Sends a request to the replica that will coordinate it.
     mutating func sendForward(_ slot: Int, to replica: Int) {
         operations[slot].asked.insert(replica)
         peers[replica].forwards += 1
@@ -152,7 +152,7 @@ extension Dynamo {
             bytes: request.value.count)
     }
 
-    /// The coordinator's answer goes on to the client.
+    /// Relays the coordinator's answer to the client.
     mutating func noteForwardAnswer(
         _ name: DynamoPart.OperationName, _ response: DynamoResponse, effects: inout Effects<Self>
     ) {
@@ -173,12 +173,12 @@ extension Dynamo {
             operations.remove(slot)
             standIn(task, at: now, effects: &effects)
         } else if !peers.indices.contains(where: { asked.contains($0) && peers[$0].isLinked }) {
-            // While the coordinator is linked its answer may come.
+            // The coordinator may still answer while its link is up.
             endForward(slot, effects: &effects)
         }
     }
 
-    /// Gives a forwarded request up.
+    /// Abandons a forwarded request.
     mutating func endForward(_ slot: Int, effects: inout Effects<Self>) {
         let task = operations[slot].task
         if task.request.kind == .get {
@@ -190,7 +190,7 @@ extension Dynamo {
     }
 }
 
-// Operations whose nodes are silent, and links that come and go.
+// Handling timeouts and link changes.
 extension Dynamo {
     /// Starts the timer that checks pending operations for timeouts.
     mutating func setPatrol(at now: Now, effects: inout Effects<Self>) {
@@ -290,7 +290,7 @@ extension Dynamo {
         setHandoff(at: now, effects: &effects)
     }
 
-    /// Messages to a peer may be lost.
+    /// Handles a lost link to a peer, which may have dropped messages.
     mutating func linkIsDown(to node: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard let peer = position(of: node), peer != me else { return }
         peers[peer].isLinked = false

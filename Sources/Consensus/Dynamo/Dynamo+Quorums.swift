@@ -4,7 +4,7 @@ import Replication
 
 // Writes at their coordinator.
 extension Dynamo {
-    /// Makes the new version, stores it here and has the other replicas store it, all at once.
+    /// Creates the new version and stores it locally and on the other replicas in parallel.
     mutating func beginWrite(_ task: DynamoTask, at now: Now, effects: inout Effects<Self>) {
         let made: NewVersion
         do throws(RefusedWrite) {
@@ -52,7 +52,7 @@ extension Dynamo {
         return keep(record, for: missing, generation: generation, at: now, effects: &effects)
     }
 
-    /// A write as its coordinator makes it.
+    /// The new version that a coordinator creates for a write.
     private struct NewVersion {
         var cell: Cell
         var response: DynamoResponse

@@ -60,7 +60,7 @@ extension Dynamo {
         deletedAt < now.wall && now.wall - deletedAt > grace
     }
 
-    /// Records a tombstone, to be collected in time.
+    /// Records a tombstone, to be collected after the grace period.
     private mutating func trackTombstone(_ record: VersionedRecord, at now: Now, effects: inout Effects<Self>) {
         tombstones.append(Tombstone(deletedAt: record.cell.deletedAt, key: record.key, hash: record.hash))
         setCollection(at: now, effects: &effects)

@@ -5,7 +5,7 @@ import Replication
 /// Dynamo (DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007): a node of a store without
 /// a leader, in which every key has N replicas and R of them answer a read and W a write.
 ///
-/// How a request goes, with the functions that do it:
+/// The path of a request, with the function for each step:
 ///
 ///     client       coordinator (a replica of the key)                   each other replica
 ///       │ request     │                                                     │
@@ -27,9 +27,9 @@ import Replication
 /// reads, see Bailis et al., "Probabilistically Bounded Staleness for Practical Partial Quorums" (VLDB 2012). Even R +
 /// W > N is not linearizable here, since a read doesn't write back before it answers.
 ///
-/// A write costs 4 message delays (request, write, acknowledgement, answer), 2(N−1) messages and 1 sync delay, the
-/// replicas syncing at once; a read 4, 2(N−1) and none. A quorum of 1 is the coordinator itself: 2 delays. A node that
-/// is not a replica of the key forwards the request, which adds 2 delays and 2 messages.
+/// A write costs 4 message delays (request, write, acknowledgement, answer), 2(N−1) messages and 1 sync delay, since
+/// the replicas sync in parallel. A read costs the same without the sync. A quorum of 1 is the coordinator itself: 2
+/// delays. A node that is not a replica of the key forwards the request, which adds 2 delays and 2 messages.
 ///
 /// A connection's requests for the same key run in order, so a pipelined read sees the preceding write if the quorums
 /// intersect.
@@ -44,7 +44,7 @@ public struct Dynamo: ProtocolNode, Sendable {
     /// This node's identifier.
     public let id: NodeID
     let options: DynamoOptions
-    /// All nodes; elsewhere a node is its position here.
+    /// All nodes. Other properties identify a node by its index in this array.
     let members: [NodeID]
     /// This node's position in `members`.
     let me: Int
@@ -234,7 +234,7 @@ public struct Dynamo: ProtocolNode, Sendable {
             isHalted = true
             return effects.halt("can't decode the stored state: \(error)")
         }
-        // An acknowledgement that an earlier incarnation waited for must not end a hint of this one.
+        // A late acknowledgement meant for an earlier incarnation must not remove a current hint.
         revisions = recovery.incarnation << 40
         for position in 0..<hints.count {
             revisions += 1

@@ -32,7 +32,7 @@ public struct DynamoClient: RetryingClient {
     private var failures: [UInt64]
     private var seen = SeenContexts()
 
-    /// A client of `members` that gives an operation `timeoutNanoseconds`.
+    /// A client of `members` that times operations out after `timeoutNanoseconds`.
     ///
     /// - Parameter number: the client's index, used to spread clients over a key's replicas.
     public init(
@@ -219,7 +219,7 @@ extension DynamoRequest: ClientRequest {
         }
     }
 
-    /// - Parameter context: the argument that holds it, 0 for an empty one.
+    /// - Parameter context: the index of the context argument, or 0 for an empty context.
     private init(_ kind: Kind, _ command: RESPCommand, context: Int?, value: Int?) throws(CommandError) {
         guard command[1].count <= KeyValueLimits.keyBytes else {
             throw .tooLong(what: "key", limit: KeyValueLimits.keyBytes)

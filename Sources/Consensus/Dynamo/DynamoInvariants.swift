@@ -163,7 +163,7 @@ struct AcknowledgedWrites: Invariant {
     private var promised = GrowingArray(of: KnownCells())
     /// The writes that each node acknowledged as a substitute, which it or a replica must hold.
     private var kept = GrowingArray(of: KnownCells())
-    /// Deletions, which every node forgets in time, and what they superseded.
+    /// Deletions, which every node eventually forgets, and what they superseded.
     private var deleted = KnownCells()
     private var incarnations = GrowingArray(of: UInt64(0))
     /// The nodes that have lost their disks at some time.
@@ -421,7 +421,7 @@ struct KnownCells: Sendable {
 
     mutating func removeAll() { table = KeyTable() }
 
-    /// Adds the deletions of a node's last step, which every node forgets in time.
+    /// Adds the deletions of a node's last step, which every node eventually forgets.
     mutating func addDeletions(_ nodes: NodeStates<Dynamo>, _ changed: Int) {
         _ = nodes.forEachChange(changed) { key, hash, cell in
             if cell.isTombstone { add(key, hash, cell) }

@@ -27,7 +27,7 @@ struct DynamoOperation: Sendable {
     var kind: Kind
     var generation: UInt32 = 0
     var task: DynamoTask
-    /// How many answers it waits for.
+    /// The number of replies that the operation needs.
     var quorum: Int
     /// The merged replies of a read, or the cell of a write.
     var cell: Cell?
@@ -116,7 +116,7 @@ struct DynamoPeer: Sendable {
     var suspectedUntil: UInt64 = 0
     /// The monotonic deadline for the first connection, before which the peer isn't considered down.
     var awaitedUntil: UInt64 = 0
-    /// How many requests this incarnation has forwarded to it.
+    /// How many requests this incarnation has forwarded to the peer.
     var forwards: UInt64 = 0
     /// The requests that the peer has forwarded to this node.
     var forwarded = ForwardWindow()
@@ -130,7 +130,7 @@ struct DynamoPeer: Sendable {
     struct Handoff: Sendable {
         /// The position in the hint table at which the next scan starts.
         var cursor = 0
-        /// How many of the batch are not acknowledged.
+        /// The number of unacknowledged hints in the batch.
         var outstanding = 0
         /// When the batch times out, on the monotonic clock.
         var deadline: UInt64 = 0
@@ -143,7 +143,7 @@ struct DynamoPeer: Sendable {
     /// Whether the peer is connected and not suspected.
     func isHealthy(at now: Now) -> Bool { isLinked && suspectedUntil <= now.monotonic }
 
-    /// Whether another node has to stand in for it.
+    /// Whether another node has to substitute for the peer.
     func isDown(at now: Now) -> Bool { !isHealthy(at: now) && awaitedUntil <= now.monotonic }
 
     /// Queues a part of about `bytes` bytes for the end of the pass.

@@ -32,7 +32,7 @@ public struct DynamoOptions: SystemOptions {
     /// Whether quorums are sloppy: other nodes stand in for replicas that can't be reached, and hand over later.
     var hasHints: Bool
     var hasReadRepair: Bool
-    /// In nanoseconds; 0 for never.
+    /// The anti-entropy interval in nanoseconds; 0 disables anti-entropy.
     var antiEntropyInterval: UInt64
     /// How long a tombstone is kept by wall clock, in nanoseconds.
     var tombstoneGrace: UInt64
@@ -187,7 +187,7 @@ enum DynamoLimits {
 public struct DynamoSystem: ClusterSystem {
     /// A node of the store.
     public typealias Node = Dynamo
-    /// A client of it.
+    /// The system's client.
     public typealias Client = DynamoClient
     /// The service that clients use.
     public typealias ProvidedService = KeyValueService

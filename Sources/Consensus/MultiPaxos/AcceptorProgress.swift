@@ -12,24 +12,24 @@ struct AcceptorProgress: Sendable {
     /// The last slot for which its acceptance has been tallied.
     @usableFromInline var counted = LogIndex.zero
     @usableFromInline var inFlight: InFlight
-    /// When it was last heard from, in this leader's ballot.
+    /// When the acceptor was last heard from, in this leader's ballot.
     @usableFromInline var contact: UInt64
-    /// The latest round it was sent, and the latest it answered.
+    /// The latest round sent to the acceptor, and the latest that it answered.
     @usableFromInline var sentRound = UInt64(0)
     @usableFromInline var acknowledgedRound = UInt64(0)
-    /// The latest round that it answered, including replies sent ahead of a sync.
+    /// The latest round that the acceptor answered, including replies sent ahead of a sync.
     @usableFromInline var confirmedRound = UInt64(0)
     /// The round used to detect message loss, and the last slot sent before that round.
     @usableFromInline var probeRound = UInt64(0)
     @usableFromInline var probedThrough = LogIndex.zero
-    /// Whether its next slot has been compacted, so that it must fetch a snapshot.
+    /// Whether the acceptor's next slot has been compacted, so that it must fetch a snapshot.
     @usableFromInline var needsSnapshot = false
-    /// Whether its acceptances count.
+    /// Whether the acceptor counts towards quorums.
     @usableFromInline var isVoter: Bool
 
     /// Creates the initial state at a new leader.
     ///
-    /// - Parameter last: the last slot that it needn't be sent.
+    /// - Parameter last: the slot after which sending starts.
     init(id: NodeID, isVoter: Bool = true, window: Int, after last: LogIndex = .zero, at now: UInt64 = 0) {
         self.id = id
         self.isVoter = isVoter
@@ -116,7 +116,7 @@ struct Tally: Sendable {
         return count
     }
 
-    /// The first slots are decided.
+    /// Drops the leading slots once they are decided.
     @inlinable
     mutating func removeFirst(_ count: Int) {
         votes.removeFirst(count)

@@ -5,7 +5,7 @@ import Workload
 
 // Phase 2 at the acceptor.
 extension MultiPaxos {
-    /// A leader's values or heartbeat.
+    /// Handles a leader's values or heartbeat.
     @inlinable
     mutating func handle(
         _ message: Message.Accept, from: NodeID, at now: Now, effects: inout Effects<Self>
@@ -121,9 +121,9 @@ extension MultiPaxos {
 
 /// An acceptor's durable state, apart from its journal.
 struct MultiPaxosHardState: Hashable {
-    /// The highest ballot it has promised.
+    /// The highest promised ballot.
     var promised: Ballot
-    /// Whether it lost its disk and therefore its earlier promises.
+    /// Whether the node lost its disk and therefore its earlier promises.
     var isLearner: Bool
 }
 
@@ -149,7 +149,7 @@ extension MultiPaxos {
             if writesPromises { promised = max(promised, replay.highest) }
             highest = promised
             if recovery.isReplacement {
-                // Its earlier promises and acceptances are unknown, so it must not count towards a quorum.
+                // The node's earlier promises and acceptances are unknown, so it must not count towards a quorum.
                 isLearner = true
                 promise(promised, effects: &effects)
             }

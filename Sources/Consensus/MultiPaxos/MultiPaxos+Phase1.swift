@@ -8,7 +8,7 @@ struct Scout: Sendable {
     var adopted = AcceptedSlots()
     /// The highest commit index that an acceptor reported.
     var decided: LogIndex
-    /// For every other node the slot at which its next part begins; zero once it has promised in full.
+    /// The slot at which the next part of each peer's promise begins; zero once the promise is complete.
     var expected: ContiguousArray<LogIndex>
     /// The commit index that each peer reported.
     var known: ContiguousArray<LogIndex>
@@ -22,7 +22,7 @@ struct Scout: Sendable {
         known = ContiguousArray(repeating: decided, count: peers)
     }
 
-    /// How many others have promised in full.
+    /// The number of peers whose promises are complete.
     var promises: Int { expected.count { $0 == .zero } }
 
     /// Keeps a reported pvalue if it has the highest ballot so far for its slot.
@@ -59,7 +59,7 @@ extension MultiPaxos {
         promiseOwnIfEnough(at: now, effects: &effects)
     }
 
-    /// An acceptor's answer.
+    /// Handles an acceptor's reply.
     mutating func handle(
         _ message: Message.Promise, from position: Int, at now: Now, effects: inout Effects<Self>
     ) {

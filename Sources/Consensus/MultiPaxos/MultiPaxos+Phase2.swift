@@ -75,7 +75,7 @@ extension MultiPaxos {
         effects.send(.snapshotOffer(ballot, through: replica.log.baseIndex), to: peers[position].id)
     }
 
-    /// An acceptor's answer.
+    /// Handles an acceptor's reply.
     @inlinable
     mutating func handle(
         _ message: Message.Accepted, from: NodeID, at now: Now, effects: inout Effects<Self>

@@ -17,7 +17,7 @@ public enum MultiPaxosRole: UInt8, Sendable {
 /// commanders.
 ///
 /// Phase 1 is run once for the whole log, when a node takes over after a leader was silent for a randomised time
-/// (MultiPaxos+Phase1). From then on a write goes like this, with the functions that do it:
+/// (MultiPaxos+Phase1). From then on a write takes this path, shown with the function for each step:
 ///
 ///     client        leader (MultiPaxos+Phase2)                   each acceptor (MultiPaxos+Accepting)
 ///       │ request      │                                                │
@@ -48,13 +48,13 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
     @usableFromInline var replica: Replica<Machine, AcceptedSlots>
 
     // Acceptor.
-    /// The highest ballot it has promised: it accepts in no lower one.
+    /// The highest promised ballot. The acceptor rejects lower ballots.
     @usableFromInline var promised = Ballot.zero
     /// The ticket of that promise, which dependent messages wait for.
     @usableFromInline var promiseTicket = Ticket.none
     /// Whether the node lost its disk and its promises, and therefore only learns.
     @usableFromInline var isLearner = false
-    /// The ballot of the leader that it follows.
+    /// The ballot of the leader that this node follows.
     @usableFromInline var followed = Ballot.zero
     /// The answer to that leader: every slot through `match` is accepted in its ballot or known to be decided.
     @usableFromInline var acknowledgement = Acknowledgement()
@@ -63,12 +63,12 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
 
     // Elections.
     @usableFromInline var role = MultiPaxosRole.follower
-    /// The ballot it leads, or tries to.
+    /// This node's ballot as leader or candidate.
     @usableFromInline var ballot = Ballot.zero
-    /// The highest ballot it has heard of.
+    /// The highest ballot that this node has seen.
     @usableFromInline var highest = Ballot.zero
     @usableFromInline var election: ElectionTimer
-    /// The leader it last heard from.
+    /// The leader that this node last heard from.
     @usableFromInline var heardFrom: NodeID?
     @usableFromInline var scout: Scout
 
@@ -115,7 +115,7 @@ public struct MultiPaxos<Machine: StateMachine>: ProtocolNode, Sendable {
         }
     }
 
-    /// The inputs that aren't worth specialising for.
+    /// Handles the infrequent inputs, which aren't worth specialising.
     @usableFromInline
     mutating func stepSeldom(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
         switch input {

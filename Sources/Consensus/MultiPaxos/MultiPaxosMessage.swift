@@ -14,8 +14,8 @@ public enum MultiPaxosMessage: Hashable, Sendable {
     case accept(Accept)
     /// 2b: an acceptor has accepted.
     case accepted(Accepted)
-    /// An acceptor of this ballot knows of no higher one, as of a leader's round. It says nothing of slots, and so
-    /// needn't wait for the disk.
+    /// An acceptor of this ballot knows of no higher one, as of a leader's round. The message acknowledges no slots, so
+    /// it needn't wait for the disk.
     case confirmed(Ballot, round: UInt64)
     /// Rejects a 1a or 2a because the acceptor has promised this higher ballot.
     case preempted(Ballot)
@@ -108,7 +108,7 @@ extension MultiPaxosMessage {
         public var round: UInt64
         /// Slots accepted beyond a gap, first and last; zero when there are none.
         public var strayFirst = LogIndex.zero
-        /// The last of them.
+        /// The last slot accepted beyond a gap.
         public var strayLast = LogIndex.zero
         /// Whether the acceptance counts; false for a node that lost its disk.
         public var isVoter: Bool

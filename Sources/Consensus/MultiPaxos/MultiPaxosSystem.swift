@@ -127,7 +127,7 @@ public enum MultiPaxosMutation: String, PlantedFault {
         "accept-below-promise: an acceptor accepts only in the highest ballot it has promised (P1a, section 2.2)"
     /// The promised ballot isn't written to the hard state.
     case forgetPromise = "forget-promise: a promise is durable before it is given (section 2.5)"
-    /// An acceptor says that it accepted before that is durable.
+    /// An acceptor sends 2b before the accepted value is durable.
     case skipSync = "skip-sync-before-accepted: an acceptance is durable before it is sent (section 2.5)"
     /// A new leader ignores the values reported in phase 1.
     case proposeOwnValue =

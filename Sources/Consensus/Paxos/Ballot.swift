@@ -12,7 +12,7 @@ public struct Ballot: Identifier {
 
     private static var nodeBits: UInt64 { 8 }
     private static var incarnationBits: UInt64 { 23 }
-    /// Rounds above it would overflow.
+    /// The bound on received ballots, which keeps rounds from overflowing.
     public static var wireBound: UInt64 { 1 << 63 }
 
     /// Wraps a raw value.
@@ -29,7 +29,7 @@ public struct Ballot: Identifier {
         rawValue = place << Self.nodeBits | UInt64(node.rawValue)
     }
 
-    /// Before all ballots.
+    /// A ballot lower than all real ballots.
     @inlinable
     public static var zero: Ballot { Ballot(0) }
 

@@ -51,7 +51,7 @@ extension Paxos {
         }
     }
 
-    /// Another node knows slots to be decided.
+    /// Handles a peer's notice of decided slots.
     mutating func learn(_ notice: Message.Notice, from peer: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard notice.decided > replica.commitIndex else { return }
         if notice.decided == replica.commitIndex.next, isChosen(notice) {
@@ -129,8 +129,8 @@ extension Paxos {
             return replica.halt("can't decode the stored state: \(error)", effects: &effects)
         }
         if recovery.isReplacement {
-            // Its earlier promises and acceptances are unknown, so it must never be an acceptor again, even after a
-            // restart. The hard state records only this flag.
+            // The node's earlier promises and acceptances are unknown, so it must never be an acceptor again, even
+            // after a restart. The hard state records only this flag.
             isLearner = true
             effects.writeHardState(Bytes([1]))
         }

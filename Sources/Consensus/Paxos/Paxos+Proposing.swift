@@ -40,11 +40,11 @@ extension Paxos {
         var value: PValue?
         /// The ticket after which the local acceptor's answer counts.
         var ownTicket = Ticket.none
-        /// When something was last sent for it.
+        /// When a message was last sent for this ballot.
         var sentAt: UInt64
     }
 
-    /// A client's request, read or write, waits for the next decree.
+    /// Queues a client's read or write for the next decree.
     mutating func accept(_ request: Request, _ token: RequestToken, effects: inout Effects<Self>) {
         guard waiting.count < options.maximumWaiting else {
             effects.count(.refused)
@@ -77,7 +77,7 @@ extension Paxos {
         }
     }
 
-    /// Makes a decree of the commands that wait.
+    /// Batches the waiting commands into a decree.
     private mutating func gather(at now: Now) {
         var commands: [Bytes] = []
         var tokens: [RequestToken] = []
@@ -110,7 +110,7 @@ extension Paxos {
         for peer in receivers { effects.send(.accept(proposed, notice), to: peer) }
     }
 
-    /// 1b from another acceptor.
+    /// Handles 1b from another acceptor.
     mutating func promised(
         _ slot: LogIndex, _ ballot: Ballot, _ accepted: PValue?, by place: Int, at now: Now,
         effects: inout Effects<Self>
@@ -156,7 +156,7 @@ extension Paxos {
         countOwn(at: now, effects: &effects)
     }
 
-    /// 2b from another acceptor.
+    /// Handles 2b from another acceptor.
     mutating func accepted(_ slot: LogIndex, _ ballot: Ballot, by place: Int, effects: inout Effects<Self>) {
         guard proposal?.phase == .accept, slot == proposal?.slot, counts(ballot) else { return }
         proposal!.answers.insert(place)
@@ -166,7 +166,7 @@ extension Paxos {
     private mutating func decideIfAccepted(effects: inout Effects<Self>) {
         guard let current = proposal, let value = current.value, current.answers.count >= quorums.phase2 else { return }
         decide(value.record, in: current.ballot, effects: &effects)
-        // A proposer that has tried for the same slot goes on sooner when it hears that it is decided.
+        // Notify proposers that competed for this slot, so that they can move on sooner.
         for place in peers.indices where contenders.contains(place) { effects.send(.notice(notice), to: peers[place]) }
         contenders = []
     }
@@ -190,7 +190,7 @@ extension Paxos {
         max(options.backOff, min(options.backOff << UInt64(min(preemptions - 1, 20)), .seconds(1)))
     }
 
-    /// Proposes nothing for a random time of this mean.
+    /// Backs off for a random time with the given mean.
     private mutating func pause(for mean: UInt64, at now: Now, effects: inout Effects<Self>) {
         let end = now.monotonic + 1 + random.below(2 * mean)
         pausedUntil = end

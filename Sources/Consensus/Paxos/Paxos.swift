@@ -66,9 +66,9 @@ public struct Paxos<Machine: StateMachine>: ProtocolNode, Sendable {
     var roundToOutbid = UInt64(0)
     /// Preemptions since the last decree of its own.
     var preemptions = 0
-    /// It proposes nothing until then.
+    /// The end of the proposer's backoff.
     var pausedUntil: UInt64?
-    /// When it last promised or accepted for another proposer, and whether it has already yielded.
+    /// When this node last promised or accepted for another proposer, and whether it has already yielded.
     var foreignAt: UInt64?
     var hasDeferred = false
     /// The other proposers seen since the last decision, by their places among the peers.

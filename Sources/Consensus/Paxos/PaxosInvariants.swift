@@ -95,8 +95,8 @@ struct PaxosPromises: Invariant {
 /// A ballot has one value for a slot, and once a value is chosen every higher ballot has that one (P2, Lamport 2001,
 /// section 2.2).
 ///
-/// A value counts as chosen as soon as a quorum's acceptances of it in one ballot are durable, whether a node knows it
-/// or not, and when a node learns that it is.
+/// A value counts as chosen as soon as a quorum's acceptances of it in one ballot are durable, even if no node knows
+/// that yet. A value that a node has learned also counts as chosen.
 struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
     private struct Proposal {
         let ballot: Ballot
@@ -120,7 +120,7 @@ struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
     }
 
     private let replica: AcceptorField<Node, Machine>
-    /// For each slot, from 1.
+    /// The history of each slot, starting at slot 1.
     private var slots = GrowingArray(of: History())
     private var watches = GrowingArray(of: AcceptanceWatch())
     /// Each node's acceptances that aren't durable yet, in ticket order.
@@ -287,7 +287,7 @@ struct PaxosValidity<Node: PaxosNode, Machine: StateMachine>: Invariant {
 protocol PaxosNode: ProtocolNode {
     /// The true phase-2 quorum size, unaffected by planted faults.
     var choosingQuorum: Int { get }
-    /// It has lost its disk and only learns: its acceptances don't count.
+    /// Whether the node lost its disk and only learns, so that its acceptances don't count.
     var isLearner: Bool { get }
     /// Whether this node proposed a newly seen value, for a client or for itself.
     ///

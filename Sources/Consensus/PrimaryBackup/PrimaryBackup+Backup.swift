@@ -5,7 +5,7 @@ import Workload
 
 // The backup: the receiver's side of updates and snapshots.
 extension PrimaryBackup {
-    /// A primary's entries or heartbeat.
+    /// Handles a primary's entries or heartbeat.
     @inlinable
     mutating func handle(_ message: Update, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard heeds(message.epoch, of: from, at: now, effects: &effects) else { return }

@@ -7,12 +7,12 @@ extension PrimaryBackup {
     mutating func failoverTimerFired(at now: Now, effects: inout Effects<Self>) {
         guard role != .primary, election.isOver(at: now, effects: &effects) else { return }
         guard isReplacement else { return ask(at: now, effects: &effects) }
-        // It can't replace the primary, but it mustn't send clients to a silent one for ever.
+        // This node can't take over, but it must stop redirecting clients to an unresponsive primary.
         replica.leader = nil
         election.restart(at: now, effects: &effects)
     }
 
-    /// Another candidate found that this node has the better log.
+    /// Handles a nomination from a candidate that found that this node has the better log.
     mutating func nominated(at now: Now, effects: inout Effects<Self>) {
         guard role == .backup, !isReplacement, !hasLiveLeader(at: now) else { return }
         ask(at: now, effects: &effects)
@@ -65,7 +65,7 @@ extension PrimaryBackup {
     /// A restart counts as contact, because the node may have granted a lease before it crashed.
     private func hasLiveLeader(at now: Now) -> Bool { role == .primary || election.hasHeardLately(at: now) }
 
-    /// A candidate's request.
+    /// Handles a candidate's request.
     mutating func handle(_ message: PromiseRequest, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard !isReplacement, owner(of: message.epoch) == from else { return }
         // A lease relies on this. The primary itself may ask at any time.
@@ -78,7 +78,7 @@ extension PrimaryBackup {
         effects.send(.promise(answer), to: from, after: hardStateTicket)
     }
 
-    /// A node's answer.
+    /// Handles a node's reply.
     mutating func handle(_ message: ViewPromise, from position: Int, at now: Now, effects: inout Effects<Self>) {
         guard message.view.isAmong(nodes.count) else { return }
         highestEpoch = max(highestEpoch, message.promised)
@@ -213,11 +213,11 @@ extension PrimaryBackup {
 
 /// A node's durable state, apart from its log.
 struct PrimaryBackupHardState: Hashable, Sendable {
-    /// The latest epoch that it promised.
+    /// The latest epoch that the node promised.
     var promised: ViewEpoch
-    /// The latest view that it accepted.
+    /// The latest view that the node accepted.
     var view: View
-    /// Whether it has lost its disk.
+    /// Whether the node has lost its disk.
     var isReplacement: Bool
 }
 

@@ -6,18 +6,18 @@ import Replication
 @usableFromInline
 struct Backup: Sendable {
     @usableFromInline let id: NodeID
-    /// Its place in the order of all nodes.
+    /// The backup's index among all nodes.
     @usableFromInline let place: Int
     @usableFromInline var progress: Progress
-    /// When it last made progress or was fully caught up.
+    /// When the backup last made progress or was fully caught up.
     @usableFromInline var progressAt = UInt64(0)
-    /// Whether it may count towards quorums and views; false until it has replied.
+    /// Whether the backup may count towards quorums and views; false until it has replied.
     @usableFromInline var isEligible = false
-    /// Whether it has lost its disk since the epoch began, or before.
+    /// Whether the node has lost its disk since the epoch began, or before.
     @usableFromInline var isReplacement = false
-    /// The latest view of the epoch that it is known to have accepted.
+    /// The latest view of the epoch that the backup is known to have accepted.
     var acceptedChange = UInt64(0)
-    /// Whether the primary has stopped waiting for it, which only a planted fault causes.
+    /// Whether the primary has stopped waiting for the backup, which only a planted fault causes.
     @usableFromInline var isGivenUp = false
 }
 
@@ -113,7 +113,7 @@ extension PrimaryBackup {
         effects.send(.snapshotOffer(promised, mark), to: peers[position].id, after: hardStateTicket)
     }
 
-    /// A node's answer.
+    /// Handles a node's reply.
     @inlinable
     mutating func handle(_ message: UpdateAnswer, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard role == .primary, message.epoch == promised, let position = position(of: from) else { return }
@@ -148,7 +148,7 @@ extension PrimaryBackup {
         peers[position].progress.sentRound = replica.reads.round
     }
 
-    /// A node's log agrees through an index, durably.
+    /// Records that a node's log durably matches the primary's through an index.
     @inlinable
     mutating func matched(_ position: Int, _ match: LogIndex, at now: Now, effects: inout Effects<Self>) {
         // A reply for entries that were never sent must come from another cluster.
@@ -239,7 +239,7 @@ extension PrimaryBackup {
         mayServeReads && replica.reads.isLeased(for: options.leaseDuration, at: now)
     }
 
-    /// Begins a round of heartbeats: it confirms the reads that wait.
+    /// Starts a heartbeat round to confirm the waiting reads.
     ///
     /// All acknowledged writes are already applied, so the state is recent enough when the round is confirmed.
     @inlinable

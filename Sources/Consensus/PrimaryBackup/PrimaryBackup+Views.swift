@@ -42,7 +42,7 @@ extension PrimaryBackup {
         peer.isEligible && !isSilent(peer, at: now) && isComplete(peer)
     }
 
-    /// A primary's proposal.
+    /// Handles a primary's view proposal.
     mutating func accept(_ view: View, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard view.isAmong(nodes.count), heeds(view.number.epoch, of: from, at: now, effects: &effects),
             !isReplacement

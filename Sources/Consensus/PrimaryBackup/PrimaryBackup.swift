@@ -18,7 +18,7 @@ public enum PrimaryBackupRole: UInt8, Sendable {
 ///
 /// The data path is Alsberg & Day's ("A principle for resilient sharing of distributed resources", 1976): clients ask a
 /// primary, which sends every write to its backups and answers once all of them hold it (`sync`), or at once (`async`).
-/// How a synchronous write goes, with the functions that do it:
+/// The path of a synchronous write, with the function for each step:
 ///
 ///     client       primary (PrimaryBackup+Primary)         every backup (PrimaryBackup+Backup)
 ///       │ request     │                                                │
@@ -85,9 +85,9 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
     let place: Int
 
     // Durable state, apart from the log.
-    /// The latest epoch that it promised: it follows no earlier one.
+    /// The latest epoch that the node promised: it follows no earlier one.
     @usableFromInline var promised = ViewEpoch.zero
-    /// The latest view that it accepted.
+    /// The latest view that the node accepted.
     var accepted: View
     /// Whether the node ever lost its disk and its promises, which excludes it from quorums.
     @usableFromInline var isReplacement = false
@@ -172,7 +172,7 @@ public struct PrimaryBackup<Machine: StateMachine>: ProtocolNode, Sendable {
         }
     }
 
-    /// The inputs that aren't worth specialising for.
+    /// Handles the infrequent inputs, which aren't worth specialising.
     @usableFromInline
     mutating func stepSeldom(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
         switch input {

@@ -6,7 +6,7 @@ import Replication
 public enum PrimaryBackupMessage: Hashable, Sendable {
     /// A node asks for the promise to follow its epoch, or whether it would get it.
     case promiseRequest(PromiseRequest)
-    /// The answer to it.
+    /// The reply to a promise request.
     case promise(ViewPromise)
     /// Asks the receiver to run for primary because it has the better log.
     case nomination
@@ -18,13 +18,13 @@ public enum PrimaryBackupMessage: Hashable, Sendable {
     case outbid(ViewEpoch)
     /// A primary sends entries or a heartbeat.
     case update(Update)
-    /// The answer to it.
+    /// The reply to an update.
     case updateAnswer(UpdateAnswer)
     /// The primary of an epoch has a snapshot for a node whose next entry is compacted away.
     case snapshotOffer(ViewEpoch, SnapshotMark)
-    /// The node asks for parts of it.
+    /// The node asks for parts of the snapshot.
     case snapshotRequest(SnapshotFetchRequest)
-    /// A part of it.
+    /// A part of the snapshot.
     case snapshotPart(SnapshotFetchPart)
 }
 
@@ -70,7 +70,7 @@ extension PrimaryBackupMessage: SnapshotMessages {
 ///
 /// A probe only asks whether the promise would be given.
 public struct PromiseRequest: Hashable, Sendable {
-    /// The epoch that it would begin.
+    /// The epoch that the candidate would start.
     public var epoch: ViewEpoch
     /// Whether this is only a probe.
     public var isProbe: Bool
@@ -124,7 +124,7 @@ public struct LogEnd: Hashable, Comparable, Sendable {
     /// The last entry's index.
     public var index: LogIndex
 
-    /// By epoch first.
+    /// Compares by epoch first.
     public static func < (left: LogEnd, right: LogEnd) -> Bool {
         (left.epoch, left.index) < (right.epoch, right.index)
     }

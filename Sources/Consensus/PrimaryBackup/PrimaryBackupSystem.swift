@@ -90,15 +90,15 @@ public struct PrimaryBackupSystem: ClusterSystem {
 
 /// When a primary answers a write.
 public enum PrimaryBackupMode: String, Sendable, CaseIterable {
-    /// Once all members of its view hold it durably.
+    /// Once the write is durable on all members of the view.
     case synchronous = "sync"
-    /// Once it is durable at the primary, which sends it on afterwards.
+    /// Once the write is durable at the primary, which replicates it afterwards.
     case asynchronous = "async"
 }
 
 /// How a primary makes sure that it still is the primary before it answers a read.
 public enum PrimaryBackupReads: String, Sendable, CaseIterable {
-    /// One round of heartbeats, answered by a majority of all nodes, confirms it for all reads that wait.
+    /// One round of heartbeats, answered by a majority of all nodes, confirms the primary for all waiting reads.
     case round
     /// A majority has promised not to elect another primary for a limited time.
     case lease

@@ -14,7 +14,7 @@ public struct ViewNumber: Hashable, Comparable, Sendable {
     /// Counts the views of an epoch from 1; 0 belongs to the view that every cluster begins with.
     public var change: UInt64
 
-    /// By epoch first.
+    /// Compares by epoch first.
     public static func < (left: ViewNumber, right: ViewNumber) -> Bool {
         (left.epoch, left.change) < (right.epoch, right.change)
     }

@@ -35,7 +35,7 @@ extension Raft {
 
     /// Starts a term and requests votes; the candidate's own vote counts once it is durable.
     ///
-    /// - Parameter isTakingOver: the leader has asked for it: the candidacy overrides vote stickiness.
+    /// - Parameter isTakingOver: whether the leader requested this election, which overrides vote stickiness.
     mutating func campaign(at now: Now, isTakingOver: Bool = false, effects: inout Effects<Self>) {
         let isAgain = role == .candidate
         role = .candidate
@@ -65,10 +65,10 @@ extension Raft {
         }
     }
 
-    /// A candidate's request.
+    /// Handles a candidate's request.
     mutating func handle(_ message: RequestVote, from position: Int, at now: Now, effects: inout Effects<Self>) {
         let candidate = peers[position].id
-        // The candidate doesn't know that it was removed. Replicating the log to it tells it so.
+        // The candidate doesn't know that it was removed. Replicate the log, so that it learns of its removal.
         if role == .leader, !peers[position].isMember { peers[position].isDeparting = true }
         // Ignore candidates for the shortest election timeout after hearing from a leader. Leases depend on this, and
         // it keeps a partitioned server from disrupting the others. A leader gives up its lease when it transfers
@@ -109,7 +109,7 @@ extension Raft {
         return role == .leader || election.hasHeardLately(at: now) && !leavesOut(.voteWithoutStickiness)
     }
 
-    /// A server's answer.
+    /// Handles a reply to a vote request.
     mutating func handle(_ message: VoteResponse, from position: Int, at now: Now, effects: inout Effects<Self>) {
         guard isCurrent(message.disk, of: position) else { return }
         if message.isPreVote, message.isGranted {

@@ -5,7 +5,7 @@ import Workload
 
 // The follower: the receiver's side of AppendEntries (figure 2) and InstallSnapshot (section 7).
 extension Raft {
-    /// A leader's entries or heartbeat.
+    /// Handles a leader's entries or heartbeat.
     @inlinable
     mutating func handle(
         _ message: AppendEntries, from: NodeID, at now: Now, effects: inout Effects<Self>
@@ -109,8 +109,8 @@ extension Raft {
     mutating func start(_ recovery: Recovery, at now: Now, effects: inout Effects<Self>) {
         election.random = SeededGenerator(seed: recovery.seed)
         if isNewServer(recovery) {
-            // It has forgotten its promises and the voters. A leader will bring it up to date and then admit the new
-            // disk.
+            // The server has forgotten its promises and the voters. A leader will bring it up to date and then admit
+            // the new disk.
             disk = DiskNumber(UInt32(truncatingIfNeeded: recovery.incarnation))
             writeHardState(effects: &effects)
         }

@@ -72,7 +72,7 @@ extension Raft {
         effects.send(.installSnapshot(message), to: peers[position].id, after: hardStateTicket)
     }
 
-    /// A follower's answer.
+    /// Handles a follower's reply.
     @inlinable
     mutating func handle(
         _ message: AppendResponse, from: NodeID, at now: Now, effects: inout Effects<Self>

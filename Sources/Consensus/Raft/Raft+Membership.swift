@@ -10,15 +10,15 @@ struct Peer: Sendable {
     @usableFromInline var progress: Progress
     /// The peer's latest known disk. All other properties are about that disk.
     @usableFromInline private(set) var disk = DiskNumber.first
-    /// The majorities of the current configuration that it counts towards.
+    /// The majorities of the current configuration that the peer counts towards.
     @usableFromInline var voice: Voice = []
-    /// Whether it is in the configuration in force.
+    /// Whether the peer is in the current configuration.
     @usableFromInline var isMember = false
-    /// Whether it was removed and may not know that yet.
+    /// Whether the peer was removed and may not know that yet.
     @usableFromInline var isDeparting = false
     var catchUp = CatchUp()
 
-    /// Whether the leader replicates to it.
+    /// Whether the leader replicates to the peer.
     @inlinable
     var isFollowing: Bool { isMember || isDeparting }
 
@@ -40,7 +40,7 @@ struct Peer: Sendable {
 struct CatchUp: Sendable {
     private var target = LogIndex.zero
     private var since: UInt64?
-    /// Whether it may be given a vote without a gap in availability.
+    /// Whether the server can become a voter without a gap in availability.
     private(set) var isDone = false
 
     mutating func note(_ match: LogIndex, last: LogIndex, at now: UInt64, within timeout: UInt64) {
@@ -235,7 +235,7 @@ struct AdministrationError: Error {
 
 // Administrative requests.
 extension Raft {
-    /// An administrative request.
+    /// Handles an administrative request.
     @usableFromInline
     mutating func administer(
         _ request: RaftAdministration, _ token: RequestToken, at now: Now, effects: inout Effects<Self>

@@ -20,7 +20,7 @@ public enum RaftRole: UInt8, Sendable {
 /// parallel with the followers' (10.2), membership change by joint consensus (section 6 of the paper) with learners
 /// (thesis, 4.2.1), and leadership transfer (3.10).
 ///
-/// How a write goes, with the functions that do it:
+/// The path of a write, with the function for each step:
 ///
 ///     client       leader (Raft+Leading)                       follower (Raft+Following)
 ///       │ request     │                                                │
@@ -44,9 +44,9 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
     public typealias Response = Machine.Response
 
     // Figure 2: persistent state. The log is the replica's.
-    /// The latest term it has seen.
+    /// The latest term that this server has seen.
     @usableFromInline var currentTerm = Term.zero
-    /// The candidate it voted for in that term.
+    /// The candidate that this server voted for in that term.
     @usableFromInline var votedFor: NodeID?
     /// Which disk this server has.
     @usableFromInline var disk = DiskNumber.first
@@ -132,7 +132,7 @@ public struct Raft<Machine: StateMachine>: ProtocolNode, Sendable {
         }
     }
 
-    /// The inputs that aren't worth specialising for.
+    /// Handles the infrequent inputs, which aren't worth specialising.
     @usableFromInline
     mutating func stepSeldom(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
         switch input {

@@ -152,7 +152,7 @@ struct ConfigurationHistory: Sendable {
         entries = [Entry(index: index, term: 0, configuration: first)]
     }
 
-    /// Whether there are any after the one that is committed.
+    /// Whether there are uncommitted configurations.
     @inlinable
     var hasUncommitted: Bool { entries.count > 1 }
     /// The configuration in force.
@@ -160,7 +160,7 @@ struct ConfigurationHistory: Sendable {
     /// The log index of the latest configuration.
     @usableFromInline
     var latestIndex: LogIndex { entries[entries.count - 1].index }
-    /// The last that is known to be committed.
+    /// The last configuration that is known to be committed.
     @usableFromInline
     var committed: RaftConfiguration { entries[0].configuration }
 

@@ -6,17 +6,17 @@ import Replication
 public enum RaftMessage: Hashable, Sendable {
     /// A candidate asks for a vote, or whether it would get one.
     case requestVote(RequestVote)
-    /// The answer to it.
+    /// The reply to RequestVote.
     case voteResponse(VoteResponse)
     /// A leader sends entries or a heartbeat.
     case appendEntries(AppendEntries)
-    /// The answer to it.
+    /// The reply to AppendEntries.
     case appendResponse(AppendResponse)
     /// A leader tells a follower to fetch its snapshot.
     case installSnapshot(InstallSnapshot)
-    /// The follower asks for parts of it.
+    /// The follower asks for parts of the snapshot.
     case snapshotRequest(SnapshotFetchRequest)
-    /// A part of it.
+    /// A part of the snapshot.
     case snapshotPart(SnapshotFetchPart)
     /// A leader asks a follower to take over.
     case timeoutNow(TimeoutNow)
@@ -170,7 +170,7 @@ extension AppendEntries: WireCodable {
 public struct AppendResponse: Hashable, Sendable {
     /// The follower's term.
     public var term: Term
-    /// The latest round that it heard of.
+    /// The latest round that the follower received.
     public var round: UInt64
     /// The result of merging the entries; a matched prefix is durable.
     public var outcome: LogAgreement

@@ -12,7 +12,7 @@ public struct RaftOptions: SystemOptions {
     @usableFromInline var isParallel: Bool
     /// Whether a candidate asks first whether it could win (thesis, section 9.6).
     @usableFromInline var hasPreVote: Bool
-    /// Thesis, sections 6.2 and 4.2.3.
+    /// Whether check-quorum and vote stickiness are on (thesis, sections 6.2 and 4.2.3).
     @usableFromInline var checksQuorum: Bool
     @usableFromInline var reads: LogReads
     /// The shortest election timeout in nanoseconds; actual timeouts are random, up to twice this.

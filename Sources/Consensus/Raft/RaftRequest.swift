@@ -41,7 +41,7 @@ extension RaftRequest: RequestEnvelope {
 public enum RaftAdministration: Hashable, Sendable {
     /// Adds a new node as a learner, which receives the log (thesis, section 4.2.1).
     case addLearner(NodeID)
-    /// Give a learner that has caught up a vote.
+    /// Promotes a caught-up learner to voter.
     case promote(NodeID)
     /// Take a voter or learner out of the cluster.
     case remove(NodeID)

@@ -41,7 +41,7 @@ public struct RaftSystem: ClusterSystem {
     public var hasSessions: Bool { options.hasSessions }
 
     /// A write: request, AppendEntries, response, reply; N−1 messages each way, N being the voters. Leader and
-    /// followers sync at once, or one after the other with `parallel=off`. A read by `read-index` costs the same
+    /// followers sync in parallel, or one after the other with `parallel=off`. A read by `read-index` costs the same
     /// without the sync. Under a lease it costs only the client's two messages. A single server asks no other.
     public func costs(nodes all: Int) -> [OperationCost] {
         let nodes = min(all, options.voters ?? all)

@@ -160,7 +160,7 @@ struct RegisterWatch {
     /// One replica, over all its incarnations.
     struct Replica {
         var incarnation = UInt64(0)
-        /// Whether it lost its disk and doesn't answer yet.
+        /// Whether the node lost its disk and doesn't answer yet.
         var isRecovering = false
         /// The tag it holds of each register, by the register's number.
         var held = GrowingArray(of: RegisterTag.zero)
@@ -204,9 +204,9 @@ struct RegisterWatch {
 
     /// A regression of a replica's tags.
     enum Finding {
-        /// A register went back within one incarnation.
+        /// A register's tag decreased within one incarnation.
         case wentBack(register: Int, from: RegisterTag, to: RegisterTag)
-        /// After a restart a register holds less than was durable.
+        /// After a restart, a register's tag is lower than its last durable tag.
         case lost(register: Int, durable: RegisterTag, found: RegisterTag)
     }
 

@@ -3,9 +3,9 @@ import Replication
 
 /// Whether a read writes its value back before it returns.
 enum RegisterReads: Sendable {
-    /// Writes it back to a write quorum, always (Attiya, Bar-Noy & Dolev 1995, section 3).
+    /// Always writes the value back to a write quorum (Attiya, Bar-Noy & Dolev 1995, section 3).
     case alwaysWriteBack
-    /// Writes it back unless the query's replies show that it is already durable on a write quorum.
+    /// Writes the value back unless the query's replies show that it is already durable on a write quorum.
     case writeBackUnlessAgreed
     /// Answers at once: a later read may return an older value than an earlier one while a write is in progress.
     case neverWriteBack
@@ -94,7 +94,7 @@ extension RegisterReplica {
     func roundID(_ number: UInt64) -> UInt64 {
         options.fault == .staleAnswers ? number : incarnation << RegisterLimits.roundBits | number
     }
-    /// The number of a round of this incarnation, nil for one of another.
+    /// The number of a round of this incarnation, or nil for a round of another incarnation.
     func roundNumber(_ id: UInt64) -> UInt64? {
         if options.fault == .staleAnswers { return id }
         return id >> RegisterLimits.roundBits == incarnation ? id & (1 << RegisterLimits.roundBits - 1) : nil

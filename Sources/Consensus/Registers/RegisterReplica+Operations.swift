@@ -68,7 +68,7 @@ struct RegisterRound: Sendable {
     }
 
     var phase: Phase
-    /// Votes that it waits for.
+    /// The number of votes that the round needs.
     let quorum: Int
     /// The votes collected so far.
     var votes = 0
@@ -86,7 +86,7 @@ struct RegisterRound: Sendable {
 /// They may end in any order, but storage is reclaimed from the front.
 struct RegisterRounds: Sendable {
     private var list = Fifo<RegisterRound>()
-    /// The number of the first in the list.
+    /// The number of the first round in the list.
     private var firstNumber = UInt64(1)
     /// Rounds in progress in either phase.
     private(set) var queries = 0

@@ -73,7 +73,7 @@ extension RegisterReplica {
         }
     }
 
-    /// An answer to a query.
+    /// Handles a reply to a query.
     mutating func count(_ answer: RegisterItems, of number: UInt64, from sender: Int, effects: inout Effects<Self>) {
         guard rounds.phase(of: number) == .query, counts(sender, in: number),
             rounds[number].operations.count == answer.count

@@ -14,7 +14,7 @@ public struct Replacements: Hashable, Sendable {
         var incarnation: UInt64
     }
 
-    /// In the order of places.
+    /// The entries, sorted by replica position.
     private(set) var list: ContiguousArray<Replacement> = []
 
     /// Creates an empty crash vector.

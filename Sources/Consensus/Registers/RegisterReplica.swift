@@ -244,7 +244,7 @@ public struct RegisterReplica: ProtocolNode, Sendable {
         effects.halt(reason)
     }
 
-    /// The votes of some of the others.
+    /// The total votes of the given peers.
     func votes(of places: NodeSet) -> Int {
         others.reduce(0) { places.contains($1) ? $0 + assignment.votes[$1] : $0 }
     }

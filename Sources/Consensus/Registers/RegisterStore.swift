@@ -129,7 +129,7 @@ extension RegisterPosition: WireCodable {
 struct RegisterStore: Sendable {
     struct Register: Sendable {
         var tag: RegisterTag
-        /// Durable once this ticket is.
+        /// The ticket after which the value is durable.
         var ticket: Ticket
         var value: [UInt8]
     }
@@ -206,7 +206,7 @@ struct RegisterStore: Sendable {
 }
 
 extension RegisterStore: WrittenState {
-    /// The kind of a record that is an entry, the only one.
+    /// The record kind of an entry. The log has no other kinds.
     static let entryKind = UInt8(1)
 
     mutating func replay(_ kind: UInt8, _ payload: Bytes) throws(WireError) {

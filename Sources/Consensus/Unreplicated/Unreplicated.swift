@@ -6,8 +6,8 @@ import Replication
 ///
 /// A command is applied and answered once its entry is durable, so that a read never shows what a crash could take
 /// back. A read is answered at once, unless its own connection has sent a write before it that isn't applied yet: then
-/// it is answered right after that write. A write costs 2 message delays (request, reply) and 1 sync delay; a read 2
-/// and none.
+/// it is answered right after that write. A write costs 2 message delays (request, reply) and 1 sync delay. A read
+/// costs 2 message delays and no sync.
 public struct Unreplicated<Machine: StateMachine>: ProtocolNode, Sendable {
     /// There are no peer messages.
     public typealias Message = NoPeerMessage

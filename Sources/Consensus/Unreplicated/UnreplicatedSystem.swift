@@ -6,7 +6,7 @@ import Replication
 public struct UnreplicatedSystem: ClusterSystem {
     /// The server.
     public typealias Node = Unreplicated<KeyValueStore>
-    /// A client of it.
+    /// The system's client.
     public typealias Client = KeyValueClient<Node>
     /// The service that clients use.
     public typealias ProvidedService = KeyValueService

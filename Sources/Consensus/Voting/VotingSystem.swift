@@ -6,7 +6,7 @@ import Verification
 private struct VotingOptions: SystemOptions {
     /// Votes of each node; nil for one each.
     let weights: [Int]?
-    /// Votes of a read and of a write; nil for what follows from the other.
+    /// The read and write quorums in votes; a nil quorum is derived from the other.
     let read: Int?
     let write: Int?
     let registers: RegisterOptions

@@ -12,7 +12,7 @@ struct LocalWrites: Sendable {
         @usableFromInline let token: RequestToken
         /// Whether the client asked for the zxid.
         @usableFromInline let isOrdered: Bool
-        /// Kept by a follower, until it is proposed.
+        /// The command, which a follower keeps until the leader proposes it.
         @usableFromInline let payload: Bytes
         /// Its index in the history, or zero until that is known.
         @usableFromInline var index: LogIndex
@@ -35,7 +35,7 @@ struct LocalWrites: Sendable {
     @inlinable
     init() {}
 
-    /// The number of the last.
+    /// The number of the last write.
     @inlinable
     var last: UInt64 { done &+ UInt64(waiting.count) }
 
@@ -100,7 +100,8 @@ struct WaitingRead: Sendable {
     @usableFromInline let payload: Bytes
     /// The number of the last write that the same connection had sent before: the read sees it.
     @usableFromInline let after: UInt64
-    /// The number of the last write that any client of this node had sent before: the read sees no later one of them.
+    /// The number of the last write that any client of this node had sent before: the read sees none of their later
+    /// writes.
     @usableFromInline let end: UInt64
 
     @inlinable
@@ -163,7 +164,7 @@ struct SynchronisedReads<Response: Sendable>: Sendable {
     @usableFromInline var batched = 0
     /// A leader's last ping round, or a follower's last sync request.
     @usableFromInline var number = UInt64(0)
-    /// The last that was confirmed.
+    /// The last confirmed round or sync request.
     @usableFromInline var confirmed = UInt64(0)
     /// The index that a follower must apply before it answers.
     @usableFromInline var required = LogIndex.zero

@@ -126,7 +126,7 @@ extension Zab {
                 replica.machine.applyTick(record.payload)
             }
             if Machine.givesNotices { giveNotices(after: record, isOwn: write != nil, effects: &effects) }
-            // After the notices, because a watch must fire before a read shows the new data.
+            // Do this after sending the notices, because a watch must fire before a read shows the new data.
             if let write, record.kind == EntryKind.command.rawValue { finish(write, effects: &effects) }
         }
         if !reads.batches.isEmpty { answerConfirmed(effects: &effects) }

@@ -21,7 +21,7 @@ struct FastElection: Sendable {
         settled = ContiguousArray(repeating: nil, count: others)
     }
 
-    /// How many have the same vote, this process included.
+    /// The number of processes with the same vote, this process included.
     var supporters: Int { 1 + votes.count { $0 == vote } }
 
     /// Begins a round with a vote.
@@ -96,7 +96,7 @@ extension Zab {
         if role == .observing { introduce(effects: &effects) }
     }
 
-    /// Another process's vote, or the leader that it follows.
+    /// Handles a notification of a peer's vote or current leader.
     mutating func receive(
         _ vote: Vote, from sender: NodeID, round: UInt64, role: ZabRole, at now: Now, effects: inout Effects<Self>
     ) {
@@ -153,7 +153,7 @@ extension Zab {
         }
     }
 
-    /// No better vote has come.
+    /// Ends the election after no better vote has arrived.
     mutating func decide(at now: Now, effects: inout Effects<Self>) {
         guard role == .looking, !isInstalling, election.supporters >= quorum else { return }
         settle(at: now, effects: &effects)

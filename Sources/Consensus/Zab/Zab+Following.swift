@@ -5,7 +5,8 @@ import Replication
 /// The state of one attempt to follow a leader.
 @usableFromInline
 struct Following: Sendable {
-    /// The bond; of epoch 0 until NEWEPOCH is accepted. Its session is the incarnation and a count.
+    /// The bond with the leader, whose epoch is 0 until NEWEPOCH is accepted. The session number combines the
+    /// incarnation and a counter.
     @usableFromInline var bond: Bond
     /// When the leader was last heard, or the attempt began.
     @usableFromInline var quietSince: UInt64
@@ -41,7 +42,7 @@ struct Following: Sendable {
 
 // Phase 3 at a follower.
 extension Zab {
-    /// PROPOSE, or a transaction that DIFF announced.
+    /// Handles PROPOSE, or a transaction that DIFF announced.
     @inlinable
     mutating func handle(_ message: Propose, from: NodeID, at now: Now, effects: inout Effects<Self>) {
         guard hears(message.bond, from: from, at: now), following.isInLine else { return }

@@ -22,7 +22,7 @@ extension Zab {
         replica.uncommittedBytes &+= payload.count
     }
 
-    /// A follower's requests become proposals, in its order.
+    /// Proposes a follower's forwarded requests in their original order.
     @inlinable
     mutating func proposeForwarded(
         _ requests: ContiguousArray<Bytes>, first: UInt64, _ bond: Bond, from: NodeID, at now: Now,
@@ -115,7 +115,7 @@ extension Zab {
     @inlinable
     var commitToTell: LogIndex? { phase == .broadcast ? replica.commitIndex : nil }
 
-    /// ACK.
+    /// Handles ACK.
     @inlinable
     mutating func acknowledged(
         _ bond: Bond, _ index: LogIndex, isGap: Bool, from: NodeID, at now: Now, effects: inout Effects<Self>
@@ -129,7 +129,7 @@ extension Zab {
         }
     }
 
-    /// A follower has the history up to an index, durably.
+    /// Records that a follower's history is durable through an index.
     @inlinable
     mutating func matched(_ position: Int, through index: LogIndex, effects: inout Effects<Self>) {
         // A follower can't hold more than it was sent: such an answer is from another cluster.
@@ -212,7 +212,7 @@ extension Zab {
             to: learners[position].id, after: hardStateTicket)
     }
 
-    /// A follower still follows.
+    /// Handles a follower's reply to a ping.
     mutating func notePong(
         _ bond: Bond, round: UInt64, _ index: LogIndex?, from: NodeID, at now: Now, effects: inout Effects<Self>
     ) {
@@ -239,17 +239,17 @@ struct Learner: Sendable {
     /// The follower's progress through phases 1 and 2.
     @usableFromInline
     enum Stage: UInt8, Sendable {
-        /// It doesn't follow.
+        /// The process isn't following this leader.
         case absent
-        /// CEPOCH has come; it is asked to accept an epoch.
+        /// CEPOCH has arrived, and the follower is asked to accept an epoch.
         case discovering
-        /// It has accepted the epoch; the synchronisation hasn't begun.
+        /// The follower has accepted the epoch; the synchronisation hasn't begun.
         case accepted
-        /// It was told to remove the end of its history.
+        /// The follower was told to remove the end of its history.
         case truncating
-        /// It was told to fetch a snapshot.
+        /// The follower was told to fetch a snapshot.
         case fetching
-        /// It is being sent its missing transactions in order.
+        /// The follower is being sent its missing transactions in order.
         case streaming
     }
 
@@ -257,15 +257,15 @@ struct Learner: Sendable {
     @usableFromInline var stage = Stage.absent
     /// Identifies its current attempt to follow.
     @usableFromInline var session = UInt64(0)
-    /// Whether it counts towards quorums; initially false after a disk replacement.
+    /// Whether the follower counts towards quorums; initially false after a disk replacement.
     @usableFromInline var isCounted = true
-    /// Whether it has promised this leader's epoch.
+    /// Whether the follower has promised this leader's epoch.
     @usableFromInline var hasPromised = false
-    /// The end of its history, as it last said.
+    /// The end of the follower's history, as last reported.
     @usableFromInline var last = HistoryPoint.start
     /// The point after which its history diverges from the leader's.
     @usableFromInline var common = HistoryPoint.start
-    /// Whether it has said that its history is a prefix of the leader's.
+    /// Whether the follower has confirmed that its history is a prefix of the leader's.
     @usableFromInline var isInLine = false
     /// The end of the history that NEWLEADER covers, and whether NEWLEADER was sent.
     @usableFromInline var newLeader = HistoryPoint.start
@@ -278,15 +278,15 @@ struct Learner: Sendable {
     /// The last gap that caused a rewind, so that messages in flight don't cause more.
     @usableFromInline var mended = LogIndex.zero
     @usableFromInline var inFlight: InFlight
-    /// The last commit index sent to it.
+    /// The last commit index sent to the follower.
     @usableFromInline var toldCommitted = LogIndex.zero
-    /// Whether it was told that the leader is established (UPTODATE).
+    /// Whether the follower was told that the leader is established (UPTODATE).
     @usableFromInline var isToldEstablished = false
 
-    /// When it was last heard.
+    /// When the follower was last heard from.
     @usableFromInline var contact = UInt64(0)
     @usableFromInline var acknowledgedRound = UInt64(0)
-    /// Its requests up to this number are proposed.
+    /// The follower's requests up to this number are proposed.
     @usableFromInline var forwarded = UInt64(0)
     @usableFromInline var own = OwnQueue()
     /// The index of its last forwarded request.
@@ -302,14 +302,14 @@ struct Learner: Sendable {
     @inlinable
     var isFollowing: Bool { hasAcknowledgedNewLeader && isCounted }
 
-    /// The first transaction that isn't known to be there.
+    /// The first transaction that the follower isn't known to have.
     @inlinable
     var firstMissing: LogIndex { max(match, common.index).next }
 
-    /// Whether it has outstanding proposals and has made no progress since the last heartbeat.
+    /// Whether the follower has outstanding proposals and has made no progress since the last heartbeat.
     var isStuck: Bool { match == matchAtHeartbeat && next > firstMissing }
 
-    /// Sends again from the first transaction that isn't known to be there.
+    /// Sends again from the first transaction that the follower isn't known to have.
     @usableFromInline
     mutating func rewind() {
         next = firstMissing
@@ -322,9 +322,9 @@ struct Learner: Sendable {
 @usableFromInline
 struct OwnQueue: Sendable {
     @usableFromInline var indices = Fifo<LogIndex>()
-    /// How many of them lie before the next transaction to send.
+    /// The number of these proposals that precede the next transaction to send.
     @usableFromInline var passed = 0
-    /// The number of the first.
+    /// The request number of the first proposal.
     @usableFromInline var first = UInt64(1)
 
     @inlinable
@@ -343,7 +343,7 @@ struct OwnQueue: Sendable {
         return own
     }
 
-    /// Forgets those that the follower has acknowledged.
+    /// Drops the proposals that the follower has acknowledged.
     @inlinable
     mutating func removeAll(through match: LogIndex) {
         while !indices.isEmpty, indices[0] <= match {

@@ -32,7 +32,7 @@ extension Zab {
         tellPoint(to: position, effects: &effects)
     }
 
-    /// SNAP, to a follower whose next transaction is discarded.
+    /// Sends SNAP to a follower whose next transaction is discarded.
     @usableFromInline
     mutating func offerSnapshot(to position: Int, effects: inout Effects<Self>) {
         guard let mark = replica.snapshots.stored else { return }
@@ -41,7 +41,7 @@ extension Zab {
         tellPoint(to: position, effects: &effects)
     }
 
-    /// DIFF, TRUNC or SNAP.
+    /// Sends DIFF, TRUNC or SNAP.
     private func tellPoint(to position: Int, effects: inout Effects<Self>) {
         let kind: Synchronisation =
             switch learners[position].stage {
@@ -108,7 +108,7 @@ extension Zab {
 
 // Phase 2 at a follower.
 extension Zab {
-    /// DIFF, TRUNC or SNAP.
+    /// Handles DIFF, TRUNC or SNAP.
     mutating func synchronise(
         _ kind: Synchronisation, at point: HistoryPoint, _ bond: Bond, from: NodeID, at now: Now,
         effects: inout Effects<Self>

@@ -13,7 +13,7 @@ public enum ZabRole: UInt8, WireCase, Sendable {
     /// Is an established or prospective leader.
     case leading
 
-    /// Whether it has no leader.
+    /// Whether the process has no leader.
     var isSearching: Bool { self == .looking || self == .observing }
 }
 
@@ -46,7 +46,7 @@ public enum ZabPhase: UInt8, Sendable {
 ///       │◀────────────────────────────── ACK-LD ─┤
 ///       ├─ COMMIT, which is UPTODATE ───────────▶│  phase 3
 ///
-/// How a write goes in phase 3, with the functions that do it:
+/// The path of a write in phase 3, with the function for each step:
 ///
 ///     client       leader (Zab+Leading)                         follower (Zab+Following)
 ///       │ request     │                                                │
@@ -142,7 +142,7 @@ public struct Zab<Machine: StateMachine>: ProtocolNode, Sendable where Machine.R
         }
     }
 
-    /// The inputs that aren't worth specialising for.
+    /// Handles the infrequent inputs, which aren't worth specialising.
     @usableFromInline
     mutating func stepSeldom(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
         switch input {

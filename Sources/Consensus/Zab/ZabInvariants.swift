@@ -80,7 +80,7 @@ struct ZabPrimaryIntegrity<Machine: StateMachine>: Invariant where Machine.Reque
 
     private struct Primary {
         let epoch: Epoch
-        /// How far it had delivered when it first broadcast.
+        /// The primary's last delivered index when it first broadcast.
         let delivered: LogIndex
     }
 

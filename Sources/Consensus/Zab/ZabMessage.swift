@@ -27,7 +27,7 @@ public enum ZabMessage: Hashable, Sendable {
     case synchronise(Bond, Synchronisation, HistoryPoint)
     /// The follower asks for parts of the leader's snapshot.
     case snapshotRequest(SnapshotFetchRequest)
-    /// A part of it.
+    /// A part of the snapshot.
     case snapshotPart(SnapshotFetchPart)
     /// NEWLEADER: asks the follower to adopt the history that ends at this point.
     case newLeader(Bond, HistoryPoint)
@@ -253,13 +253,13 @@ public struct OwnProposals: Hashable, Sendable {
         self.places = places
     }
 
-    /// None; doesn't allocate.
+    /// An empty list, which doesn't allocate.
     @inlinable
     public static var none: OwnProposals { OwnProposals(first: 0, places: []) }
 }
 
 extension OwnProposals: WireCodable {
-    /// Appends how many there are, and the fields if there are any.
+    /// Appends the count, followed by the fields unless the list is empty.
     public func encode(into writer: inout ByteWriter) {
         writer.write(UInt32(places.count))
         guard !places.isEmpty else { return }
@@ -267,7 +267,7 @@ extension OwnProposals: WireCodable {
         for place in places { writer.write(place) }
     }
 
-    /// Reads how many there are, and the fields if there are any.
+    /// Reads the count, followed by the fields unless the list is empty.
     public init(from reader: inout ByteReader) throws(WireError) {
         let count = try reader.readCount(limit: WireLimits.entries, of: "number of requests")
         self = .none

@@ -21,7 +21,7 @@ enum LiveText {
         return "\(trial.variant) at \(HumanUnits.rate(rate))"
     }
 
-    /// A trial under way, in at most `width` columns.
+    /// Formats a running trial in at most `width` columns.
     static func line(of moment: LiveMoment, width: Int) -> String {
         let window = moment.trial.windowNanoseconds
         var parts: [Part] = []
@@ -59,7 +59,7 @@ enum LiveText {
         return parts
     }
 
-    /// A trial that has ended, in a line.
+    /// Formats a finished trial as one line.
     static func line(of moment: LiveMoment, _ record: TrialRecord, width: Int) -> String {
         let row = MetricRow.whole(record)
         var parts: [Part] = []
@@ -84,7 +84,7 @@ enum LiveText {
         return fitted(place(moment), subject(record.plan), parts, width: width)
     }
 
-    /// Leaves parts out and cuts the subject until all fits.
+    /// Drops parts and truncates the subject until the line fits.
     private static func fitted(_ place: String, _ subject: String, _ parts: [Part], width: Int) -> String {
         var parts = parts
         func rest() -> String { parts.map(\.text).joined(separator: "  ") }

@@ -58,7 +58,7 @@ package enum BuildError: Error, Hashable, Sendable, CustomStringConvertible {
     case toolMissing(String, reason: String)
     case failed(title: String, log: String, lastLines: String)
     case cannotKeep(path: String, reason: String)
-    /// It runs, but not as a node that this program can drive.
+    /// The executable runs, but not as a node that this program can drive.
     case incompatible(title: String, reason: String)
     case interrupted
 

@@ -142,7 +142,7 @@ package struct BuildWorkshop: Sendable {
     }
 }
 
-/// Keeps a second process out of a folder for a while.
+/// A lock that gives one process exclusive use of a folder.
 private struct FolderLock {
     private let descriptor: Int32
 

@@ -12,7 +12,7 @@ public struct CatalogueEntry: Sendable {
     /// Drives a load on servers, including external ones; nil for subjects without servers.
     let client: ClusterEntry?
     package let aliases: [String]
-    /// Runs a trial on it; nil for a system that can only be planned.
+    /// Runs a trial on the system; nil for a system that can only be planned.
     package let run: TrialRun?
     private let check: @Sendable (VariantOptions) throws(OptionError) -> Void
 
@@ -43,7 +43,7 @@ public struct CatalogueEntry: Sendable {
     /// A system without messages.
     ///
     /// - Parameters:
-    ///   - run: runs a trial on it.
+    ///   - run: runs a trial on the system.
     ///   - check: a family's own check of options; if nil, they are checked against the descriptor.
     package init(
         descriptor: SystemDescriptor, service: ServiceFacts, subject: PlannedTrial.Subject,

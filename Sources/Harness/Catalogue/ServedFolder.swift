@@ -19,7 +19,7 @@ package final class ServedFolder {
     /// - Parameters:
     ///   - named: the folder that the user names, or nil.
     ///   - system: the system's name, shown to other processes that find the folder locked.
-    /// - Throws: `RuntimeError.inUse` ifanother process serves from it, `RecordError` if it can't be created.
+    /// - Throws: `RuntimeError.inUse` if another process serves from it, `RecordError` if it can't be created.
     package init(_ named: String?, serving system: String) throws {
         isTemporary = named == nil
         let parent = Self.temporaryParent
@@ -59,7 +59,8 @@ package final class ServedFolder {
         return String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
 
-    /// Removes temporary folders whose server was killed. One whose lock file is missing or empty is just being made.
+    /// Removes temporary folders whose server was killed. A folder with a missing or empty lock file is still being
+    /// created.
     private static func removeAbandoned(in parent: String) {
         for name in AtomicFile.names(in: parent) where name.hasPrefix(temporaryPrefix) {
             let folder = "\(parent)/\(name)"

@@ -5,8 +5,8 @@ import Workload
 /// The orders are rows of Latin squares, drawn by a seed. For `n` members, every `n` consecutive blocks are the
 /// rotations of one random order, in random order, so that each member has been in every position once. The next `n`
 /// blocks are the rotations of that order reversed. After `2n` blocks each member has also followed every other equally
-/// often (Williams 1949, for three exactly). So drift of the machine, and the after-effects of a trial, affect all
-/// members equally.
+/// often (Williams 1949; exact for three members). So drift of the machine, and the after-effects of a trial, affect
+/// all members equally.
 package struct BlockOrder: Sendable {
     private let count: Int
     private let generator: SeededGenerator

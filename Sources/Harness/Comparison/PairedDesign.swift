@@ -7,7 +7,7 @@ import Records
 /// in turns of a fraction of a second (``TurnTaking``), so that disturbances of the machine affect all of them equally.
 /// Trials that can't take turns run one after the other. Each block starts new clusters, so that per-process effects
 /// (memory layout, cache neighbours) are randomised again. Orders are drawn by the seed (``BlockOrder``). The control
-/// is A again: if it differs from A, the machine can't be trusted with a comparison.
+/// is a second instance of A: if it differs from A, the machine can't be trusted with a comparison.
 package struct PairedDesign: Sendable, Codable {
     package struct Side: Sendable, Hashable, Codable {
         /// The side in words: a variant, or a build.
@@ -57,7 +57,7 @@ package struct PairedDesign: Sendable, Codable {
     /// The shortest and longest turns that make sense, nanoseconds: ten milliseconds to ten seconds.
     package static let possibleTurns: ClosedRange<UInt64> = 10_000_000...10_000_000_000
 
-    /// A design that compares the trials of two plans, the first of one with the first of the other, and so on.
+    /// Creates a design that pairs the trials of two plans by position.
     ///
     /// - Parameter comparesBuilds: whether A and B are two programs; nil to infer it from the sides.
     /// - Throws: ``PairedDesignError`` if the plans can't be compared.

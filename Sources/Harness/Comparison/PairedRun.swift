@@ -15,7 +15,7 @@ package protocol PairedProgress {
 /// Runs a paired design into a results folder, block by block; every record is saved as soon as its trial has ended.
 package struct PairedRun {
     package var design: PairedDesign
-    /// The systems that the design's names stand for.
+    /// The catalogue in which system names are looked up.
     package var catalogue: SystemCatalogue
     /// Where the results go; an earlier run's files there are replaced once something was measured.
     package var folder: String
@@ -37,7 +37,7 @@ package struct PairedRun {
         self.allocations = allocations
     }
 
-    /// Runs it on the calling thread.
+    /// Runs the trials on the calling thread.
     ///
     /// - Throws: `RecordError` if results can't be kept, `MeasurementError` if the machine can't be measured,
     ///   ``BuildError`` if a build can't be copied.
@@ -94,7 +94,7 @@ package struct PairedRun {
 /// The scheduling logic of a paired run, separated from clusters and files for testing.
 struct BlockLoop<Result> {
     struct Outcome {
-        /// How many trials it would have been without an interruption.
+        /// The number of trials that would have run without an interruption.
         var plannedTrials: Int
         var isInterrupted = false
         var failure: (trial: PlannedTrial, error: any Error)?

@@ -22,7 +22,7 @@ package struct TurnTaking: Sendable {
         var error: any Error
     }
 
-    /// The systems that the plans' names stand for.
+    /// The catalogue in which system names are looked up.
     package var catalogue: SystemCatalogue
     /// The approximate length of a turn's window. Each member's total window is divided into equal turns.
     package var turnNanoseconds: UInt64

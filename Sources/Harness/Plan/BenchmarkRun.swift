@@ -7,7 +7,7 @@ import Records
 /// trial has ended.
 package struct BenchmarkRun {
     package var plan: Plan
-    /// The systems that the plan's names stand for.
+    /// The catalogue in which system names are looked up.
     package var catalogue: SystemCatalogue
     /// Where the results go; an earlier run's files there are replaced once something was measured.
     package var folder: String
@@ -45,7 +45,7 @@ package struct BenchmarkRun {
         package var failure: (trial: PlannedTrial, error: any Error)?
     }
 
-    /// Runs it on the calling thread.
+    /// Runs the trials on the calling thread.
     ///
     /// - Throws: `RecordError` if results can't be kept, `MeasurementError` if the machine can't be measured.
     package func run(interruption: Interruption, progress: some PlanProgress<TrialRecord>) throws -> Outcome {
@@ -125,7 +125,7 @@ extension SystemCatalogue {
     }
 }
 
-/// The result of a run, the worst first. It decides the exit code.
+/// The result of a run, which decides the exit code. The worst case is listed first.
 package enum RunJudgement: Sendable, Hashable {
     /// A checker found a violation, or an operation doesn't cost what its paper says.
     case violated

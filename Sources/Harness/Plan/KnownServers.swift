@@ -8,7 +8,7 @@ package struct ServerIdentity: Sendable, Hashable {
     package var system: String
     /// Its version; nil for coordbench's own nodes.
     package var version: String?
-    /// How durable its answers are; nil if it doesn't say.
+    /// The durability of acknowledged writes; nil if the server doesn't report it.
     package var durability: Durability?
 
     /// Servers that identify as Redis for compatibility and also report their own name.
@@ -73,7 +73,7 @@ package struct KnownServers: Sendable {
         }
         for command in address.login?.commands ?? [] {
             guard case .error(let line) = try connection.ask(command) else { continue }
-            // A server without passwords accepts any.
+            // If the server has no password, any password is fine.
             guard !line.text.contains("without any password") else { continue }
             throw TrialError.refusesLogin(address: text, reason: line.text)
         }

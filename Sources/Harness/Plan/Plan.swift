@@ -9,8 +9,8 @@ import Records
 /// 2. Within a repetition, the matrices come in the scenario's order.
 /// 3. Within a matrix, the settings vary like an odometer, in the order of ``TrialSetting``, clients and in-flight
 ///    last; the last varies fastest.
-/// 4. The systems are innermost: those to be compared under one setting are neighbours in time. In every second
-///    repetition they come in reverse order (A B, B A), so that a steady drift favours none.
+/// 4. The systems are innermost: those to be compared under one setting run consecutively. In every second repetition
+///    they come in reverse order (A B, B A), so that a steady drift favours none.
 package struct Plan: Sendable, Codable {
     package var name: String
     package var summary: String

@@ -3,7 +3,7 @@ import Records
 /// A named list of matrices to measure, from a file or from flags.
 package struct Scenario: Sendable {
     package var name: String
-    /// Its purpose, in a line or two.
+    /// A description of one or two lines.
     package var summary: String
     /// The trials asked for, each a matrix of settings.
     package var matrices: [TrialMatrix]

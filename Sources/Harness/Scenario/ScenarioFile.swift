@@ -26,7 +26,7 @@ package struct ScenarioFile {
     /// A reader whose errors name `path`.
     package init(path: String) { self.path = path }
 
-    /// Reads a file's text; `path` is for messages.
+    /// Reads a file's text; `path` is used in error messages.
     ///
     /// - Throws: ``ScenarioError`` with line and column.
     package static func parse(_ text: String, path: String) throws(ScenarioError) -> Scenario {

@@ -11,7 +11,7 @@ struct SettingReading {
     /// or on the system.
     let apply: (TrialMatrix, inout PlannedTrial) -> Void
 
-    /// A setting whose values make a trial each.
+    /// A setting that yields one trial per value.
     static func each<Value: Sendable>(
         _ place: WritableKeyPath<TrialMatrix, [Placed<Value>]>, _ reader: FieldReader,
         _ reading: @escaping FieldReader.Reading<Value>, into target: WritableKeyPath<PlannedTrial, Value>? = nil

@@ -8,10 +8,11 @@ import RESP
 import Statistics
 import Synchronization
 
-/// One trial of a system whose nodes exchange messages: starts the cluster, makes the load, watches, judges, clears up.
+/// One trial of a system whose nodes exchange messages: starts the cluster, generates load, monitors, judges the
+/// history and cleans up.
 ///
-/// The load is made in turns; a trial by itself has one. Between turns the cluster runs without load, so that trials of
-/// several clusters can share the machine.
+/// The load runs in turns; a standalone trial has a single turn. Between turns the cluster runs without load, so that
+/// trials of several clusters can share the machine.
 final class ClusterTrial {
     let plan: PlannedTrial
     let environment: TrialEnvironment
@@ -71,7 +72,7 @@ final class ClusterTrial {
             throw error
         }
         cluster = started
-        // Not a weak reference: an object that has one is retained and released at several times the price.
+        // Avoid a weak reference, which makes retaining and releasing the object several times slower.
         handle = SessionHandle(session)
         session.historyBound = HistoryBound(
             piece: plan.canRest && canSettle ? environment.pieceRecords : .max,
@@ -343,7 +344,7 @@ final class PhaseSignal: Sendable {
         while !reached.withLock({ $0.has(phase, turn) }) {
             let now = MonotonicClock.now()
             guard now < deadline else { return false }
-            // Woken now and then anyway, so that no deadline is too far for the semaphore's arithmetic.
+            // Wake periodically, so that a distant deadline can't overflow the semaphore's timeout.
             _ = changed.wait(timeout: .now() + .nanoseconds(Int(min(deadline - now, 100_000_000))))
         }
         return true

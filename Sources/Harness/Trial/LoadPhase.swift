@@ -1,13 +1,13 @@
-/// The stages of a trial's load. From `rest` to `drain` is a turn; after one the load is paused again, until it is told
-/// to take another turn or to finish.
+/// The stages of a trial's load. A turn runs from `rest` to `drain`. After each turn the load is paused again, until it
+/// is told to take another turn or to finish.
 enum LoadPhase: Int, Sendable, Comparable {
     /// Accounts are opened, values loaded.
     case prologue
-    /// Nothing happens until a turn begins, or the end.
+    /// The load is idle until a turn begins or the trial finishes.
     case rest
-    /// Load, before the window.
+    /// The load runs but isn't measured yet.
     case warmUp
-    /// Load, measured.
+    /// The load runs and is measured.
     case window
     /// No new operations are offered; those in flight end.
     case drain

@@ -4,7 +4,7 @@ import Records
 
 enum Ending {
     case answered
-    /// Answered that nothing was done, as when a transaction aborts.
+    /// The reply says that the operation had no effect, as when a transaction aborts.
     case declined
     case failed(OperationError)
     case indeterminate(OperationError)

@@ -77,7 +77,7 @@ extension LoadSession {
         case .failed(let error), .indeterminate(let error):
             let silence = received &- min(received, script?.lastAnswer ?? received)
             guard script?.mustSucceed == true else {
-                // Otherwise servers that are gone cost a time-out for every few operations.
+                // Give up, or dead servers would cause another timeout every few operations.
                 if silence >= plan.timeoutNanoseconds { script?.giveUpRest() }
                 break
             }

@@ -25,7 +25,8 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     struct Delayed {
         var due: UInt64
         var user: Int
-        /// Whether it must follow the last, as a release follows a grant; otherwise it is drawn when it is due.
+        /// Whether the operation must follow the previous one, as a release follows a grant; otherwise it is drawn when
+        /// it is due.
         var isFollowUp: Bool
     }
 
@@ -285,7 +286,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     func end(_ now: UInt64) {
         guard phase != .ended else { return }
-        // Each may have taken effect, or may still do so.
+        // Each operation still in flight may have taken effect, or may still do so.
         giveUpOperations(at: now)
         for user in users.indices { users[user].isBusy = false }
         enter(.ended, now)

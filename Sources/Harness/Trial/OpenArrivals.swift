@@ -146,7 +146,7 @@ struct IdleUsers {
     }
 }
 
-/// Arrivals that found no free user, oldest first. Past its bound arrivals are dropped, and counted.
+/// Arrivals that found no free user, oldest first. When the backlog is full, arrivals are dropped and counted.
 struct Backlog {
     static let bound = 1 << 20
     private var entries: ContiguousArray<UInt64> = []

@@ -126,7 +126,7 @@ final class TrialWatch {
             nodes: (cluster?.incidents() ?? []).reduce(into: [:]) { $0[$1.node, default: 0] += $1.stoppedNanoseconds })
     }
 
-    /// Unplanned events of the servers: ends at any time, and how long they were stopped within the turns.
+    /// Unplanned server incidents: exits at any time, and how long servers were stopped within the turns.
     private func incidents() -> [IncidentRecord] {
         var incidents = lost
         for incident in cluster?.incidents() ?? [] {

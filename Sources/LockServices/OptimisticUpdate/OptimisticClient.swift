@@ -24,7 +24,7 @@ public struct OptimisticClient: ProtocolClient, Sendable {
         /// An operation that is passed to the store unchanged.
         case plain
         case reading
-        /// The new value is on its way.
+        /// The write of the new value is in flight.
         case writing(Int64)
         case pausing(until: UInt64)
     }

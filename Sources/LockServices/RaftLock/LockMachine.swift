@@ -97,7 +97,7 @@ public struct LockMachine: StateMachine {
         case .cancel:
             return .refused(.rejected("without a session nothing waits: use UNLOCK, or SESSION session request CANCEL"))
         case .fencedWrite(let name, let grant):
-            // Tokens are positions in the log before this one.
+            // A valid token is a log index lower than this command's.
             let isFresh = grant < index.rawValue && table.passFence(of: name, token: grant)
             let decision = Int64(clamping: index.rawValue)
             return .number(isFresh || rules.fault == .noFence ? decision : -decision)

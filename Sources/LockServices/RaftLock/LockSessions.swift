@@ -11,14 +11,14 @@ struct LockSessions: Sendable {
         /// The replicated time of its last command.
         fileprivate(set) var lastActive: UInt64
 
-        /// When it ends if it stays silent.
+        /// When the session expires if it stays idle.
         fileprivate var end: UInt64 { lastActive.saturatingSum(UInt64(timeoutMilliseconds)) }
     }
 
     /// The maximum number of open sessions.
     static let limit = 65_536
 
-    /// In the order of their identifiers, which only grow.
+    /// The sessions, sorted by their monotonically increasing IDs.
     private(set) var all: [Session] = []
     /// No session ends before this replicated time.
     private(set) var nextEnd = UInt64.max

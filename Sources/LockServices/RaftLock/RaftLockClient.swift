@@ -268,7 +268,7 @@ public struct RaftLockClient: RetryingClient {
         if keptAliveAt == server { keptAliveAt = nil }
         switch response {
         case .refused(.sessionExpired):
-            // All waits have ended with it.
+            // All waits have ended with the session.
             session = .none
             for (_, slot) in awaited { requests.hold(slot, now, &effects) }
         case .refused:

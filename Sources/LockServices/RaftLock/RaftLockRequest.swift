@@ -102,7 +102,7 @@ extension RaftLockCommand {
 }
 
 extension LockRequest {
-    /// Whether it asks for a lock.
+    /// Whether the request acquires a lock.
     var takesLock: Bool {
         switch self {
         case .acquire, .acquireShared, .tryAcquire: true
@@ -127,7 +127,7 @@ extension RaftLockRequest: ReplicatedRequest, RequestEnvelope {
     /// Everything goes through the log.
     public var isRead: Bool { false }
 
-    /// The session that it belongs to.
+    /// The request's session.
     public var session: SessionID {
         payload.withUnsafeBytes { region in
             guard region.count >= 9 else { return .none }

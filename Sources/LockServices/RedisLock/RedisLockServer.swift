@@ -12,7 +12,7 @@ import ProtocolKit
 ///   the ways to avoid that. A server that keeps a log also waits if it finds the log empty, since its disk may be a
 ///   new one.
 public struct RedisLockServer: ProtocolNode, Sendable {
-    /// It has no peers.
+    /// The server has no peers.
     public typealias Message = NoPeerMessage
     /// Requests of clients.
     public typealias Request = RedisLockRequest

@@ -2,19 +2,19 @@ import ProtocolKit
 
 /// The behaviour of a server after a restart.
 enum RestartRule: String, CaseIterable, Sendable {
-    /// It has forgotten all keys, and waits until all locks that it may have granted have expired: the specification's
-    /// delayed restart.
+    /// The server has forgotten all keys, and waits until all locks that it may have granted have expired: the
+    /// specification's delayed restart.
     case delay
-    /// It reads its keys from a log that is synced before a key is granted.
+    /// The server reads its keys from a log that is synced before a key is granted.
     case log
-    /// It has forgotten all keys and serves at once, as Redis does without a log. Locks are then granted twice.
+    /// The server has forgotten all keys and serves at once, as Redis does without a log. Locks are then granted twice.
     case forget
 }
 
 /// The options of a server for Redis's locks.
 struct RedisLockServerOptions: Sendable {
     let restart: RestartRule
-    /// In nanoseconds.
+    /// The longest lease, in nanoseconds.
     let longestLease: UInt64
 
     init(_ options: inout OptionReader) {

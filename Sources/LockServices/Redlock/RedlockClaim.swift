@@ -16,7 +16,7 @@ struct RedlockClaim: Sendable {
         /// An attempt has failed, another will follow.
         case pausing
         case holding
-        /// Held, and the servers are asked for more time.
+        /// The lock is held, and the servers are asked to extend the lease.
         case extending
         case releasing
     }
@@ -26,7 +26,7 @@ struct RedlockClaim: Sendable {
     var operation: OperationID
     var holder: LockHolder
     var key: Bytes
-    /// In nanoseconds.
+    /// The lease duration, in nanoseconds.
     var lease: UInt64
     /// When the user asked for the lock.
     var invoked: UInt64

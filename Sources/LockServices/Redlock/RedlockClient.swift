@@ -16,7 +16,7 @@ import Workload
 /// - **Validity.** The lease counts from the moment before the first server was asked, on a monotonic clock. An
 ///   allowance for clock drift is subtracted.
 /// - **Extension.** A lock that is still held when a third of its lease is left is extended on all servers, as often as
-///   the options allow. It counts if a majority agrees in time.
+///   the options allow. The extension succeeds if a majority agrees in time.
 /// - **Order and tokens.** There are none: the client that asks at the right moment is next, and a resource can't tell
 ///   that a write comes too late.
 public struct RedlockClient: ProtocolClient, Sendable {

@@ -25,7 +25,7 @@ import ProtocolKit
 /// - **Disk.** One hard state of 16 bytes, written once per thousand tokens and when a longer lease than any before is
 ///   granted (see `TokenReserve`); no log.
 public struct LockServer: ProtocolNode, Sendable {
-    /// It has no peers.
+    /// The server has no peers.
     public typealias Message = NoPeerMessage
     /// Requests of clients.
     public typealias Request = LockRequest

@@ -1,7 +1,7 @@
 import ProtocolKit
 
-/// A client of lock services whose nodes take ``LockRequest`` and answer ``LockResponse``. It never leaves a lock held
-/// that its user doesn't know of.
+/// A client of lock services whose nodes take ``LockRequest`` and answer ``LockResponse``. The client never keeps a
+/// lock without its user's knowledge.
 ///
 /// - Answers come in the order of the requests on a connection (RESP2), so a wait for a lock holds up the answers
 ///   behind it. With several waits on each connection, a grant could be stuck behind a wait for a lock whose grant is

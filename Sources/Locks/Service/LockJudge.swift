@@ -19,9 +19,9 @@ public struct LockJudge: HistoryJudge {
     private struct Hold: Sendable {
         var requested: UInt64
         var granted: UInt64
-        /// When the client could no longer be sure of it: its lease's end, or its release if that was earlier.
+        /// When the client could no longer rely on the hold: its lease's end, or its release if that was earlier.
         var released: UInt64
-        /// When the user released it.
+        /// When the user released the lock.
         var ended = UInt64(0)
         var token: UInt64
         var arrival: UInt64
@@ -211,7 +211,7 @@ public struct LockJudge: HistoryJudge {
         var judges = [exclusion]
         if promise.isFenced { judges.append(fencing) }
         if promise.order != .any { judges.append(order) }
-        // Each gets an equal share of the time that is left.
+        // Each checker gets an equal share of the time that is left.
         for (number, judge) in judges.enumerated() {
             judge(numbers, clock.now + max(.zero, end - clock.now) / (judges.count - number), &findings)
         }

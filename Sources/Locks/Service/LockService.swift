@@ -15,7 +15,7 @@ public enum LockService: Service {
 
     /// `lock`.
     public static let name = "lock"
-    /// Most services have the first three.
+    /// The kinds of operation. Most services support the first three.
     public static let kinds = ["acquire", "release", "fenced-write", "try-acquire", "acquire-shared", "renew"]
     /// Every grant is released; every second hold writes once.
     public static let defaultMix = "acquire=2,release=2,fenced-write=1"

@@ -73,7 +73,7 @@ public struct LockSource: OperationSource {
         return takings[takings.count - 1].taking
     }
 
-    /// The renewal, write or release after a grant, the release after a write.
+    /// Returns the follow-up: a renewal, write or release after a grant, or a release after a write.
     public mutating func followUp(
         _ operation: LockOperation, _ completion: Completion<LockResult>
     ) -> (operation: LockOperation, delayNanoseconds: UInt64)? {

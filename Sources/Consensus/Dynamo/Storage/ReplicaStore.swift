@@ -171,7 +171,7 @@ extension VersionedRecord: WireCodable {
 struct Hint: Sendable {
     /// The versions to deliver, or nil if this node is a replica and has them in its store.
     var cell: Cell?
-    /// The replicas that lack it.
+    /// The replicas that lack the write.
     var targets: NodeSet
     /// Changes with every update, so that only delivering the latest revision removes the hint.
     var revision: UInt64 = 0

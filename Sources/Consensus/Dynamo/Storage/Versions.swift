@@ -11,7 +11,7 @@ import Verification
 struct Dot: Hashable, Sendable, BitwiseCopyable {
     /// Node, incarnation and generation in 8, 24 and 32 bits.
     let actor: UInt64
-    /// The number of the write among the actor's.
+    /// The write's sequence number at its actor.
     let counter: UInt64
 
     static func actor(node: NodeID, incarnation: UInt64, generation: UInt32 = 0) -> UInt64 {
@@ -64,7 +64,7 @@ struct VersionVector: Hashable, Sendable {
         var counter: UInt64
     }
 
-    /// In the order of the actors, each once.
+    /// One entry per actor, sorted by actor.
     private(set) var entries: ContiguousArray<Entry> = []
 
     /// The greatest counter seen of an actor, 0 for none.
@@ -75,7 +75,7 @@ struct VersionVector: Hashable, Sendable {
 
     func covers(_ dot: Dot) -> Bool { self[dot.actor] >= dot.counter }
 
-    /// Whether everything in the other is in this one.
+    /// Whether this vector includes every event in `other`.
     func covers(_ other: VersionVector) -> Bool {
         var place = 0
         for entry in other.entries {
@@ -96,7 +96,7 @@ struct VersionVector: Hashable, Sendable {
         }
     }
 
-    /// Adds everything in the other.
+    /// Adds every event in `other`.
     mutating func join(_ other: VersionVector) {
         if covers(other) { return }
         if other.covers(self) { return entries = other.entries }
@@ -122,7 +122,7 @@ struct VersionVector: Hashable, Sendable {
 }
 
 extension VersionVector: WireCodable {
-    /// A count and the entries.
+    /// Appends the count and the entries.
     func encode(into writer: inout ByteWriter) { writer.write(entries) }
 
     init(from reader: inout ByteReader) throws(WireError) {
@@ -335,7 +335,7 @@ struct SiblingSet: Hashable, Sendable {
 }
 
 extension SiblingSet: WireCodable {
-    /// The clock, the deletion's time, the siblings.
+    /// Appends the clock, the deletion time and the siblings.
     func encode(into writer: inout ByteWriter) {
         writer.write(clock, deletedAt)
         writer.write(siblings)

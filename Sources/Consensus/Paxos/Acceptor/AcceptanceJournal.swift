@@ -16,7 +16,7 @@ struct AcceptanceJournal: Sendable {
     static var promiseKind: UInt8 { 17 }
 
     @usableFromInline var segments = JournalSegments()
-    /// The slot and ballot that the next record is for without a marker.
+    /// The slot and ballot implied for the next record unless a marker precedes it.
     @usableFromInline var next = LogIndex.zero
     @usableFromInline var ballot = Ballot.zero
     /// The ticket of the last record.

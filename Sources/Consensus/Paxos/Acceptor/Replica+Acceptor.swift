@@ -23,7 +23,7 @@ extension Replica where Log == AcceptedSlots {
         return replay
     }
 
-    /// A ticket is durable, while snapshots are in progress (``ReplicaSnapshots/isPending``).
+    /// Handles a newly durable ticket while snapshots are in progress (``ReplicaSnapshots/isPending``).
     ///
     /// - Returns: a peer's snapshot that is durable now and newer than the state, to be installed.
     mutating func snapshotPersisted(

@@ -120,7 +120,7 @@ where Node.Request == OrderedRequest<KeyValueRequest>, Node.Response == OrderedR
     /// The latest state that was seen, over all servers.
     private var lastSeen = Zxid.zero
 
-    /// A client of `members` that asks `preferred` first and gives an operation `timeoutNanoseconds`.
+    /// A client of `members` that asks `preferred` first and times operations out after `timeoutNanoseconds`.
     public init(members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64) {
         requests = RequestTable(members: members, preferred: preferred, timeoutNanoseconds: timeoutNanoseconds)
     }

@@ -4,9 +4,9 @@ import RESP
 
 /// An answer of a Zab node.
 public enum OrderedResponse<Content: ClientResponse>: ClientResponse {
-    /// To a plain command.
+    /// The reply to a plain command.
     case plain(Content)
-    /// To a command after `AFTER`: the answer, and the identifier of the write, or of the state that was read.
+    /// The reply to a command prefixed with `AFTER`, with the zxid of the write, or of the state that was read.
     case ordered(Content, Zxid)
     /// The node's last zxid, which is older than the client's.
     ///

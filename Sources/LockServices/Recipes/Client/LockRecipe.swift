@@ -48,12 +48,12 @@ public struct ClaimEntry: Hashable, Sendable {
 
 /// A claim's position in the queue, as reported by the store.
 public enum ClaimPlace: Hashable, Sendable {
-    /// It has no node: none was created, or it has ended with its session.
+    /// The claim has no node: none was created, or it has ended with its session.
     case missing
-    /// It has a node, but its position is still unknown.
+    /// The claim has a node, but its position is still unknown.
     case entered(ClaimEntry)
-    /// It holds the lock.
+    /// The claim holds the lock.
     case first(ClaimEntry)
-    /// It waits for another node to vanish.
+    /// The claim waits for its predecessor to be deleted.
     case behind(Bytes, ClaimEntry)
 }

@@ -12,11 +12,11 @@ struct RecipeSession: Sendable {
 
     /// Why a server is left.
     enum Departure {
-        /// It redirected the client to another server.
+        /// The server redirected the client to another server.
         case redirected(NodeID)
-        /// It knows no leader.
+        /// The server knows no leader.
         case noLeader
-        /// It is silent, or the connection has ended.
+        /// The server is unresponsive, or the connection has ended.
         case lost
     }
 
@@ -105,7 +105,7 @@ struct RecipeSession: Sendable {
     }
 
     /// A third of the session timeout. ZooKeeper's clients renew their session after one third, and leave a server that
-    /// is silent for another.
+    /// stays silent for another third.
     var third: UInt64 { (isAttached ? milliseconds : wantedMilliseconds) * 1_000_000 / 3 }
 
     /// Whether it is time to keep the session alive.

@@ -30,7 +30,7 @@ public struct Keyspace: Sendable {
     private(set) var count = 0
     /// Sum of the keys' digests, which doesn't depend on their order.
     private(set) var digest = UInt64(0)
-    /// In the order of their numbers, which only grow.
+    /// The sessions, sorted by their monotonically increasing IDs.
     var sessions: ContiguousArray<LiveSession> = []
     /// No session ends before this replicated time.
     var earliestEnd = UInt64.max

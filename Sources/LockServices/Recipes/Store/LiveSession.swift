@@ -5,17 +5,18 @@ import ProtocolKit
 struct LiveSession: Sendable {
     /// The session and its client's current connection.
     var sender: SessionSender
-    /// How long it lives after a command, in replicated milliseconds.
+    /// How long the session lives after a command, in replicated milliseconds.
     var milliseconds: UInt64
-    /// When it ends if no further command comes.
+    /// When the session expires unless another command arrives.
     var end: UInt64
-    /// The keys that it owns, and those that it watches.
+    /// The keys that the session owns, and those that it watches.
     var keys: [Bytes] = []
     var watched: [Bytes] = []
 
     /// Restarts the session's timeout.
     ///
-    /// Replicated time is rounded down to a millisecond. So one is added, and a session never ends too early.
+    /// Replicated time is rounded down to a millisecond. One millisecond is added, so that a session never expires
+    /// early.
     mutating func renew(at now: UInt64) { end = min(now, .max - milliseconds - 1) + milliseconds + 1 }
 }
 
