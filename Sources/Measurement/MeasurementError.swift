@@ -2,7 +2,7 @@ import Glibc
 
 /// Why something could not be measured.
 public enum MeasurementError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// A system call failed with this errno, on this file where there is one.
+    /// A system call failed with this errno; the file is given if one was involved.
     case system(call: String, code: Int32, path: String?)
     /// A file of /proc or /sys is not there or not as documented.
     case unreadable(path: String, reason: String)

@@ -87,7 +87,7 @@ public struct Timeline: Sendable {
         }
     }
 
-    /// Adds counters up; returns how many values found their counter full.
+    /// Adds the counters, and returns the number of values that overflowed.
     private static func merge(_ mine: inout [Counter], _ theirs: [Counter]) -> UInt64 {
         var rejected: UInt64 = 0
         var merged: [Counter] = []

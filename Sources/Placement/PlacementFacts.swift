@@ -14,7 +14,7 @@ public struct PlacementFacts: Sendable, Equatable {
         case minimal
         /// The minimal set of keys and a few others.
         case nearlyMinimal = "nearly minimal"
-        /// Nearly all.
+        /// Nearly all keys.
         case nearlyAll = "nearly all keys"
     }
 

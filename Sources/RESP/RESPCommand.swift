@@ -77,7 +77,7 @@ public func parseDecimal(_ region: UnsafeRawBufferPointer) -> Int64? {
     let start = negative || region[0] == 0x2B ? 1 : 0
     guard start < region.count else { return nil }
     var magnitude: UInt64 = 0
-    // So few digits can't overflow.
+    // A number this short can't overflow.
     if region.count <= 18 {
         for offset in start..<region.count {
             let digit = region[offset] &- 0x30

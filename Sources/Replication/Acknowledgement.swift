@@ -5,7 +5,7 @@ import ProtocolKit
 package struct Acknowledgement: Sendable {
     /// Whether to reply to the leader at the end of the pass.
     @usableFromInline package var isOwed = false
-    /// The logs agree through here.
+    /// The index through which the logs match.
     @usableFromInline package var match = LogIndex.zero
     /// The latest round of heartbeats, and the latest that was answered.
     @usableFromInline package var round = UInt64(0)

@@ -94,7 +94,7 @@ package struct ClientOrder<Read: Sendable>: Sendable {
         guard place < lanes.count, let first = lanes[place].reads.first, first.write <= write else { return nil }
         lanes[place].reads.removeFirst()
         count &-= 1
-        // A connection that once had a long pipeline doesn't keep the memory of it.
+        // Release the memory left over from a long pipeline.
         if lanes[place].reads.isEmpty, lanes[place].reads.storage.capacity > 64 { lanes[place].reads = Fifo() }
         return first.read
     }

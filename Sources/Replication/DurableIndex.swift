@@ -62,7 +62,7 @@ public struct DurableIndex: Sendable {
         return advanced
     }
 
-    /// The log's entries from an index on are gone.
+    /// Records that the log was truncated from an index on.
     @inlinable
     package mutating func truncate(from first: LogIndex) {
         let last = first.previous

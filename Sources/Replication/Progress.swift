@@ -10,7 +10,7 @@ public struct Progress: Sendable {
         case probe
         /// Pipelined: `next` advances as messages are sent.
         case replicate
-        /// Its next entry is compacted away: it was told to fetch a snapshot.
+        /// The follower's next entry was compacted, so the follower was told to fetch a snapshot.
         case snapshot
     }
 
@@ -59,7 +59,7 @@ public struct Progress: Sendable {
         inFlight.removeAll()
     }
 
-    /// The logs agree through `match`: entries may flow.
+    /// Starts pipelining entries once the logs agree through `match`.
     @usableFromInline
     package mutating func replicate() {
         mode = .replicate
@@ -79,7 +79,7 @@ public struct Progress: Sendable {
         }
     }
 
-    /// The follower's log agrees through an index, durably.
+    /// Records that the follower's log durably matches through an index.
     ///
     /// - Parameter base: the last entry discarded from the leader's log.
     /// - Returns: whether `match` advanced.
@@ -110,7 +110,7 @@ public struct Progress: Sendable {
         probe(from: min(guess, previous))
     }
 
-    /// The follower has answered how far the logs agree.
+    /// Handles the follower's report of how far the logs agree.
     ///
     /// - Returns: whether more of its log is known to agree than before.
     public mutating func answered(_ agreement: LogAgreement, of log: EntryLog) -> Bool {

@@ -8,7 +8,7 @@ package struct PlacedRead: Sendable {
     @usableFromInline package let payload: Bytes
     /// The last write that the same connection had sent before: the read sees it.
     @usableFromInline package let after: LogIndex
-    /// The end of the log when the read came: the read sees no entry beyond it, since that may be a later write of the
+    /// The end of the log when the read arrived. The read must not see later entries, which may be later writes of the
     /// same connection.
     @usableFromInline package let end: LogIndex
 
@@ -141,7 +141,7 @@ package struct ReadQueue<Machine: StateMachine>: Sendable {
     }
 }
 
-// The reads themselves.
+// Queueing and answering reads.
 extension ReadQueue {
     /// How many reads wait, confirmed or not.
     @inlinable
@@ -215,7 +215,7 @@ extension ReadQueue {
         moveHorizon()
     }
 
-    /// A client's write was applied: answers the reads that have waited for it.
+    /// Answers the reads that were waiting for the write just applied.
     @inlinable
     package mutating func didApply<Node: ProtocolNode>(
         _ index: LogIndex, of connection: ConnectionID, to machine: Machine, effects: inout Effects<Node>

@@ -3,7 +3,7 @@ import ProtocolKit
 
 // Serving clients on the leader, and applying committed entries.
 extension Replica {
-    /// This node leads from now on.
+    /// Makes this node the leader.
     ///
     /// - Parameter start: see ``leadershipStart``.
     public mutating func beginLeading(from start: LogIndex, at now: Now) {
@@ -70,8 +70,8 @@ extension Replica {
         apply(through: index, effects: &effects)
     }
 
-    /// A read that has no entry in the log: it is answered once a round that begins now or later is confirmed, or at
-    /// once under a lease.
+    /// Serves a read without logging it. The read is answered at once under a lease, and otherwise when a round that
+    /// begins now or later is confirmed.
     @inlinable
     public mutating func read<Node: ProtocolNode>(
         _ request: Machine.Request, _ token: RequestToken, isLeased: Bool, effects: inout Effects<Node>

@@ -176,7 +176,7 @@ extension Replica where Log == EntryLog {
         snapshots.begin(machine, at: mark, header: header, now: now, effects: &effects)
     }
 
-    /// A ticket is durable, while snapshots are in progress (``ReplicaSnapshots/isPending``).
+    /// Handles a durable ticket while snapshots are in progress (``ReplicaSnapshots/isPending``).
     ///
     /// - Returns: a peer's snapshot that is durable now and newer than the state, to be installed.
     public mutating func snapshotPersisted(

@@ -45,7 +45,7 @@ public struct Replica<Machine: StateMachine, Log: ReplicaLog>: Sendable {
 
     /// The replicated state machine.
     public var machine = Machine()
-    /// The last index applied to it, and that entry's tag.
+    /// The last index applied to the state machine, and that entry's tag.
     public var lastApplied = LogIndex.zero
     @usableFromInline package var appliedTag = UInt64(0)
     /// The snapshots that it writes, sends and fetches.

@@ -199,7 +199,7 @@ extension ReplicaSnapshots {
 
 // Serving.
 extension ReplicaSnapshots {
-    /// A peer asks for parts of the stored snapshot.
+    /// Handles a peer's request for parts of the stored snapshot.
     package mutating func serve(
         _ request: SnapshotFetchRequest, to peer: NodeID, at now: Now, effects: inout Effects<some ProtocolNode>
     ) {

@@ -15,7 +15,7 @@ package struct SessionConnections: Sendable {
     @usableFromInline
     package func connection(of session: SessionID) -> ConnectionID? { connections[session] }
 
-    /// A request of a session has come to this node.
+    /// Records that this node received a request of a session.
     @usableFromInline
     package mutating func note(_ session: SessionID, at connection: ConnectionID) {
         guard session != .none, connections[session] != connection else { return }
@@ -30,7 +30,7 @@ package struct SessionConnections: Sendable {
         sessions[connection]?.removeAll { $0 == session }
     }
 
-    /// A connection is gone.
+    /// Forgets a closed connection.
     package mutating func remove(_ connection: ConnectionID) {
         for session in sessions.removeValue(forKey: connection) ?? [] { connections[session] = nil }
     }

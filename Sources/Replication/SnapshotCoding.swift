@@ -69,7 +69,7 @@ package struct SnapshotWriter<Machine: SnapshottableState>: Sendable {
         frozen = nil
     }
 
-    /// A ticket is durable. True when it completes the snapshot.
+    /// Handles a durable ticket, and returns whether it completes the snapshot.
     @usableFromInline
     package mutating func persisted(through durable: Ticket) -> Bool {
         guard ticket != .none, ticket <= durable else { return false }

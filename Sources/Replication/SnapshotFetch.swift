@@ -3,7 +3,7 @@ import ProtocolKit
 
 /// Asks a peer for the next parts of its stored snapshot (``ReplicaSnapshots/partsPerRequest``).
 public struct SnapshotFetchRequest: Hashable, Sendable {
-    /// Where the first of them starts, in bytes.
+    /// The byte offset of the first requested part.
     public var offset: UInt64
 
     package init(offset: UInt64) { self.offset = offset }
@@ -15,9 +15,9 @@ public struct SnapshotFetchPart: Hashable, Sendable {
     public var mark: SnapshotMark
     /// Where the part starts, in bytes.
     public var offset: UInt64
-    /// The part.
+    /// The bytes of this part.
     public var data: Bytes
-    /// Whether it is the last.
+    /// Whether this is the last part.
     public var isLast: Bool
 
     package init(mark: SnapshotMark, offset: UInt64, data: Bytes, isLast: Bool) {

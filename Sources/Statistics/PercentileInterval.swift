@@ -14,7 +14,7 @@ package func percentileInterval(
 ) -> ConfidenceInterval? {
     precondition(q > 0 && q < 1 && level > 0 && level < 1, "a quantile and a confidence lie between 0 and 1")
     guard effectiveSampleSize >= 1 else { return nil }
-    // Beyond 10⁸ the ends move by less than a histogram can show.
+    // Beyond 10⁸ samples, the bounds change by less than a histogram's resolution.
     let n = Int(min(effectiveSampleSize, 1e8))
     let tail = (1 - level) / 2
     // Rising in k: the last l with P(Bin <= l − 1) <= tail, and the first u with P(Bin <= u − 1) >= 1 − tail.
@@ -27,7 +27,8 @@ package func percentileInterval(
 /// The least effective sample size from which `percentileInterval` gives an interval, for "n/a (needs N samples)".
 package func samplesNeeded(forQuantile q: Double, level: Double = 0.95) -> Int {
     precondition(q > 0 && q < 1 && level > 0 && level < 1, "a quantile and a confidence lie between 0 and 1")
-    // The largest sample must lie above with 1 − qⁿ, the smallest below with 1 − (1 − q)ⁿ.
+    // The largest sample lies above the quantile with probability 1 − qⁿ, and the smallest below it with probability 1
+    // − (1 − q)ⁿ.
     return Int((log((1 - level) / 2) / log(max(q, 1 - q))).rounded(.up))
 }
 

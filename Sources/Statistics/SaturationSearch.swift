@@ -34,7 +34,7 @@ package enum SaturationAnswer: Sendable, Hashable {
     /// No rate could be judged.
     case unknown(reason: Reason)
 
-    /// The reason for the end of a search that found no breach.
+    /// The reason why a search ended without finding a rate at which the system fails the objective.
     package enum Reason: String, Sendable, Hashable, CaseIterable {
         case generator = "the load generator was the limit"
         case host = "other programs used the processors while higher rates failed"
@@ -207,7 +207,7 @@ struct SaturationOdds {
         var odds = places.map { _ in 1.0 }
         for measured in history {
             let rate = log(measured.offeredPerSecond)
-            // A generator that fell far behind was saturated, which is no bad luck and would happen again.
+            // A generator that fell far behind was saturated, so the failure is repeatable.
             let isDisturbed = measured.isHostBusy || (measured.isGeneratorLimited && search.keptUp(measured))
             let hasPassed = search.passes(measured)
             let luck = isDisturbed && !hasPassed ? Self.badLuck.disturbed : Self.badLuck.quiet

@@ -1,4 +1,4 @@
-/// How an acquisition went.
+/// The outcome of an acquisition.
 public enum Acquisition: UInt8, Sendable {
     /// The lock was free: no wait.
     case immediate

@@ -10,7 +10,7 @@ public enum ThreadLockError: Error, Equatable, Sendable, CustomStringConvertible
     case loadOutOfRange(name: String, value: String, allowed: String)
     /// A critical section would last as long as the whole window, or longer.
     case sectionOutlastsWindow(sectionNanoseconds: UInt64, windowNanoseconds: UInt64)
-    /// The system refused a thread.
+    /// The system couldn't create a thread.
     case threadRefused(errno: Int32)
     /// A thread released a lock that it didn't hold.
     case notHeld

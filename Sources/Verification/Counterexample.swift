@@ -27,7 +27,7 @@ public struct Counterexample: Sendable, Hashable, Codable {
 
     /// One line that names the broken property and the place.
     public var summary: String
-    /// The events of the smallest window found, in order of their start; may be empty when a line says it all.
+    /// The events of the smallest window found, in order of their start; may be empty if the summary is sufficient.
     public var events: [Event]
     /// Further lines, for example the balances that do not add up.
     public var notes: [String]

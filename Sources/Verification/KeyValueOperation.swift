@@ -34,13 +34,13 @@ public struct KeyValueOperation: Sendable, Hashable {
 
     /// Whether an operation took effect.
     public enum Outcome: UInt8, Sendable, Hashable, CaseIterable, Codable {
-        /// It happened, with the result recorded.
+        /// The operation took effect, with the recorded result.
         case ok
         /// A compare-and-set found another value than the expected one, and changed nothing.
         case mismatch
-        /// It certainly had no effect (refused, not sent); nothing is learnt from it.
+        /// The operation definitely had no effect (refused, not sent), and reveals nothing about the state.
         case failed
-        /// It may have happened, at any time from its invocation on, or never (timeout, lost connection).
+        /// The operation may have taken effect at any time after its invocation, or never (timeout, lost connection).
         case indeterminate
     }
 

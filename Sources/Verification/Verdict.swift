@@ -37,7 +37,7 @@ public enum Verdict: Sendable, Hashable {
         if case .violated(let counterexample) = self { counterexample } else { nil }
     }
 
-    /// The reason of an unknown, or `nil`.
+    /// The reason for an unknown verdict, or `nil`.
     public var reason: String? {
         if case .unknown(let reason) = self { reason } else { nil }
     }

@@ -16,7 +16,7 @@ public enum RateShape: Sendable, Hashable {
     case ramp(from: Double, to: Double)
     /// Steps of equal length.
     case steps([Double])
-    /// A factor for a share of the window, the plain rate before and after.
+    /// The rate is multiplied by a factor for part of the window, and is unchanged before and after.
     case spike(factor: Double, at: Double, length: Double)
     /// 1 + amplitude · sin, for `waves` full periods.
     case sine(amplitude: Double, waves: Int)

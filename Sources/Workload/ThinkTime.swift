@@ -10,7 +10,7 @@ public enum ThinkTime: Sendable, Hashable {
     case constant(UInt64)
     /// Exponential with this mean.
     case exponential(UInt64)
-    /// Uniform between the two.
+    /// Uniformly distributed between two bounds.
     case uniform(UInt64, UInt64)
 
     /// The text forms, for messages.

@@ -2,7 +2,7 @@ import Measurement
 import ProtocolKit
 import RESP
 
-/// Runs protocol clients on a loop: each with a connection of its own to every server that it asks.
+/// Runs protocol clients on an event loop, each with its own connection to every server that it uses.
 ///
 /// This type is compiled for each system, so it holds only the code that steps clients, writes requests and reads
 /// responses.
@@ -71,7 +71,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
     private func step(_ place: Int, _ input: consuming ClientInput<Client>, _ now: UInt64) {
         if now > wallSampled &+ Self.wallSamplingNanoseconds { sampleWall() }
         clients[place].step(input, at: Now(monotonic: now, wall: now &+ wallAhead), effects: &effects)
-        // Moved out, not copied. Almost always there is one.
+        // Effects are moved out rather than copied. There is almost always exactly one.
         if effects.list.count == 1 { return carryOut(effects.list.removeLast(), place, now) }
         guard !effects.list.isEmpty else { return }
         var list: [ClientEffect<Client>] = []

@@ -8,7 +8,7 @@ public final class ControlConnection {
     private let fd: Int32
     private var inbound = ByteWriter(capacity: 16 << 10)
 
-    /// How long a connection or an answer may take unless the caller says otherwise.
+    /// The default timeout for connecting and for each response.
     public static let usualNanoseconds: UInt64 = 2_000_000_000
 
     /// Connects with a timeout.
@@ -124,8 +124,8 @@ public final class ControlConnection {
         return try Self.facts(try receive(patience))
     }
 
-    /// Asks several nodes for their `INFO` at the same time, so that all together take no longer than the slowest. A
-    /// node that fails or doesn't answer in time has nil, and so has a connection that is nil.
+    /// Queries the `INFO` of several nodes concurrently. A result is nil if the node fails, times out or has no
+    /// connection.
     public static func infos(of connections: [ControlConnection?], patience: Patience) -> [[String: String]?] {
         let asked = connections.map { connection in
             (try? connection?.send(["INFO"], patience)) == nil ? nil : connection

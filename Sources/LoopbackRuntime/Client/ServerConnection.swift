@@ -33,7 +33,7 @@ final class ServerConnection {
         request.encode(into: &channel.outbound)
     }
 
-    /// The next answer with its request, or the next notice, which has none.
+    /// Returns the next response with its request, or the next notice without a request.
     @inline(__always)
     func next(_ limits: RESPLimits) throws(RESPError) -> (value: RESPValue, request: RequestID?)? {
         while channel.isOpen, let (value, consumed) = try RESPValue.parse(channel.inbound.readable, limits: limits) {

@@ -1,4 +1,4 @@
-/// An unplanned event of a cluster's member: its process ended, or was stopped for some time.
+/// An unplanned exit or suspension of a cluster member's process.
 public struct NodeIncident: Sendable, Equatable {
     /// The member's number.
     public var node: Int

@@ -11,11 +11,11 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
     let node: Int
     let process: pid_t
     let address: MemberAddress
-    /// The other end of its standard input and output.
+    /// The parent's end of the child's standard input and output.
     private let control: Int32
     private(set) var isRunning = true
     private var isInputShut = false
-    /// Whether a fault ends it at a named point.
+    /// Whether a fault is armed at one of the node's crash points.
     private var isToCrash = false
     /// Whether a fault has paused it.
     private var isPaused = false
@@ -62,7 +62,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         }
     }
 
-    /// Reaps a process that didn't get ready, ending it if it doesn't end by itself within a second.
+    /// Reaps a process that never became ready, killing it unless it exits within a second.
     ///
     /// - Returns: the `waitpid` status if the process exited by itself, otherwise nil.
     private static func end(_ process: pid_t, waiting: Bool) -> Int32? {
@@ -95,7 +95,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         sigfillset(&all)
         posix_spawnattr_setsigmask(&attributes, &none)
         posix_spawnattr_setsigdefault(&attributes, &all)
-        // A group of its own: Ctrl-C on a terminal reaches the parent, which then stops its children in order.
+        // With a separate process group, Ctrl-C reaches only the parent, which then stops its children in order.
         posix_spawnattr_setpgroup(&attributes, 0)
         posix_spawnattr_setflags(
             &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP))
@@ -160,8 +160,8 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
 
     /// The process's unplanned end, or the time for which it was stopped; nil if there was neither.
     ///
-    /// The kernel tells a parent when a child is stopped, continued or has ended. However busy the machine is, it never
-    /// says so of a process that only waits for a processor.
+    /// The kernel tells a parent when a child is stopped, continued or has ended. However busy the machine is, a
+    /// process that is merely waiting for a processor is never reported as stopped.
     func incident(at now: UInt64) -> NodeIncident? {
         var status: Int32 = 0
         while isRunning, waitpid(process, &status, WNOHANG | WUNTRACED | WCONTINUED) == process {

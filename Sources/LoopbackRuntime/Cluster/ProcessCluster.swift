@@ -95,7 +95,7 @@ public final class ProcessCluster: RunningCluster {
         members.withLock { $0.drop(node) }
     }
 
-    /// Ends a member with SIGKILL when it next reaches a named point of its algorithm; nil cancels this.
+    /// Kills a member with SIGKILL when it next reaches a crash point; nil cancels this.
     public func kill(_ node: Int, at point: String?) throws(RuntimeError) {
         members.withLock { $0.running[node]?.kill(at: point) }
     }

@@ -9,7 +9,7 @@ public protocol RunningCluster: AnyObject, Sendable {
     var processes: [Int32] { get }
     /// Ends a member at once, as SIGKILL does.
     func kill(_ node: Int) throws(RuntimeError)
-    /// Ends a member when it next reaches a named point of its algorithm, as SIGKILL does; nil cancels this.
+    /// Kills a member, as if by SIGKILL, when it next reaches a crash point; nil cancels this.
     func kill(_ node: Int, at point: String?) throws(RuntimeError)
     /// Restarts a killed member from its folder.
     func restart(_ node: Int) throws(RuntimeError)

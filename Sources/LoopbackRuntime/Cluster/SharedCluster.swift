@@ -6,7 +6,7 @@ import Synchronization
 public final class SharedCluster: RunningCluster {
     private struct Member {
         var address: MemberAddress
-        /// Nil once it was ended.
+        /// Nil once the member has been killed.
         var host: NodeHost?
         var starts: UInt64 = 1
         var held: HeldPorts?
@@ -70,7 +70,7 @@ public final class SharedCluster: RunningCluster {
         members.withLock { $0[node].held = HeldPorts(of: $0[node].address) }
     }
 
-    /// Ends a member when it next reaches a named point of its algorithm; nil cancels this.
+    /// Kills a member when it next reaches a crash point; nil cancels this.
     public func kill(_ node: Int, at point: String?) throws(RuntimeError) {
         members.withLock { $0[node].host }?.crash(at: point)
     }

@@ -79,7 +79,7 @@ enum LogFolder {
         guard fsync(fd) == 0 else { throw .cannotWrite(path: path, reason: "sync failed: \(Socket.reason())") }
     }
 
-    /// Makes a file of zeros, all of it on disk, so that later syncs have no block to allocate.
+    /// Creates a zero-filled file and syncs it, so that later syncs don't have to allocate blocks.
     static func makeZeroFilled(_ path: String, bytes: Int, isSynced: Bool) throws(RuntimeError) {
         let fd = try open(writing: path, flags: O_CREAT | O_TRUNC)
         defer { close(fd) }

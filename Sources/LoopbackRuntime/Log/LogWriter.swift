@@ -71,7 +71,7 @@ final class LogWriter {
     private func write(_ batch: WriteAheadLog.Batch, _ range: Range<Int>, at offset: Int) throws(RuntimeError) {
         let region = UnsafeRawBufferPointer(rebasing: batch.buffer.readable[range])
         if let most = faults.writesUntilFull, counters.writes >= most {
-            // A write is cut short where a sector ends, never within one.
+            // A partial write always ends at a sector boundary.
             let sector = LogFormat.sectorBytes
             let half = max(0, (offset + region.count / 2) / sector * sector - offset)
             try LogFolder.write(fd, UnsafeRawBufferPointer(rebasing: region[..<half]), at: offset, path: path)

@@ -8,8 +8,8 @@ import Glibc
 /// shared mapping:
 ///
 /// - The synced end, after each sync. It is valid after a power loss too. (The file itself is synced at a clean stop
-///   only. Until then the kernel writes it about twice a minute. The disk has an earlier end, which is a lower bound as
-///   well.)
+///   only. Until then the kernel writes it about twice a minute. The copy on disk may be stale, but is still a lower
+///   bound.)
 /// - The written end of a log that isn't synced, after each write. It is valid while the machine runs, since the page
 ///   cache outlives a killed process, and is void after a restart of the machine.
 ///
@@ -61,7 +61,7 @@ final class SyncedMark {
         mapping.storeBytes(of: end.word.littleEndian, toByteOffset: Self.writtenOffset, as: UInt64.self)
     }
 
-    /// Syncs the mark itself. If that fails, an earlier end stays there, which is a lower bound as well.
+    /// Syncs the mark itself. If that fails, the disk keeps an earlier position, which is still a lower bound.
     func sync() { msync(mapping, Self.bytes, MS_SYNC) }
 
     /// The published ends that are still valid; nil if there is no file.

@@ -7,8 +7,8 @@ import Synchronization
 /// A serial queue and the descriptors that it watches. A Dispatch read source on an epoll set wakes the loop, which
 /// then handles ready descriptors until none are left.
 ///
-/// Once awake, the loop lingers for up to a millisecond in the epoll set itself before it leaves the waiting to the
-/// source again: while there is traffic, a message costs one thread's wake-up, not the source's and then the queue's.
+/// Once awake, the loop lingers for up to a millisecond in the epoll set itself before returning control to the source.
+/// Under traffic, a message therefore wakes one thread instead of two (the source's and the queue's).
 ///
 /// One source over an epoll set handles 50% more requests than a source for each connection, since a wake-up of the
 /// source costs more than the read it announces.

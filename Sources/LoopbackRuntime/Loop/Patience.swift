@@ -1,6 +1,6 @@
 import Measurement
 
-/// How long a blocking call waits: until a time, or until the program is asked to stop.
+/// The limit of a blocking call, which waits until a deadline or until it is cancelled.
 public struct Patience: Sendable {
     /// The deadline on the monotonic clock.
     public let deadline: UInt64

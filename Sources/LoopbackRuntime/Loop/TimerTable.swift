@@ -1,7 +1,7 @@
 import ProtocolKit
 
-/// The few timers of one node or client. Setting one again is an assignment: a timer that is pushed back at every
-/// message costs no more than that.
+/// The few timers of one node or client. Resetting a timer is a single assignment, so it is cheap to do on every
+/// message.
 struct TimerTable {
     private var entries: ContiguousArray<(timer: TimerID, deadline: UInt64)> = []
 

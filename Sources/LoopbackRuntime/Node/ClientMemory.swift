@@ -35,7 +35,7 @@ struct ClientMemory {
     var admitted: ClientConnection?
     /// The index at which the search for the next connection to admit starts.
     var nextAdmission = 0
-    /// Connections that are read again: they may have requests in their buffers.
+    /// Connections on which reading has resumed, and which may have buffered requests.
     var resumed: ContiguousArray<ClientConnection> = []
 
     var isScarce: Bool { charged.buffers > bounds.bufferBytes }

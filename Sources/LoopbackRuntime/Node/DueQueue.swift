@@ -1,4 +1,5 @@
-/// Elements that wait until a number is reached: effects for a ticket, notices for the answers before them.
+/// A queue of elements that wait for a counter to reach a value. Effects wait for a ticket, and notices for the
+/// preceding responses.
 ///
 /// The queue is FIFO. An element behind one with a higher number waits for that one, so it may leave late but never
 /// early.

@@ -3,7 +3,7 @@ import ProtocolKit
 
 /// How one node of a cluster runs.
 public struct NodeConfiguration: Sendable {
-    /// Which member it is.
+    /// The node's ID.
     public var id: NodeID
     /// All members, 0 ..< n in order.
     public var members: [NodeID]

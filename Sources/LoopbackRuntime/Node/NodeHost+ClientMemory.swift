@@ -45,7 +45,7 @@ extension NodeHost {
         return !clientMemory.isScarce || client.hasUnparsed || client.charge.buffers <= ClientBounds.scarceBytes
     }
 
-    /// Reads a connection again, from the next pass on.
+    /// Resumes reading from a connection in the next pass.
     func resume(_ client: ClientConnection) {
         client.isPaused = false
         client.channel.setReading(true)

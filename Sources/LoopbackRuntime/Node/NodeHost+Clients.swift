@@ -171,7 +171,7 @@ extension NodeHost {
         if dirtyClients.isEmpty { swap(&list, &dirtyClients) }
     }
 
-    /// Writes a client's answers as far as its socket takes them.
+    /// Writes as much of a client's responses as its socket accepts.
     private func flush(_ client: ClientConnection) {
         client.channel.flush()
         if client.hasWaiting { encodeMore(client) }

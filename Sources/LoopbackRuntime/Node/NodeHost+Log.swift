@@ -85,7 +85,7 @@ extension NodeHost {
             loop.perform { [self] in
                 switch result {
                 case .success(let part): if let part { step(.snapshotRead(part)) }
-                // Synced data can't be read back: as with failed writes, such a disk can't be relied upon.
+                // Reading synced data failed. As after a failed write, the disk can't be trusted.
                 case .failure(let error): halt(error)
                 }
             }

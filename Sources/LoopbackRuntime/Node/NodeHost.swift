@@ -210,7 +210,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
         onHalt(reason)
     }
 
-    /// Ends the node as SIGKILL does when it next reaches a named point of its algorithm; nil cancels this.
+    /// Kills the node, as if by SIGKILL, when it next reaches a crash point; nil cancels this.
     public func crash(at point: String?) {
         loop.perform { [self] in
             crashPoint = point

@@ -85,7 +85,8 @@ extension LatencyHistogram {
         try self.init(encoded: Array(bytes))
     }
 
-    /// Reads the V2 form, plain or compressed (stored blocks only). The extremes come out as the ends of their counters.
+    /// Reads the V2 form, plain or compressed (stored blocks only). The minimum and maximum are rounded to the bounds
+    /// of their counters.
     public init(encoded bytes: [UInt8]) throws(HistogramDecodingError) {
         var reader = BigEndianReader(rest: bytes[...])
         let cookie: UInt32 = try reader.read()

@@ -22,7 +22,7 @@ public struct HistogramLayout: Hashable, Sendable {
     /// How many counters there are.
     public let counterCount: Int
 
-    /// The largest range end, 2⁶² − 1: twice it still fits a signed number, as the file format demands.
+    /// The largest trackable value, 2⁶² − 1. The file format requires twice this value to fit in a signed integer.
     public static let largestValue: UInt64 = (1 << 62) - 1
     /// One hour in nanoseconds.
     public static let hour: UInt64 = 3_600_000_000_000

@@ -1,7 +1,7 @@
 import Glibc
 
 extension LatencyHistogram {
-    /// One counter that isn't zero.
+    /// A non-zero counter.
     public struct Recorded: Sendable, Equatable {
         /// The smallest value that it stands for, nanoseconds.
         public let lowest: UInt64

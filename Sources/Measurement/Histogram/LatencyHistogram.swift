@@ -56,7 +56,7 @@ public struct LatencyHistogram: Sendable, Equatable {
         largest = Swift.max(largest, nanoseconds)
     }
 
-    /// False, with the overflow counted, if the counter or the total is full.
+    /// Returns false and records an overflow if the counter or the total is full.
     mutating func addToCounter(_ index: Int, _ count: UInt64) -> Bool {
         let counter = counts[index].addingReportingOverflow(count)
         let total = totalCount.addingReportingOverflow(count)

@@ -32,7 +32,7 @@ public struct MachineFloor: Sendable, Codable, Equatable {
     public var loopbackRoundTrip: Cost
     /// 512 bytes appended to a zero-filled file and synced with `fdatasync`.
     public var sync: Cost
-    /// The same while three files are synced at once.
+    /// The cost of an append and sync while three files are synced concurrently.
     public var syncAmongThree: Cost
     /// One reading of the monotonic clock.
     public var clockRead: Cost

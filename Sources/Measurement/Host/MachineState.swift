@@ -52,7 +52,7 @@ public struct MachineState: Sendable, Codable, Equatable {
             isOptimizedBuild: host.isOptimizedBuild, missingPrograms: ["git", "redis-cli"].filter { !isInPath($0) })
     }
 
-    /// `cpu.max` has the time that may be used in a period, and the period.
+    /// `cpu.max` holds the CPU quota and the period.
     private static func quota() -> Double? {
         guard let text = try? ProcFile.text("/sys/fs/cgroup/cpu.max") else { return nil }
         let words = text.split(whereSeparator: \.isWhitespace)

@@ -46,9 +46,9 @@ public struct ResourceUsage: Sendable, Codable, Equatable {
 public struct HostActivity: Sendable, Codable, Equatable {
     /// Time of all processors together since boot, nanoseconds, to 10 ms.
     public var totalNanoseconds: UInt64
-    /// Of that, idle or waiting for a disk.
+    /// The part of the total time spent idle or waiting for a disk.
     public var idleNanoseconds: UInt64
-    /// Of that, time that the hypervisor gave to other machines.
+    /// The part of the total time that the hypervisor gave to other machines.
     public var stealNanoseconds: UInt64
     /// Time in which at least one task waited for a processor (PSI, "some"); nil if unavailable.
     public var processorPressureNanoseconds: UInt64?

@@ -16,7 +16,7 @@ struct PointCircle: Sendable {
     @usableFromInline private(set) var places: [UInt64]
     /// The owner of each point. The sentinel has the first point's owner, so lookups wrap around.
     @usableFromInline private(set) var owners: [PlacementNodeID]
-    /// By segment: the first point in or after it.
+    /// For each segment, the first point in or after it.
     @usableFromInline private(set) var firstPoints: [UInt32]
     /// The right shift that turns a hash into its segment number.
     @usableFromInline private(set) var shift: UInt64
@@ -110,7 +110,8 @@ struct PointCircle: Sendable {
             + firstPoints.capacity * MemoryLayout<UInt32>.stride
     }
 
-    /// The index of the first point at or after a place; ``count``, which stands for the first point, if none is.
+    /// The index of the first point at or after a position. If there is none, returns ``count``, which wraps around to
+    /// the first point.
     ///
     /// - Complexity: expected O(1).
     @inlinable @inline(__always)

@@ -27,12 +27,12 @@ public struct JumpBackBuckets: CountedBuckets {
         let count = UInt32(truncatingIfNeeded: buckets)
         var state = key &+ SplitMix.step
         let first = SplitMix.mix(state)
-        // Its bits are the intervals in which the bucket changes at all.
+        // Each set bit marks an interval in which the bucket changes.
         var changes =
             UInt32(truncatingIfNeeded: first ^ (first >> 32)) & (.max &>> UInt32((count - 1).leadingZeroBitCount))
         while changes != 0 {
             let start: UInt32 = 1 &<< (31 &- UInt32(changes.leadingZeroBitCount))
-            // The two halves of the first draw serve intervals in turn.
+            // Intervals alternate between the two halves of the first random value.
             let half = UInt32(truncatingIfNeeded: first &>> (UInt64(changes.nonzeroBitCount & 1) &* 32))
             let last = start &+ (half & (start &- 1))
             if last < count { return Int(last) }

@@ -87,8 +87,8 @@ public struct ConsistentHashRing: PlacementFunction {
         circle.owner(at: circle.index(atOrAfter: hash))
     }
 
-    /// The owner of the first point at or after the hash that is eligible. So a removed node's place in a replica set
-    /// is taken by the next.
+    /// The first eligible owner of a point at or after the hash. The next node on the ring thus replaces a removed node
+    /// in a replica set.
     public func node(
         forKeyHash hash: UInt64, where isEligible: (PlacementNodeID) -> Bool
     ) -> PlacementNodeID? {

@@ -2,7 +2,7 @@ import Workload
 
 /// How evenly keys were distributed, compared with random placement.
 public struct PlacementBalance: Sendable, Equatable, Codable {
-    /// How far counts are from fair ones.
+    /// The deviation of the key counts from fair shares.
     public struct Spread: Sendable, Equatable, Codable {
         /// The fullest node's keys divided by its fair share.
         public var maxOverFair: Double

@@ -5,7 +5,7 @@ public struct PlacementPlan: Sendable, Equatable {
     /// The numbers of nodes that a trial can begin with.
     public static let nodeRange = 2...100_000
 
-    /// Nodes to begin with.
+    /// The initial number of nodes.
     public var nodes: Int
     /// The nodes' weights, repeated cyclically; empty if all are equal.
     public var weights: [Int]

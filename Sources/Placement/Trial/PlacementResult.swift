@@ -14,7 +14,7 @@ public struct PlacementDisruption: Sendable, Equatable, Codable {
 public struct PlacementResult: Sendable, Equatable, Codable {
     /// The function with its options, as the catalogue writes them.
     public var function: String
-    /// Nodes to begin with.
+    /// The initial number of nodes.
     public var nodes: Int
     /// Keys placed.
     public var keys: Int

@@ -78,7 +78,7 @@ where
         let own = requests[slot].request.session
         if own != .none, own == session { return true }
         if own != .none, requests.entries[slot].mayHaveHappened {
-            // It may have been applied in the former session: in a new one it would be applied again.
+            // The command may have been applied in the old session, and a new session would apply it again.
             requests.fail(slot, .sessionExpired, &effects)
             return false
         }

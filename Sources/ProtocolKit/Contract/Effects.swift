@@ -70,7 +70,7 @@ public enum ProtocolEvent: UInt8, CaseIterable, Sendable {
     case recovered
     /// A ballot was begun: the first phase of Paxos.
     case ballotStarted
-    /// A proposer met a higher ballot and gave way.
+    /// A proposer was preempted by a higher ballot.
     case ballotPreempted
     /// A follower's history was brought into line with its leader's.
     case followerSynchronised
@@ -78,9 +78,9 @@ public enum ProtocolEvent: UInt8, CaseIterable, Sendable {
     case writtenBack
     /// A replica that a read found stale was brought up to date.
     case readRepaired
-    /// A write was kept for a node that couldn't be reached.
+    /// A hint was stored for an unreachable node.
     case hintStored
-    /// A kept write was delivered to the node it was meant for.
+    /// A hinted write was delivered to its intended node.
     case hintDelivered
     /// Two replicas compared what they hold.
     case replicasCompared
@@ -100,7 +100,7 @@ public enum ProtocolEvent: UInt8, CaseIterable, Sendable {
     case blockedAfterReturnMilliseconds
     /// An account that a blocked participant keeps locked.
     case accountBlocked
-    /// A transaction met the locks of a blocked participant. It waited for them, or aborted.
+    /// A transaction conflicted with the locks of a blocked participant, and waited or aborted.
     case blockedLockMet
     /// A transaction released its locks at one participant.
     case locksReleased

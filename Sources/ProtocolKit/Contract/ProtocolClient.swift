@@ -44,11 +44,11 @@ public enum ClientInput<Client: ProtocolClient> {
 
 /// How an operation ended.
 public enum Completion<Result: Sendable>: Sendable {
-    /// It was answered.
+    /// The operation was answered.
     case answered(Result)
-    /// It definitely had no effect.
+    /// The operation definitely had no effect.
     case failed(OperationError)
-    /// It may have taken effect, or may still do so.
+    /// The operation may have taken effect, or may still do so.
     case indeterminate(OperationError)
 }
 

@@ -141,7 +141,7 @@ public struct SnapshotPart: Hashable, Sendable {
     public let mark: SnapshotMark
     /// Where the part starts, in bytes.
     public let offset: UInt64
-    /// The part.
+    /// The bytes of this part.
     public let data: Bytes
     /// Whether the snapshot ends with this part.
     public let isLast: Bool

@@ -20,7 +20,7 @@ public protocol StateMachine: SnapshottableState {
     mutating func advance(toReplicatedMilliseconds time: UInt64)
 
     /// When the state next changes by itself, in replicated milliseconds: a lease ends, a session expires. Leaders
-    /// move replicated time there even without requests. `UInt64.max` for never.
+    /// advance replicated time to that point even without requests. `UInt64.max` for never.
     var nextChange: UInt64 { get }
 
     /// Called when a leader is elected, even the same node again. The service may have been unavailable for a while, so
@@ -95,7 +95,7 @@ public protocol SnapshottableState: Sendable {
 public protocol ReplicatedRequest: ClientRequest {
     /// The binary form, for log and wire.
     var payload: Bytes { get }
-    /// Whether it leaves the state as it is.
+    /// Whether the request is read-only.
     var isRead: Bool { get }
     /// The session that it belongs to: the client that sent it gets the session's notices. Used only if the state
     /// machine produces notices.

@@ -158,7 +158,7 @@ public struct Now: Hashable, Sendable, BitwiseCopyable {
     public let monotonic: UInt64
     /// Nanoseconds since 1970 on a clock that may jump, for algorithms that rely on wall clocks.
     public let wall: UInt64
-    /// Both times.
+    /// Creates a pair of clock readings.
     @inlinable
     public init(monotonic: UInt64, wall: UInt64) {
         self.monotonic = monotonic

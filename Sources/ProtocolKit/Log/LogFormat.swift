@@ -64,7 +64,7 @@ public enum LogFormat {
     public struct Predecessor: Equatable, Sendable {
         /// Where the records of the segment before end; 0 if there was none.
         public var end: UInt64
-        /// The last checksum in it.
+        /// The last checksum in the previous segment.
         public var chain: UInt32
         /// The highest entry in any earlier segment. Those segments may be deleted only after it is discarded.
         public var highestIndex: LogIndex

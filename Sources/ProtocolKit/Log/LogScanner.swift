@@ -95,7 +95,7 @@ public struct LogScanner {
     /// - Throws: ``LogDamage`` for invalid data that a torn batch can't explain.
     public mutating func read(_ region: UnsafeRawBufferPointer, epoch: UInt64, isLast: Bool) throws(LogDamage) {
         if isLast, region.prefix(LogFormat.sectorBytes).isZero, !wasSynced(region, from: 0) {
-            // The segment was made and its header never reached the disk: nothing was promised from it.
+            // The segment was created but its header never reached the disk, so no promise depends on it.
             log.segments.append((epoch, 0, 0, .zero))
             return
         }

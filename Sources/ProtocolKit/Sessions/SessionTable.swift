@@ -15,8 +15,8 @@ public enum SessionLimits {
 /// The client sessions of a replicated state machine (Ongaro's thesis, section 6.3). Each session caches a window of
 /// responses, so a retried command is answered without being applied again, even with many commands in flight.
 ///
-/// A state machine applies a command with a ``SessionStamp`` only where ``answer(to:now:)`` has none for it, and gives
-/// the new answer to ``keep(_:for:)``.
+/// A state machine applies a command with a ``SessionStamp`` only if ``answer(to:now:)`` returns nil, and passes the
+/// new answer to ``keep(_:for:)``.
 public struct SessionTable<Response: ClientResponse>: Sendable {
     /// One session.
     public struct Session: Sendable {

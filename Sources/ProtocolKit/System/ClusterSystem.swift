@@ -28,7 +28,7 @@ public protocol ClusterSystem: Sendable {
     /// Creates a node that hasn't yet received ``Input/start(_:)``.
     func makeNode(_ id: NodeID, members: [NodeID]) -> Node
 
-    /// Whether a ``LeaderClient`` of the system has a session, in which a command that is sent again is applied once.
+    /// Whether the system's ``LeaderClient`` uses a session to deduplicate retried commands.
     var hasSessions: Bool { get }
 
     /// Creates an unstarted client that contacts `preferred` first.

@@ -84,9 +84,9 @@ extension NodeStates {
     }
 }
 
-/// An invariant as a simulation calls it: a closure that is formed where the invariant's type is known, so that the
-/// check of a generic invariant is compiled for its node. Through `any Invariant` it would be the unspecialised one,
-/// which takes several times as long as the step that it checks.
+/// A type-erased invariant. Its closure is formed where the invariant's type is known, so the check is specialised for
+/// the node type. A call through `any Invariant` would be unspecialised, and take several times as long as the step
+/// that it checks.
 public struct InvariantCheck<Node: ProtocolNode> {
     /// The property's name in the paper.
     public let name: String

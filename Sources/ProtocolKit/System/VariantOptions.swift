@@ -3,7 +3,7 @@ public struct VariantOptions: Sendable, Hashable {
     /// The chosen options in the order given.
     public var values: [(name: String, value: String)]
 
-    /// Options of name and value.
+    /// Creates options from name-value pairs.
     public init(_ values: [(name: String, value: String)] = []) {
         self.values = values
     }

@@ -26,7 +26,7 @@ extension Metric {
     /// Whether the value depends on the compiler and build configuration.
     package var isOfToolchain: Bool { name == Self.stepAllocations }
 
-    /// Whether a paper states it, so that `== audit` has a meaning.
+    /// Whether papers state this metric, so that it can be used with `== audit`.
     package var isAudited: Bool {
         ["message_delays", "messages_per_op", "sync_delays", "syncs_per_op"].contains(name)
     }

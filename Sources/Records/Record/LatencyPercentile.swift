@@ -3,7 +3,7 @@ import Measurement
 /// A latency percentile over all operations that were offered, served or not.
 package struct LatencyPercentile: Sendable, Hashable {
     package var nanoseconds: UInt64
-    /// Whether it falls among operations that were not served. Then the latency is at least this.
+    /// Whether the percentile falls among unserved operations, which makes its value a lower bound.
     package var isLowerBound: Bool
 }
 

@@ -12,7 +12,7 @@ package struct LockFailureRecord: Sendable, Codable, Hashable {
         case lostData = "lost-data"
         /// The holder reaches a bare majority. One of those servers has a clock jump, then joins a rival's side.
         case clockJumpInPartition = "clock-jump-in-partition"
-        /// The same, but the server loses its data.
+        /// Like ``clockJumpInPartition``, but the server loses its data instead.
         case lostDataInPartition = "lost-data-in-partition"
 
         /// Whether the case needs several servers.

@@ -13,7 +13,7 @@ package struct PlannedTrial: Sendable, Hashable, Codable {
 
     package enum Isolation: String, Sendable, Hashable, Codable, CaseIterable {
         case processes
-        /// All in the generator's process, each with an event loop of its own.
+        /// All nodes run in the generator's process, each with an event loop of its own.
         case shared
     }
 

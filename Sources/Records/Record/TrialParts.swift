@@ -45,9 +45,9 @@ package struct ArrivalAccount: Sendable, Codable, Hashable {
 
 /// Delays against the schedule, split into those caused by the generator and by the system.
 package struct GeneratorHealth: Sendable, Codable {
-    /// How late the generator woke for an operation, its own fault; nil for a closed loop.
+    /// How late the generator woke for an operation, a delay caused by the generator; nil for a closed loop.
     package var wakeLateness: LatencyHistogram?
-    /// How long an operation waited for a free slot or socket, the system's fault; nil for a closed loop.
+    /// How long an operation waited for a free slot or socket, a delay caused by the system; nil for a closed loop.
     package var backPressureWait: LatencyHistogram?
     /// The share of the window that the busiest of the generator's loops spent on a processor, 0...1.
     package var busiestLoopShare: Double?

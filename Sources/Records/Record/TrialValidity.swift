@@ -70,7 +70,7 @@ package enum TrialValidity {
             + "\(percent(waiting)) % of the window"
     }
 
-    /// The share of the processors' time that neither generator nor server used; nil if theirs is not known.
+    /// The share of the processors' time that neither generator nor server used; nil if their usage is unknown.
     static func othersShare(_ record: TrialRecord) -> Double? {
         guard let activity = record.hostActivity, activity.totalNanoseconds > 0,
             let server = record.server.processorNanoseconds, let generator = record.generatorCost.processorNanoseconds

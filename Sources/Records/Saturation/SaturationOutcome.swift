@@ -17,7 +17,7 @@ package struct SaturationOutcome: Sendable {
     package let answer: SaturationAnswer
     /// The 90 % interval of the highest rate, in operations per second; nil if no trial could be judged.
     package let bounds: ClosedRange<Double>?
-    /// Whether it was interrupted before it had its answer.
+    /// Whether the search was interrupted before it finished.
     package let isBrokenOff: Bool
     private let search: SaturationSearch
 

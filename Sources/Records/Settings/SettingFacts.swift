@@ -19,11 +19,11 @@ package struct SettingFacts: Sendable {
     package var keepsCommas = false
     /// Whether it is a part of the load, which must be the same when systems are compared.
     var isLoad = false
-    /// Whether it has an effect on a trial like this one.
+    /// Whether the setting affects the given trial.
     var matters: @Sendable (PlannedTrial) -> Bool = { _ in true }
     /// A trial's values as the flag takes them; empty if the flag isn't needed.
     var values: @Sendable (PlannedTrial) -> [String] = { _ in [] }
-    /// The words for it in a cell's text.
+    /// The setting's description in a cell's text.
     var cell: @Sendable (PlannedTrial) -> [String] = { _ in [] }
     var column: Metric?
 
@@ -44,7 +44,7 @@ extension PlannedTrial {
     /// Whether threads compete for a single lock, as they do unless told otherwise.
     var hasOneLock: Bool { subject == .threads && workload.keyCount == 1 }
 
-    /// Whether its servers may hold locks: none of its operations is known to be another service's.
+    /// Whether the trial may use locks, that is, none of its operations is known to belong to another service.
     var mayTakeLocks: Bool { hasConnections && !hasKind(among: Self.storeKinds.union(Self.bankKinds)) }
 
     var mayWriteValues: Bool { hasConnections && !hasKind(among: Self.lockKinds.union(Self.bankKinds)) }

@@ -48,7 +48,7 @@ package enum TrialSetting: String, Sendable, CaseIterable {
     /// The flag's name without its dashes.
     package var flag: String { self == .faults ? "fault" : rawValue }
 
-    /// Whether it has an effect on a trial like this one.
+    /// Whether the setting affects the given trial.
     package func matters(to trial: PlannedTrial) -> Bool { facts.matters(trial) }
 
     /// The words after `coordbench run SYSTEM` that run a trial again.

@@ -29,7 +29,7 @@ enum ShiftPieces {
             })
     }
 
-    /// Each shift with its bounds, A's difference from itself below it, the margin shaded.
+    /// Plots each shift with its bounds above A's difference from itself, and shades the margin.
     static func chart(
         _ shifts: [MetricShift], control: [MetricShift], margin: Double, title: String, file: String?
     ) -> Chart? {

@@ -40,7 +40,7 @@ struct ClusterLockRow {
 
 /// Locks under the same load.
 struct ClusterLockContest {
-    /// The number of nodes that all of them have; nil if it differs.
+    /// The number of nodes common to all the locks; nil if it differs.
     let nodes: Int?
     let clients: Int
     let keyCount: Int

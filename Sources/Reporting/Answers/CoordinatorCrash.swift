@@ -16,11 +16,10 @@ struct CoordinatorCrash {
     let runs: Int
     // The following are medians over the repetitions, with times in nanoseconds. `absence` is the coordinator's
     // downtime, or nil if it didn't restart.
-    /// How long the coordinator was away; nil if it didn't return.
     let absence: Double?
     /// Parts of transactions whose participants had voted yes and didn't learn the outcome in time.
     let participants: Double
-    /// How long each of them waited, on average.
+    /// The mean wait of a blocked participant.
     let wait: Double
     /// The part of the wait after the coordinator was reachable again.
     let waitAfterReturn: Double

@@ -88,7 +88,7 @@ enum FaultAnswers {
 
 /// Describes faults in prose.
 enum FaultWords {
-    /// `the leader was killed`
+    /// Describes a fault in the past tense: `the leader was killed`.
     static func past(_ fault: TimedFault) -> String {
         let words = fault.text.split(separator: " ", maxSplits: 1).map(String.init)
         let rest = words.count > 1 ? words[1] : ""

@@ -7,7 +7,7 @@ import Statistics
 struct Lead {
     /// The ratio of the throughputs, minus 1.
     let share: Double
-    /// Its 95 % bounds; nil if the trials are too short for any.
+    /// The 95 % confidence interval; nil if the trials are too short to estimate it.
     let interval: ConfidenceInterval?
 
     /// The number of parts into which a window is split if there are too few repetitions.

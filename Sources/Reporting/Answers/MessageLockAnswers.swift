@@ -12,7 +12,7 @@ enum MessageLockAnswers {
     static func sentences(for trials: [TrialRecord]) -> [String] {
         let own = trials.filter { $0.plan.subject == .cluster && $0.plan.family == .locks && $0.plan.nodes > 1 }
         let contests = ClusterLockContest.all(of: own.filter { $0.plan.faults.isEmpty })
-        // Under the greatest contention the figures of an entry differ most.
+        // The costs per critical-section entry differ most under the highest contention.
         let hardest = contests.max { $0.clients < $1.clients }
         return contests.compactMap(\.mostTaken)
             + [hardest?.fewestMessages, hardest?.fastestHandOver, crashes(own)].compactMap(\.self)

@@ -166,7 +166,7 @@ private struct LoadNames {
 
     init(_ loads: [LockLoad]) { self.loads = loads }
 
-    /// The beginning of a sentence about one of them; empty if there is only one.
+    /// The opening of a sentence about a load; empty if there is only one load.
     func place(of load: LockLoad) -> String {
         guard loads.count > 1 else { return "" }
         let siblings = loads.filter { $0.group == load.group }

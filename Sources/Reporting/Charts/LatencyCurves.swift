@@ -13,7 +13,7 @@ enum LatencyCurves {
     static let mostTrials = 4
     private static let nines = 4
 
-    /// The chart of a group of trials, `index` among the groups; nil if all of its loops are closed.
+    /// The chart of the group of trials at `index`; nil if the group has only closed-loop trials.
     static func chart(of rows: [ResultRow], index: Int) -> Chart? {
         let members = rows.map { $0.repetitions[0].record }
             .filter { $0.plan.search == nil && isDrawn($0) && $0.allOperations.completed > 0 }

@@ -28,7 +28,7 @@ struct RowChart: Sendable {
         var tone = Tone.plain
     }
 
-    /// One figure of all rows.
+    /// One metric, plotted for every row.
     struct Track: Sendable {
         enum Style: Sendable {
             /// Bars from the left edge.
@@ -40,7 +40,7 @@ struct RowChart: Sendable {
         var title: String
         var style: Style
         var axis: Axis
-        /// For each row its marks, the first one large, others small below it.
+        /// The marks of each row. The first is drawn large, and the others small below it.
         var marks: [[Mark]]
         /// A shaded part of the scale.
         var band: ClosedRange<Double>?

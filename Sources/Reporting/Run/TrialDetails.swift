@@ -3,7 +3,7 @@ import Measurement
 import Records
 import Verification
 
-/// Everything that is known of one trial, folded behind its name.
+/// The full details of one trial, in a collapsed section.
 enum TrialDetails {
     static func section(of record: TrialRecord) -> Block {
         let phrases = Setting.all.compactMap { $0.phrase(record.plan) }
@@ -52,7 +52,7 @@ enum TrialDetails {
     private static func costs(_ record: TrialRecord) -> [String] {
         var lines: [String] = record.costs.map { cost in
             var parts = ["\(cost.messageDelays) message delays", "\(cost.messages) messages between nodes"]
-            // Only a synced log is waited for.
+            // Operations wait for the log only if it is synced.
             if record.plan.durability == .synced {
                 parts.append(cost.syncDelays == 1 ? "1 sync delay" : "\(cost.syncDelays) sync delays")
             }

@@ -25,7 +25,7 @@ public enum CostAudit {
         /// From invocation to answer; the delays and syncs account for all of it.
         public var nanoseconds: UInt64
 
-        /// Whether the time taken is that of the delays and syncs counted: the two are counted independently.
+        /// Whether the elapsed time matches the delays and syncs, which are counted independently of it.
         public var accountsForTime: Bool {
             guard let messageDelays else { return false }
             let expected =

@@ -13,7 +13,7 @@ enum DiskDamage {
 }
 
 extension SimulatedDisk {
-    /// Writes the disk as the real log would, damages it there, and reads it back as the real log does.
+    /// Encodes the disk in the real log format, corrupts the bytes, and runs the real recovery on them.
     ///
     /// - Returns: the damage detected, or nil if the disk is readable, in which case it now holds the data read.
     mutating func showDamages() -> LogDamage? {

@@ -122,7 +122,7 @@ extension Engine {
         stepClient(self, connection.client, .connected(members[connection.node]), Cause())
     }
 
-    /// Ends a client's connection; the ends notice it some time later.
+    /// Breaks a client's connection. Both ends notice after a delay.
     func breakConnection(_ number: Int, cutsFlight: Bool, isSlow: Bool) {
         let connection = connections[number]
         guard connection.isOpenAtNode || connection.isOpenAtClient, !connection.isCut else { return }

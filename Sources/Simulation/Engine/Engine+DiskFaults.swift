@@ -70,7 +70,7 @@ extension Engine {
         hosts[index].isLost = false
     }
 
-    /// A node that finds damage doesn't start. If the system can replace it, an operator does so after a while.
+    /// Refuses to start a node with a damaged disk. If the system supports it, the node is replaced after a delay.
     func refuseStart(_ index: Int, _ damage: LogDamage) {
         let host = hosts[index]
         guard !host.isLost else { return }

@@ -52,7 +52,7 @@ extension Engine {
         queue.push(.message, at: time, target: to, payload: messages.insert(flight))
     }
 
-    /// A queue is full: the connection ends, as it does in the real runtime.
+    /// Breaks a connection whose send queue is full, as the real runtime does.
     func overflow(_ from: Int, _ to: Int) {
         coverage.messagesDropped &+= 1
         coverage.queuesOverflowed &+= 1
@@ -146,7 +146,7 @@ extension Engine {
     ///   - isSlow: whether it takes a time-out to notice.
     func breakLink(_ a: Int, _ b: Int, cutsFlight: Bool, isSlow: Bool) {
         guard links.isUp(a, b) else {
-            // An end that goes down before it noticed the last break never will.
+            // A node that crashes before it detects the last disconnection is never notified of it.
             for (from, to) in [(a, b), (b, a)] where !hosts[to].isUp {
                 links.isToldUp[links.direction(from, to)] = false
                 links.deafen(from, to)

@@ -186,7 +186,7 @@ final class Engine {
         }
     }
 
-    /// Ends the run with a broken rule; only the first counts.
+    /// Ends the run with a violation. Only the first violation is recorded.
     @usableFromInline
     func violate(_ name: String, _ message: String) {
         guard violation == nil else { return }
@@ -194,7 +194,7 @@ final class Engine {
         if trace.isOn { trace.line(now, "VIOLATION \(name): \(message)") }
     }
 
-    /// Adds a line to the trace, which has to be on.
+    /// Adds a line to the trace. Tracing must be enabled.
     @usableFromInline
     func note(_ subject: String, _ what: Any) { trace.line(now, "\(subject) \(what)") }
 

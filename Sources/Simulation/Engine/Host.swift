@@ -44,7 +44,7 @@ final class Host {
     @exclusivity(unchecked) var isDiskFull = false
     /// Whether the node can never restart, because its disk is damaged or the system is crash-stop.
     @exclusivity(unchecked) var isLost = false
-    /// Its disk was lost, and nothing has been stored since.
+    /// Whether the node lost its disk and has stored nothing since.
     @exclusivity(unchecked) var isReplaced = false {
         didSet { if isReplaced { wasReplaced = true } }
     }

@@ -7,7 +7,7 @@ import ProtocolKit
 @usableFromInline
 struct TimerTable {
     struct Timer {
-        /// When it is due, 0 when it isn't set.
+        /// The timer's deadline; 0 if it isn't set.
         var deadline = UInt64(0)
         /// When its queued event fires; 0 if there is none.
         var queuedAt = UInt64(0)

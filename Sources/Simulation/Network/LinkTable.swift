@@ -28,7 +28,7 @@ struct LinkTable {
     let distance: [UInt64]
     /// The time until which a path is busy with earlier messages, by direction.
     var busyUntil: [UInt64]
-    /// Until when nothing arrives, by direction.
+    /// The time until which delivery is stalled, by direction.
     var stalledUntil: [UInt64]
     /// Stalled messages in arrival order, by direction.
     var stalled: [[UInt32]]
@@ -102,6 +102,6 @@ struct LinkTable {
 
     mutating func disconnect(_ a: Int, _ b: Int) { isConnected[pair(a, b)] = false }
 
-    /// Nothing of the current connection reaches the receiver any more.
+    /// Stops delivering the current connection's messages to the receiver.
     mutating func deafen(_ from: Int, _ to: Int) { received[direction(from, to)] = 0 }
 }

@@ -9,7 +9,7 @@ final class SimulatedConnection {
     @exclusivity(unchecked) var isConnecting = true
     @exclusivity(unchecked) var isOpenAtClient = false
     @exclusivity(unchecked) var isOpenAtNode = false
-    /// Cut: nothing in flight arrives.
+    /// Whether the connection is cut, so that messages in flight are lost.
     @exclusivity(unchecked) var isCut = false
     /// Requests that wait for the connection.
     @exclusivity(unchecked) var waiting: [(request: Bytes, id: RequestID, cause: Cause)] = []

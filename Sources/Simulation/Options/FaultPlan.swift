@@ -5,7 +5,7 @@ public enum FaultPlan: Sendable {
     case none
     /// The given faults, at times measured from the end of the prologue.
     case script([ScheduledFault])
-    /// Drawn from the seed.
+    /// Faults drawn at random from the seed.
     ///
     /// With `swarm`, each kind of fault is disabled for about half of the seeds, and the rates of the others vary
     /// (Groce et al., "Swarm testing", ISSTA 2012). A kind that is always present can mask bugs that another would

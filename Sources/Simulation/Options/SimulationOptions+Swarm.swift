@@ -55,7 +55,7 @@ extension FaultRates {
 
 extension NetworkOptions {
     fileprivate mutating func vary(_ random: inout SeededGenerator) {
-        // Drawn in any case, so that all later draws are the same.
+        // Draw unconditionally, so that later draws stay the same.
         let factors = (0..<3).map { _ in random.chance(0.5) ? random.logUniform(0.1...5) : 0 }
         if variesMishaps {
             loss = min(0.2, loss * factors[0])

@@ -55,7 +55,7 @@ public struct SimulationOptions: Sendable {
     public var convergenceLimitNanoseconds = UInt64.seconds(30)
     /// Operations that each user must get answered after all faults are healed.
     public var livenessOperations = 2
-    /// Bytes of trace kept, the newest; 0 for none.
+    /// The number of most recent trace bytes to keep; 0 disables tracing.
     public var traceLimit = 0
     /// How long judging may take, in nanoseconds.
     public var judgeBudgetNanoseconds = UInt64.seconds(10)

@@ -8,7 +8,7 @@ public struct ShrunkFailure: Sendable {
     public var script: [ScheduledFault]
     /// The result of the shrunk run.
     public var result: SimulationResult
-    /// How many runs it took.
+    /// The number of runs that shrinking took.
     public var replays: Int
     /// Whether no single fault can be removed; false if the replay budget ran out first.
     public var isMinimal: Bool

@@ -85,7 +85,7 @@ final class SystemUnderTest<System: ClusterSystem> {
 protocol AnySystemUnderTest: AnyObject {
     /// Number of operations to be done before the load.
     var prologueCount: Int { get }
-    /// Number of operations to be done after it.
+    /// Number of operations to be done after the load.
     var epilogueCount: Int { get }
     /// Discards the state of a crashed node.
     func stopNode(_ node: Int)

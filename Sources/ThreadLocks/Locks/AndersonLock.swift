@@ -14,7 +14,7 @@ public final class AndersonLock: ThreadLock, @unchecked Sendable {
         fileprivate var place: UInt32 = 0
     }
 
-    /// True: in the order of the slots.
+    /// True: threads are served in slot order.
     public static var isFirstComeFirstServed: Bool { true }
 
     private let options: OwnWordOptions

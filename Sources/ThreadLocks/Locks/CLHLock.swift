@@ -13,7 +13,7 @@ public final class CLHLock: ThreadLock {
         fileprivate var predecessor: QueueNode
     }
 
-    /// True: in the order of the queue.
+    /// True: threads are served in queue order.
     public static var isFirstComeFirstServed: Bool { true }
 
     private let options: OwnWordOptions

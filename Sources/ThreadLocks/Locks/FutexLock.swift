@@ -56,8 +56,7 @@ public final class FutexLock: BargingLock {
 
     /// Takes the lock, or sleeps for a time. Returns whether the lock was taken.
     private func sleepOnce(for nanoseconds: Int64) -> Bool {
-        // The thread can't know whether it leaves other sleepers behind, so it takes the lock as if it did. Acquiring,
-        // as above.
+        // Other threads may still be asleep, so mark the lock as having sleepers. Acquiring, as above.
         if state.atomic.pointee.exchange(State.heldWithSleepers, ordering: .acquiring) == State.free { return true }
         clinux_futex_wait(state.cell, State.heldWithSleepers, nanoseconds)
         return false

@@ -13,7 +13,7 @@ public final class MCSLock: TryLock {
         fileprivate var hasPredecessor = false
     }
 
-    /// True: in the order of the queue.
+    /// True: threads are served in queue order.
     public static var isFirstComeFirstServed: Bool { true }
 
     private let options: OwnWordOptions

@@ -4,8 +4,8 @@ import Workload
 
 /// The concurrency-restricting lock MCSCR (Dice, "Malthusian Locks", EuroSys 2017, section 4).
 ///
-/// A queue as in ``MCSLock``, from which a release takes surplus waiters: as long as more than one thread waits, the
-/// first goes to a passive list and sleeps there. So few threads share the lock, and those have processors. The newest
+/// A queue as in ``MCSLock``, from which each release removes surplus waiters: if more than one thread waits, the first
+/// moves to a passive list and sleeps. This leaves few enough active threads that each has a processor. The newest
 /// passive thread comes back when the queue runs empty; one release in a thousand hands the lock to the eldest, so that
 /// none starves. This is not first come, first served, by design.
 ///
@@ -61,12 +61,12 @@ public final class MalthusianLock: TryLock, @unchecked Sendable {
 
     deinit { passive.deallocate() }
 
-    /// Takes memory for a queue node.
+    /// Allocates a queue node.
     public func makeContext(seed: UInt64, patience: Patience) -> Context {
         Context(wait: SpinWait(options.waiting, patience: patience), node: .allocate())
     }
 
-    /// Gives the queue node back.
+    /// Frees the queue node.
     public func destroyContext(_ context: Context) { context.node.deallocate() }
 
     /// Appends the thread's node to the queue.
@@ -92,7 +92,7 @@ public final class MalthusianLock: TryLock, @unchecked Sendable {
         return .waited
     }
 
-    /// Makes the thread's node the queue if there is none.
+    /// Takes the lock if the queue is empty.
     @inline(__always)
     public func tryLock(_ context: inout Context) -> Bool {
         arrivals.appendIfEmpty(context.node)
@@ -116,7 +116,7 @@ public final class MalthusianLock: TryLock, @unchecked Sendable {
         }
         var isUnattended = leave(&context)
         // Only the holder may use the passive list, so the lock is taken once more. This repeats only if a thread that
-        // was called earlier has fallen asleep in the queue meanwhile.
+        // was reactivated earlier has fallen asleep in the queue meanwhile.
         while isUnattended, !isTakenSoon(), tryLock(&context) {
             let called = passive.pointee.callNewest()
             isUnattended = leave(&context)
@@ -148,8 +148,8 @@ public final class MalthusianLock: TryLock, @unchecked Sendable {
         }
     }
 
-    /// Whether another thread takes the free lock within a moment. That one then looks after the passive threads when
-    /// it leaves. To wake one costs far more than this moment, and the woken thread would only compete for a processor.
+    /// Waits briefly and returns whether another thread took the free lock. If so, that thread handles the passive
+    /// threads on release. Waking a thread costs far more than this wait, and it would only compete for a processor.
     private func isTakenSoon() -> Bool {
         for _ in 0..<Parking.graceBeforeWaking {
             if !arrivals.isEmpty { return true }
@@ -170,11 +170,11 @@ public final class MalthusianLock: TryLock, @unchecked Sendable {
     }
 }
 
-/// The threads that a ``MalthusianLock`` keeps away, newest first. Only the holder of the lock uses it.
+/// The threads that a ``MalthusianLock`` has made passive, newest first. Only the holder of the lock uses it.
 private struct PassiveList {
     private(set) var newest: QueueNode?
     private var eldest: QueueNode?
-    // Told to queue again, and not yet seen since. To call another one meanwhile would only wake threads for nothing.
+    // The thread that was reactivated but hasn't rejoined the queue yet. Waking another meanwhile would be wasted work.
     private var called: QueueNode?
     private var generator = SplitMix64(seed: 1)
 
@@ -188,10 +188,10 @@ private struct PassiveList {
         if eldest == nil { eldest = node }
     }
 
-    /// Whether a thread waits here and none is on its way back.
+    /// Whether a thread is passive and no reactivation is pending.
     var mayCall: Bool { newest != nil && called == nil }
 
-    /// The newest thread, if none is on its way back.
+    /// Returns the newest passive thread, unless a reactivation is pending.
     mutating func callNewest() -> QueueNode? {
         guard called == nil, let node = newest else { return nil }
         newest = node.older
@@ -200,7 +200,7 @@ private struct PassiveList {
         return node
     }
 
-    /// The eldest thread, once in `interval` calls at random.
+    /// Returns the oldest passive thread with probability 1/`interval`.
     mutating func takeEldest(onceIn interval: UInt32) -> QueueNode? {
         guard let node = eldest, generator.below(interval) == 0 else { return nil }
         eldest = node.newer
@@ -208,7 +208,7 @@ private struct PassiveList {
         return node
     }
 
-    /// Records that a thread that was called has queued again.
+    /// Records that a reactivated thread has rejoined the queue.
     @inline(__always)
     mutating func noteArrival(of node: QueueNode) {
         if called == node { called = nil }

@@ -52,7 +52,7 @@ public final class SequenceLock: BargingLock {
     @inline(__always)
     public func unlock(_ context: inout Context) {
         let odd = sequence.atomic.pointee.load(ordering: .relaxed)
-        // Releasing, both: the next reader and the next writer see our section.
+        // Both stores are releasing: the next reader and the next writer see our section.
         sequence.atomic.pointee.store(odd &+ 1, ordering: .releasing)
         isWriting.atomic.pointee.store(false, ordering: .releasing)
     }

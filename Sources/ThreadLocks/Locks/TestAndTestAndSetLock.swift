@@ -82,7 +82,7 @@ public final class TestAndTestAndSetLock: BargingLock {
         !held.atomic.pointee.exchange(true, ordering: .acquiring)
     }
 
-    /// Frees the lock for the thread that comes first.
+    /// Frees the lock for any thread to take.
     @inline(__always)
     public func unlock(_ context: inout Context) {
         // Releasing: our writes come before the store that the next holder's exchange reads.

@@ -34,7 +34,7 @@ public final class TicketLock: TryLock {
         fileprivate var ticket: UInt32
     }
 
-    /// True: in the order of the tickets.
+    /// True: threads are served in ticket order.
     public static var isFirstComeFirstServed: Bool { true }
 
     private let options: Options

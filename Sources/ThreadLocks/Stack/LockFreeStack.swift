@@ -111,8 +111,8 @@ final class HazardStack: LockFreeStack {
         while true {
             let old = top.atomic.pointee.load(ordering: .relaxed)
             guard old != 0 else { return 0 }
-            // Sequentially consistent, both, as in `isInUse`: either the thread that popped the node sees our
-            // announcement, or we see that the node is no longer on top.
+            // Both operations are sequentially consistent, as in `isInUse`: either the thread that popped the node sees
+            // our announcement, or we see that the node is no longer on top.
             hazard.pointee.store(old, ordering: .sequentiallyConsistent)
             guard top.atomic.pointee.load(ordering: .sequentiallyConsistent) == old else { continue }
             let next = nodes.next(old).pointee.load(ordering: .relaxed)

@@ -9,9 +9,9 @@ public struct StackResult: Sendable {
     public struct DoublePop: Sendable, Equatable {
         /// The number of its node.
         public var value: UInt32
-        /// The thread that had it.
+        /// The thread that popped the value first.
         public var holder: Int
-        /// The thread that got it too.
+        /// The thread that popped the value again.
         public var thread: Int
     }
 
@@ -206,7 +206,7 @@ private final class StackWorker<Stack: LockFreeStack>: @unchecked Sendable {
         }
         if tries > 1 { contendedPops &+= 1 }
         guard node != 0 else { return nil }
-        // Relaxed: the mark says whether the stack works. It orders nothing.
+        // Relaxed: the mark only detects double pops, and needs no ordering.
         let holder = nodes.holder(node).pointee.exchange(UInt32(index + 1), ordering: .relaxed)
         if holder != 0 {
             // From here on the stack's contents mean nothing.

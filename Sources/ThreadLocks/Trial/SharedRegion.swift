@@ -150,7 +150,7 @@ struct SharedRegion: @unchecked Sendable {
         return count &+ 1
     }
 
-    /// Notes, in the critical section, when it ends; 0 if that is not measured.
+    /// Records the release time from inside the critical section; 0 if it isn't measured.
     @inline(__always)
     func noteRelease(at nanoseconds: UInt64) { counters[Slot.release] = nanoseconds }
 

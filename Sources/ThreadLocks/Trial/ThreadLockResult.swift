@@ -53,7 +53,7 @@ public struct ExclusionEvidence: Sendable, Equatable {
 public struct ReaderAudit: Sendable, Equatable {
     /// How many reads were audited.
     public var audited: UInt64 = 0
-    /// Of these, how many had to wait: with none, no bound was tested.
+    /// The number of audited reads that had to wait. If none did, the bound wasn't tested.
     public var waited: UInt64 = 0
     /// The largest number of writers that entered between a reader's doorway and its read.
     public var mostWritersBefore: UInt64 = 0
@@ -71,7 +71,7 @@ public struct OrderAudit: Sendable, Equatable {
     public var overtakes: UInt64
     /// The most times that one request was overtaken.
     public var worstOvertaken: Int
-    /// Audited acquisitions that had to wait: with none, no order was tested.
+    /// The number of audited acquisitions that had to wait. If none did, the order wasn't tested.
     public var waited: Int
 }
 

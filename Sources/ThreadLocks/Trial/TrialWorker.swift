@@ -4,7 +4,7 @@ import Workload
 
 /// A lock of a trial and what it guards.
 struct LockSite<Lock: ThreadLock> {
-    // Unmanaged: a thread that counted references at each acquisition would contend for the count and not for the lock.
+    // Unmanaged, because threads would otherwise contend for the reference count instead of the lock.
     let lock: Unmanaged<Lock>
     let shared: SharedRegion
 }

@@ -1,16 +1,16 @@
 import CLinux
 import Synchronization
 
-/// A word that one thread waits for and another one opens. A value is a reference to it.
+/// A reference to a word on which one thread waits until another opens the gate.
 ///
 /// Locks with a queue are made of gates. Each waiter has one to itself, so opening it disturbs no other waiter, and it
 /// can sleep there and be woken alone.
 struct Gate {
     /// The message of an open gate to the thread that waited.
     enum Signal: UInt32 {
-        /// The lock is yours.
+        /// The waiter now holds the lock.
         case enter = 2
-        /// Queue again.
+        /// The waiter must rejoin the queue.
         case queueAgain = 3
     }
 
@@ -20,13 +20,13 @@ struct Gate {
 
     private let word: UnsafeMutablePointer<Atomic<UInt32>>
 
-    /// The gate at `address`, where zeros are a closed one.
+    /// The gate at `address`. Zeroed memory is a closed gate.
     @inline(__always)
     init(at address: UnsafeMutableRawPointer) {
         word = address.assumingMemoryBound(to: Atomic<UInt32>.self)
     }
 
-    /// Whether the gate is open. Acquiring: what came before the opening is visible to that thread.
+    /// Whether the gate is open. Acquiring: the caller sees all writes made before the gate was opened.
     @inline(__always)
     var isOpen: Bool { word.pointee.load(ordering: .acquiring) > Self.closedOnSleeper }
 
@@ -34,13 +34,14 @@ struct Gate {
     @inline(__always)
     var hasSleeper: Bool { word.pointee.load(ordering: .relaxed) == Self.closedOnSleeper }
 
-    /// Closes the gate. Relaxed: the thread that is to open it learns of it by a later operation that releases.
+    /// Closes the gate. Relaxed: a later releasing operation publishes this store to the thread that will open the
+    /// gate.
     @inline(__always)
     func close() {
         word.pointee.store(Self.closed, ordering: .relaxed)
     }
 
-    /// Opens the gate; with `wakes`, also for a thread that sleeps there.
+    /// Opens the gate and, if `wakes` is true, wakes a thread that sleeps on it.
     @inline(__always)
     func open(_ signal: Signal = .enter, wakes: Bool) {
         // Releasing: the waiter sees all that this thread has written.
@@ -52,7 +53,7 @@ struct Gate {
     @inline(never)
     private func wakeSleeper() { clinux_futex_wake(word, 1) }
 
-    /// Waits until the gate is open. Nil: the wait was given up.
+    /// Waits until the gate is open. Returns nil if the wait was abandoned.
     @inline(never)
     func pass(_ wait: inout SpinWait) -> Signal? {
         wait.begin()
@@ -63,7 +64,7 @@ struct Gate {
         }
     }
 
-    /// Sleeps until woken, or until it is time to ask whether the trial goes on.
+    /// Sleeps until woken, or until it is time to check whether the trial was abandoned.
     private func sleep(_ wait: SpinWait) -> Bool {
         // Relaxed: it only announces the sleeper. If the gate has opened meanwhile, neither this nor the call has an
         // effect.
@@ -76,9 +77,10 @@ struct Gate {
 
 /// Constants of all waiters that sleep.
 enum Parking {
-    /// Nanoseconds after which a sleeper looks whether the trial was given up.
+    /// The interval in nanoseconds at which a sleeping thread checks whether the trial was abandoned.
     static var longestNap: Int64 { 100_000_000 }
 
-    /// Pauses for which a thread that has freed a lock watches whether another one takes it, before it wakes a sleeper.
+    /// The number of pause instructions that a releasing thread waits for another to take the lock before it wakes a
+    /// sleeper.
     static var graceBeforeWaking: Int { 8 }
 }

@@ -1,11 +1,11 @@
 import Synchronization
 
-/// When waiting threads give up: a flag that the trial raises if no thread has acquired for too long, so that a lock
-/// that loses a thread ends in a report and not in a hang.
+/// A flag that tells waiting threads to give up. The trial sets it if no thread has acquired the lock for too long, so
+/// that a lost waiter produces a report instead of a hang.
 public final class Patience: Sendable {
     private let exhausted = Atomic<Bool>(false)
 
-    /// Creates patience that lasts until it is exhausted.
+    /// Creates the flag, initially unset.
     public init() {}
 
     /// Tells all waiting threads to give up.

@@ -1,9 +1,8 @@
 import Synchronization
 
-/// A thread's place in the queue of a lock, on cache lines of its own, since the thread spins there. A value is a
-/// reference to it.
+/// A reference to a thread's node in a lock's queue. The node has its own cache lines, since the thread spins on it.
 public struct QueueNode: Equatable, @unchecked Sendable {
-    // @unchecked: the address is constant, and each lock says which thread may use what it leads to.
+    // @unchecked: the address is constant, and each lock defines which thread may access the node.
 
     let address: UnsafeMutableRawPointer
 
@@ -15,7 +14,7 @@ public struct QueueNode: Equatable, @unchecked Sendable {
         return QueueNode(address)!
     }
 
-    /// The node at an address that a lock has kept; nil for nil.
+    /// The node at an address that a lock has kept; nil if the address is nil.
     @inline(__always)
     init?(_ address: UnsafeMutableRawPointer?) {
         guard let address else { return nil }
@@ -66,7 +65,7 @@ struct NodeQueue: ~Copyable, Sendable {
         return last != nil
     }
 
-    /// Makes `node` the queue if there is none.
+    /// Enqueues `node` only if the queue is empty.
     @inline(__always)
     func appendIfEmpty(_ node: QueueNode) -> Bool {
         node.next.pointee.store(nil, ordering: .relaxed)
@@ -76,7 +75,7 @@ struct NodeQueue: ~Copyable, Sendable {
         ).exchanged
     }
 
-    /// Makes `successor`, or nothing, the queue if `node` is the last one in it.
+    /// If `node` is the tail, replaces it with `successor`, or empties the queue if that is nil.
     @inline(__always)
     func replace(last node: QueueNode, with successor: QueueNode? = nil) -> Bool {
         // Releasing: the thread that finds this tail by its acquiring exchange sees our section.

@@ -1,13 +1,13 @@
 import CLinux
 import Glibc
 
-/// The waiting of one thread: some rounds of the pause instruction, then what its lock has chosen for long waits.
+/// One thread's wait loop, which spins up to a limit and then follows the lock's policy for long waits.
 public struct SpinWait {
     let waiting: Waiting
     private let patience: Patience
     private var spent: UInt32 = 0
 
-    /// Creates the waiting of one thread.
+    /// Creates a thread's wait state.
     public init(_ waiting: Waiting = Waiting(), patience: Patience) {
         self.waiting = waiting
         self.patience = patience
@@ -19,7 +19,7 @@ public struct SpinWait {
         spent = 0
     }
 
-    /// Spins for `pauses` pause instructions. False, at once, if this wait has used up its spinning.
+    /// Spins for `pauses` pause instructions. Returns false immediately if the spin limit has been reached.
     @inline(__always)
     mutating func spin(pauses: UInt32) -> Bool {
         guard spent < waiting.spinLimit else { return false }
@@ -28,8 +28,8 @@ public struct SpinWait {
         return true
     }
 
-    /// Passes some time: `pauses` pause instructions while spinning is still in order, then a long wait's step. False:
-    /// give up.
+    /// Spins for `pauses` pause instructions or, past the spin limit, performs one step of a long wait. Returns false
+    /// if the wait must be abandoned.
     @inline(__always)
     public mutating func pass(pauses: UInt32) -> Bool {
         spin(pauses: pauses) || passLong(pauses: pauses)

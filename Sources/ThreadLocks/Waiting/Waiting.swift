@@ -3,26 +3,26 @@ import ProtocolKit
 /// How threads wait for a spinning lock: how long they spin, and what they do then.
 ///
 /// Pure spinning is right only while every waiter has a processor. With more threads than processors the holder, or the
-/// next in a queue, may be the one without, and then each spin delays what it waits for. To spin for about as long as a
-/// switch of threads takes costs at most twice the best choice (Karlin, Li, Manasse & Owicki, SOSP 1991): the default
-/// of 64 pauses is 2 to 3 µs where a pause takes some 40 ns.
+/// next in a queue, may be descheduled, and spinning then only delays it. Spinning for about the duration of a context
+/// switch costs at most twice the optimum (Karlin, Li, Manasse & Owicki, SOSP 1991): the default of 64 pauses is 2 to 3
+/// µs where a pause takes some 40 ns.
 public struct Waiting: Sendable, Equatable {
     /// The behaviour of a waiter that has reached its spin limit.
     public enum LongWait: String, CaseIterable, Sendable {
-        /// It spins on.
+        /// The waiter keeps spinning.
         case spin
-        /// It offers its processor to other threads between two looks.
+        /// The waiter yields its processor between polls.
         case yield
-        /// It sleeps until the thread that it waits for wakes it.
+        /// The waiter sleeps until the thread that it waits for wakes it.
         case park
     }
 
     /// How many pause instructions a wait may spend before it becomes a long one.
     public var spinLimit: UInt32
-    /// The behaviour after that.
+    /// The behaviour once the spin limit is reached.
     public var longWait: LongWait
 
-    /// Creates a way to wait.
+    /// Creates a waiting policy.
     public init(spinLimit: UInt32 = 64, longWait: LongWait = .yield) {
         self.spinLimit = spinLimit
         self.longWait = longWait

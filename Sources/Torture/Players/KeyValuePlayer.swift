@@ -20,7 +20,7 @@ struct KeyValuePlayer: Player {
 
     private struct Key {
         var name: Bytes
-        /// The values that it may hold; one, unless a command was cut off.
+        /// The values that the key may hold; one, unless a command was cut off.
         var possible: [Bytes?] = [nil]
         /// Hashes of everything ever written, if reads may return older values.
         var written: Set<Int> = []

@@ -17,7 +17,7 @@ protocol Player: Sendable {
     /// The oldest command without an answer was refused, so it has had no effect.
     mutating func takeRefusal()
 
-    /// The connection ends. The commands without an answer may have had their effect, or may have it later.
+    /// Handles a lost connection. Unanswered commands may have taken effect, or may still do so.
     mutating func loseConnection()
 
     /// Makes ``ask(into:)`` read back all of the player's data once.

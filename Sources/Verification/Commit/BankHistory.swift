@@ -85,7 +85,7 @@ public struct ParticipantEntry: Sendable, Hashable {
     /// The step that the participant logged.
     public var step: Step
 
-    /// An entry.
+    /// Creates a log entry.
     public init(transaction: UInt64, step: Step) {
         self.transaction = transaction
         self.step = step

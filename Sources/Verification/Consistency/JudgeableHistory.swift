@@ -48,9 +48,9 @@ extension KeyValueOperation {
         }
     }
 
-    /// Whether it may change the state.
+    /// Whether the operation may change the state.
     var writes: Bool { kind != .get && outcome != .mismatch && outcome != .failed }
 
-    /// Whether it was answered, and the answer was recorded.
+    /// Whether the operation was answered, and the answer was recorded.
     var isTold: Bool { hasReturned && (result != Self.unreported || kind == .put || kind == .concatenate) }
 }

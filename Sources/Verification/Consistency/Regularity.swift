@@ -55,7 +55,7 @@ extension KeyValueOperation {
         }
     }
 
-    /// The value that a register holds after it.
+    /// The value that a register holds after the operation.
     var valueLeft: UInt64 { kind == .delete ? ValueIdentity.absent : argument }
 }
 

@@ -26,7 +26,8 @@ struct SequentialHistory {
     private(set) var produced: ContiguousArray<Int32> = []
     private(set) var stateCount = 0
     private var numberOfState: [State: Int32] = [:]
-    /// When an operation's effect was first noticed: its own return or that of the first to see what it wrote.
+    /// The time at which an operation's effect was first observed: its own return, or that of the first operation to
+    /// read its value.
     private(set) var noticed: ContiguousArray<UInt64> = []
     /// For each operation the node of the version that it writes, or −1; for each node the ones that must come later.
     private(set) var node: ContiguousArray<Int32> = []

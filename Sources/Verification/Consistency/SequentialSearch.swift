@@ -229,7 +229,7 @@ struct SequentialSearch {
         return !isNeededForGood(key, by: operation)
     }
 
-    /// Whether some operation other than `taker` still needs a key's state, which will not come back once it is left.
+    /// Whether some operation other than `taker` still needs a key's state, which can't recur once overwritten.
     private func isNeededForGood(_ key: Int, by taker: Int) -> Bool {
         othersInNeed(ofKey: key, than: taker) > 0 && makers[Int(states[key])] == 0
             && !history.keys[key].recurring.contains(values[key])

@@ -14,7 +14,7 @@ public struct SessionGuarantee: OptionSet, Sendable, Hashable {
     public static let monotonicWrites = SessionGuarantee(rawValue: 4)
     /// A write takes effect after the writes that the session had seen.
     public static let writesFollowReads = SessionGuarantee(rawValue: 8)
-    /// All four.
+    /// All four guarantees.
     public static let all: SessionGuarantee = [.readYourWrites, .monotonicReads, .monotonicWrites, .writesFollowReads]
 }
 

@@ -4,7 +4,7 @@ public struct HistoryError: Error, Hashable, CustomStringConvertible {
     public var line: Int
     /// A description of the error.
     public var what: String
-    /// How to put it right.
+    /// How to fix the error.
     public var remedy: String
 
     /// Creates an error.

@@ -223,7 +223,7 @@ struct LinearizationSearch {
         return true
     }
 
-    /// Whether some operation other than `taker` still needs `state`, which will not come back once it is left.
+    /// Whether some operation other than `taker` still needs `state`, which can't recur once overwritten.
     private func isNeededForGood(_ state: UInt64, by taker: Int) -> Bool {
         guard let number = history.states.number(of: state) else { return false }
         let needs = needs[number] - (Int(history.needed[taker]) == number ? 1 : 0)

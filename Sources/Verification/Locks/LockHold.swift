@@ -5,11 +5,11 @@
 public struct LockHold: Sendable, Hashable {
     /// How a hold ended.
     public enum Ending: UInt8, Sendable, Hashable, CaseIterable, Codable {
-        /// The holder released it.
+        /// The holder released the lock.
         case released
-        /// The holder learnt, at the time given, that it had lost it (lease or session expired).
+        /// The holder learnt, at the time given, that it had lost the lock (lease or session expired).
         case lost
-        /// The holder never gave it up: it holds to the end of the history, or crashed with it.
+        /// The holder never released the lock: it crashed, or held the lock to the end of the history.
         case open
     }
 
