@@ -72,11 +72,12 @@ package struct ClientOrder<Read: Sendable>: Sendable {
 
     /// Queues a read until a previously noted write of its connection is applied.
     @inlinable
-    package mutating func wait(_ read: Read, for write: UInt64, of connection: ConnectionID) {
+    package mutating func wait(_ read: consuming Read, for write: UInt64, of connection: ConnectionID) {
         let place = Self.place(of: connection)
         lanes[place].reads.append(Waiting(write: write, read: read))
         count &+= 1
         // A read belongs at the end, unless it was confirmed after a later one of its connection.
+        guard write < lanes[place].lastWrite else { return }
         var offset = lanes[place].reads.count &- 1
         while offset > 0, lanes[place].reads[offset &- 1].write > write {
             lanes[place].reads.swapAt(offset, offset &- 1)
@@ -91,12 +92,16 @@ package struct ClientOrder<Read: Sendable>: Sendable {
     package mutating func takeRead(behind write: UInt64, of connection: ConnectionID) -> Read? {
         guard count > 0 else { return nil }
         let place = Self.place(of: connection)
-        guard place < lanes.count, let first = lanes[place].reads.first, first.write <= write else { return nil }
+        guard place < lanes.count, !lanes[place].reads.isEmpty else { return nil }
+        // Read in place, since a copy of the whole element goes through its value witnesses.
+        let head = lanes[place].reads.head
+        guard lanes[place].reads.storage[head].write <= write else { return nil }
+        let read = lanes[place].reads.storage[head].read
         lanes[place].reads.removeFirst()
         count &-= 1
         // Release the memory left over from a long pipeline.
         if lanes[place].reads.isEmpty, lanes[place].reads.storage.capacity > 64 { lanes[place].reads = Fifo() }
-        return first.read
+        return read
     }
 
     /// Removes and returns all waiting reads.
