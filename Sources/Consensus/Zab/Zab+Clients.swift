@@ -119,7 +119,9 @@ extension Zab {
             replica.snapshots.appliedBytes &+= record.payload.count &+ 32
             if record.kind == EntryKind.command.rawValue {
                 let response = replica.machine.apply(record.payload, at: index)
-                if let write { effects.reply(Response(response, at: write.isOrdered ? appliedZxid : nil), to: write.token) }
+                if let write {
+                    effects.reply(Response(response, at: write.isOrdered ? appliedZxid : nil), to: write.token)
+                }
                 replica.clock.hasCommands = true
                 if index > replica.leadershipStart { replica.uncommittedBytes &-= record.payload.count }
             } else if record.kind == EntryKind.tick.rawValue {

@@ -15,7 +15,8 @@ enum LockFailureCases {
     /// The results of a variant of a lock service in every case.
     static func records(of entry: ClusterEntry, _ variant: Variant) throws(OptionError) -> [LockFailureRecord] {
         var records: [LockFailureRecord] = []
-        for failure in LockFailureRecord.Case.allCases where entry.descriptor.defaultNodes > 1 || !failure.hasPartition {
+        for failure in LockFailureRecord.Case.allCases where entry.descriptor.defaultNodes > 1 || !failure.hasPartition
+        {
             var record = LockFailureRecord(variant: variant.description, failure: failure)
             for seed in seeds {
                 record.add(try Simulation(entry.simulated, options: options(entry, variant, failure, seed)).run())
@@ -65,15 +66,22 @@ enum LockFailureCases {
     }
 
     /// One occurrence of a failure, at server 0 or at a client.
-    private static func faults(_ failure: LockFailureRecord.Case, at start: UInt64, client: Int = 0) -> [ScheduledFault] {
+    private static func faults(_ failure: LockFailureRecord.Case, at start: UInt64, client: Int = 0) -> [ScheduledFault]
+    {
         switch failure {
         case .pausedHolder:
-            [ScheduledFault(at: start, .client(client, .pause)), ScheduledFault(at: start + 2 * lease, .client(client, .resume))]
+            [
+                ScheduledFault(at: start, .client(client, .pause)),
+                ScheduledFault(at: start + 2 * lease, .client(client, .resume)),
+            ]
         case .lateRelease: []
         case .clockJump, .clockJumpInPartition:
             [ScheduledFault(at: start, .clockJump(NodeID(0), nanoseconds: Int64(UInt64.seconds(10))))]
         case .lostData, .lostDataInPartition:
-            [ScheduledFault(at: start, .kill(NodeID(0))), ScheduledFault(at: start + .milliseconds(1), .restart(NodeID(0)))]
+            [
+                ScheduledFault(at: start, .kill(NodeID(0))),
+                ScheduledFault(at: start + .milliseconds(1), .restart(NodeID(0))),
+            ]
         }
     }
 }

@@ -107,7 +107,8 @@ struct ClusterLockContest {
             return "\(row.name) \(HumanUnits.fixed(messages, 2)) and \(HumanUnits.fixed(syncs, 2))"
         }
         guard !costs.isEmpty else { return nil }
-        return "\(place), messages between servers and disk syncs per acquire and release: \(costs.joined(separator: "; "))."
+        return
+            "\(place), messages between servers and disk syncs per acquire and release: \(costs.joined(separator: "; "))."
     }
 
     /// Names the locks with the fastest and the slowest hand-over.

@@ -10,7 +10,8 @@ enum LockServiceAnswers {
         let contests = ClusterLockContest.all(of: calm, isOnAnyNodes: true)
         let hardest = contests.max { $0.clients < $1.clients }
         return contests.compactMap(\.mostTaken)
-            + [hardest?.fastestHandOver, hardest?.costOfPair, loneClient(calm), outlivedLeases(trials)].compactMap(\.self)
+            + [hardest?.fastestHandOver, hardest?.costOfPair, loneClient(calm), outlivedLeases(trials)].compactMap(
+                \.self)
     }
 
     /// Describes the time that an uncontended client takes to acquire and release a lock.
