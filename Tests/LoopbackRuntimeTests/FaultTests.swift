@@ -41,7 +41,7 @@ struct FaultTests {
         let system = try RaftSystem(options: VariantOptions())
         let links = try await onCluster(of: system, .inMemory(nodes: 3, cluster: 23)) { cluster in
             let sender = try cluster.waitUntilReady()
-            let others = (0..<3).filter { $0 != sender.rawValue }
+            let others = (0..<3).filter { $0 != Int(sender.rawValue) }
             for other in others { try cluster.apply(.oneWay(from: [sender], to: [NodeID(UInt32(other))])) }
             try cluster.apply(.kill(sender))
             try cluster.apply(.restart(sender))
