@@ -43,9 +43,9 @@ struct LockServiceAnswersTests {
         ])
         #expect(
             sentences == [
-                "With 1 client of 64 locks (synced) lock-server is granted most often: 5.00 k/s, 400 % more than raft-lock, "
+                "With 1 client and 64 locks (synced) lock-server is granted most often: 5.00 k/s, 400 % more than raft-lock, "
                     + "in a single measurement.",
-                "With 64 clients of 64 locks (synced) lock-server is granted most often: 60.0 k/s, 100 % more than "
+                "With 64 clients and 64 locks (synced) lock-server is granted most often: 60.0 k/s, 100 % more than "
                     + "raft-lock, in a single measurement.",
                 "A client that waits has the lock 100 µs after its release with lock-server, and 400 µs after it with "
                     + "raft-lock (medians).",
@@ -53,6 +53,13 @@ struct LockServiceAnswersTests {
                     + "raft-lock (medians, synced).",
             ])
         #expect(LockServiceAnswers.sentences(for: [trial("raft-lock", nodes: 3, clients: 64, grants: 9)]).isEmpty)
+    }
+
+    @Test("don't rank services that ran different operations")
+    func differentMixes() throws {
+        var trials = ["redlock", "raft-lock"].map { trial($0, nodes: 3, clients: 4, grants: 100) }
+        trials[1].plan.workload.mix = try OperationMix(parsing: "acquire=2,release=2,fenced-write=1")
+        #expect(LockServiceAnswers.sentences(for: trials).first?.contains("ran different operations") == true)
     }
 
     @Test("report refused and accepted stale writes")
@@ -103,8 +110,8 @@ struct LockServiceAnswersTests {
         #expect(text.contains("broken in 4 of 5 runs") && text.contains("no tokens"))
         #expect(
             LockFailureTable.answer(of: records).map(\.text) == [
-                "In simulated failures, lock-server can grant a lock twice if a server loses its data; raft-lock kept "
-                    + "exclusion within leases in every case."
+                "In simulated failures, raft-lock kept exclusion within leases in every case; lock-server can grant "
+                    + "a lock twice if a server loses its data."
             ])
         #expect(text.contains("Lock safety"))
         #expect(LockFailureTable.blocks(of: []).isEmpty)

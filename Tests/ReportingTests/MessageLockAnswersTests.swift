@@ -43,9 +43,9 @@ struct MessageLockAnswersTests {
         ])
         #expect(
             sentences == [
-                "With 1 client of one lock on 4 nodes raymond is granted most often: 3.00 k/s, 50 % more than lamport, in a "
+                "With 1 client and one lock on 4 nodes raymond is granted most often: 3.00 k/s, 50 % more than lamport, in a "
                     + "single measurement.",
-                "With 16 clients of one lock on 4 nodes raymond is granted most often: 5.00 k/s, 25 % more than lamport, in a "
+                "With 16 clients and one lock on 4 nodes raymond is granted most often: 5.00 k/s, 25 % more than lamport, in a "
                     + "single measurement.",
                 "There a grant takes the fewest messages between nodes with raymond, 2.0 on average, and the most with "
                     + "lamport, 9.0.",
@@ -61,7 +61,7 @@ struct MessageLockAnswersTests {
         }
         #expect(
             MessageLockAnswers.sentences(for: alike) == [
-                "With 16 clients of one lock on 4 nodes no difference is shown between the two that are granted most often, "
+                "With 16 clients and one lock on 4 nodes no difference is shown between the two that are granted most often, "
                     + "maekawa (5.50 k/s) and lamport (5.00 k/s)."
             ])
         #expect(MessageLockAnswers.sentences(for: [trial("lamport", grants: 1_000), Fixtures.raft]).isEmpty)

@@ -4,6 +4,7 @@ import Records
 /// The repetitions of one lock under one load.
 struct ClusterLockRow {
     let name: String
+    let mix: String
     /// Grants per second in each repetition, in ascending order.
     let rates: [Double]
     /// Medians over the repetitions.
@@ -22,6 +23,7 @@ struct ClusterLockRow {
             return row.map { Double($0.completedInWindow ?? $0.completed) } ?? 0
         }
         name = records[0].plan.variant
+        mix = "\(records[0].plan.workload.mix)"
         rates = records.filter { $0.windowNanoseconds > 0 }
             .map { grants($0) * 1e9 / Double($0.windowNanoseconds) }.filter { $0 > 0 }.sorted()
         guard !rates.isEmpty else { return nil }
@@ -70,11 +72,15 @@ struct ClusterLockContest {
     private var place: String {
         let locks = keyCount == 1 ? "one lock" : "\(keyCount) locks"
         let place = nodes.map { " on \($0) nodes" } ?? " (\(durability))"
-        return "With \(clients == 1 ? "1 client" : "\(clients) clients") of \(locks)\(place)"
+        return "With \(clients == 1 ? "1 client" : "\(clients) clients") and \(locks)\(place)"
     }
 
     /// Names the lock with the highest grant rate, and the evidence for it.
     var mostTaken: String? {
+        // By default, locks with fencing tokens do writes as well.
+        guard rows.allSatisfy({ $0.mix == rows[0].mix }) else {
+            return "\(place) the locks ran different operations. To rank them, add --mix acquire=1,release=1."
+        }
         let ranking = rows.sorted { $0.rate > $1.rate }
         let (best, second) = (ranking[0], ranking[1])
         let repetitions = min(best.rates.count, second.rates.count)

@@ -58,8 +58,12 @@ enum LockFailureTable {
     /// Says which services kept exclusion in which cases; nothing if no lock service was measured.
     static func answer(of records: [LockFailureRecord]) -> [Sentence] {
         let services = records.orderedGroups { $0.variant }.map(\.members)
-        let outcomes = services.orderedGroups { $0.filter { $0.brokenRuns > 0 }.map(\.failure) }
-        let parts = outcomes.map { broken, services in
+        let outcomes = services.orderedGroups { cases -> [LockFailureRecord.Case] in
+            let broken = cases.filter { $0.brokenRuns > 0 }.map(\.failure)
+            // If a clock jump alone breaks a lock, the same jump in a partition adds nothing.
+            return broken.filter { $0 != .clockJumpInPartition || !broken.contains(.clockJump) }
+        }
+        let parts = outcomes.sorted { $0.0.count < $1.0.count }.map { broken, services in
             let names = services.map { $0[0].variant }.listed()
             return broken.isEmpty
                 ? "\(names) kept exclusion within leases in every case"
