@@ -9,7 +9,7 @@
 /// | 0 | no value: the key is absent |
 /// | 1 ..< 2⁶² | a value with an identity of its own, given by the generator (``isWritten(_:)``) |
 /// | 2⁶² ..< 2⁶³ − 2⁶¹ | a value that no client wrote: what was read could not be decoded (``foreign(digest:)``) |
-/// | 2⁶³ − 2⁶¹ ..< 2⁶³ + 2⁶¹ | the integer 2⁶³ below it, so 0 is 2⁶³ (``integer(_:)``) |
+/// | 2⁶³ − 2⁶¹ ..< 2⁶³ + 2⁶¹ | an integer: n has the identity 2⁶³ + n (``integer(_:)``) |
 /// | 2⁶³ + 2⁶² ... | a list of at least two pieces: count and hash chain of the pieces' identities (``list(_:)``) |
 public enum ValueIdentity {
     /// No value: the key is absent. Also the initial state of every key.
@@ -24,7 +24,7 @@ public enum ValueIdentity {
         identity != absent && identity <= largestWritten
     }
 
-    /// The identity of a value that was read and that no client can have written, by a digest of its bytes.
+    /// The identity of a value that no client can have written. `digest` is a digest of the bytes that were read.
     @inlinable
     public static func foreign(digest: UInt64) -> UInt64 {
         1 << 62 | digest >> 3

@@ -4,8 +4,8 @@
 public enum KeyDistribution: Hashable, Sendable {
     /// `uniform`: every key equally likely.
     case uniform
-    /// `zipfian:0.99`: key frequencies fall as rank⁻ᶿ, as in YCSB. Scrambled, the popular keys are spread over the key
-    /// space as YCSB's `ScrambledZipfianGenerator` does; `zipfian:0.99,ranked` leaves key 0 the most popular.
+    /// `zipfian:0.99`: key frequencies fall as rank⁻ᶿ, as in YCSB. By default the popular keys are spread over the key
+    /// space, as in YCSB's `ScrambledZipfianGenerator`. With `zipfian:0.99,ranked`, key 0 is the most popular.
     case zipfian(theta: Double, scrambled: Bool)
     /// `hotspot:0.2,0.8`: the first 0.2 of the keys get 0.8 of the operations (YCSB's `HotspotIntegerGenerator`).
     case hotspot(fraction: Double, share: Double)
@@ -28,7 +28,8 @@ public enum KeyDistribution: Hashable, Sendable {
         "conflict:10",
     ]
 
-    /// Reads a text form. A parameter left out takes YCSB's default (`zipfian`, `latest`: 0.99; `hotspot`: 0.2,0.8).
+    /// Reads a text form. A name without parameters takes YCSB's defaults (`zipfian`, `latest`: 0.99; `hotspot`:
+    /// 0.2,0.8).
     ///
     /// Throws `WorkloadError.unreadable` with the valid forms.
     public init(parsing text: String) throws(WorkloadError) {

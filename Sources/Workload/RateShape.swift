@@ -61,7 +61,8 @@ public enum RateShape: Sendable, Hashable {
     /// The mean factor over the window.
     public var mean: Double { cumulative(to: 1) }
 
-    /// The fraction of the window that holds the first `part` of all arrivals: the inverse of ``cumulative(to:)``.
+    /// The fraction of the window that holds the first `part` of all arrivals. This is the point where
+    /// ``cumulative(to:)`` reaches `part * mean`.
     public func share(ofArrivals part: Double) -> Double {
         if case .steady = self { return part }
         let target = part * mean
@@ -73,7 +74,8 @@ public enum RateShape: Sendable, Hashable {
         return high
     }
 
-    /// Taylor's series after reduction to ±π/2: the same digits on every machine, which no system library promises.
+    /// Computes the sine by its Taylor series, after reducing the angle to ±π/2. System libraries don't promise the
+    /// same digits on every machine; this function does.
     private static func sine(_ angle: Double) -> Double {
         var x = angle - (angle / (2 * .pi)).rounded() * 2 * .pi
         if x > .pi / 2 { x = .pi - x } else if x < -.pi / 2 { x = -.pi - x }

@@ -33,7 +33,7 @@ private final class RedisServer: Sendable {
     }
 
     func stop() {
-        // A child of a Dispatch thread may have inherited that SIGTERM is blocked.
+        // SIGTERM may be blocked, because a child inherits the signal mask of the Dispatch thread that started it.
         kill(process.processIdentifier, SIGKILL)
         process.waitUntilExit()
     }

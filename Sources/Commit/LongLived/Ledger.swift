@@ -14,11 +14,11 @@ import ProtocolKit
 struct Ledger: Sendable {
     private(set) var accounts: Accounts
     private let fault: LongLivedFault?
-    /// The answers given to each node, keyed by local transaction. `false` means refused.
+    /// The answers given to each node, keyed by local transaction. A refusal is recorded as `committed: false`.
     private var answers: [DecidedTransactions]
     var log: LogWriter
-    /// The local transactions executed in this step, for the invariants of a simulation. Empty compensations are among
-    /// them.
+    /// The local transactions executed for the node's current input, including empty compensations. A simulation's
+    /// invariants read them.
     private(set) var executedNow: [LocalTransaction] = []
 
     init(node: NodeID, sharding: Sharding, settings: LongLivedOptions) {

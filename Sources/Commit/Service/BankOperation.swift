@@ -59,7 +59,7 @@ public enum AbortReason: UInt8, CaseIterable, Hashable, Sendable {
         }
     }
 
-    /// The event that counts aborts with this reason in addition to the total; nil for a participant's refusal.
+    /// The event that counts aborts with this reason; nil if they are counted only in the total of aborts.
     var event: ProtocolEvent? {
         switch self {
         case .insufficientFunds, .noSuchAccount, .duplicate, .notDone, .byHand, .parked: nil

@@ -50,8 +50,8 @@ extension PrimaryBackup {
 
     /// Acknowledges all updates of this pass in one message, sent once the entries are durable.
     ///
-    /// If that needs a sync, a new round is also answered immediately. Reads are waiting for it, and confirming the
-    /// primary needs no disk write.
+    /// If the entries aren't durable yet, a new heartbeat round gets an extra answer at once. The primary's reads wait
+    /// for that answer, and confirming the primary needs no disk write.
     @inlinable
     mutating func acknowledge(effects: inout Effects<Self>) {
         acknowledgement.isOwed = false

@@ -150,7 +150,7 @@ extension Zab {
         establishIfAcknowledged(effects: &effects)
     }
 
-    /// The bond with a follower in this leader's epoch.
+    /// The bond with a follower: the follower's session and this leader's epoch.
     @inlinable
     func bond(_ position: Int) -> Bond {
         Bond(session: learners[position].session, epoch: proposedEpoch ?? .zero)
@@ -181,8 +181,9 @@ extension Zab {
 ///
 /// The process has forgotten its acceptances and promises, so counting it could give two leaders a quorum. First, every
 /// other process discards the old incarnation's messages and reports its own accepted epoch. These reports include any
-/// epoch that the old incarnation helped to establish, and it can't help to establish another. The process receives the
-/// history meanwhile, but counts only once it follows an established leader whose epoch is at least every reported one.
+/// epoch that the old incarnation helped to establish. The old incarnation can't help to establish another. Meanwhile
+/// the process receives the history. It counts towards quorums only once it follows an established leader whose epoch
+/// is at least the highest reported epoch.
 @usableFromInline
 struct Introduction: Sendable {
     /// The accepted epoch of each other process, ordered by node number.

@@ -3,7 +3,7 @@ import Replication
 
 // Phase 2 at the leader: DIFF, TRUNC or SNAP, then NEWLEADER.
 extension Zab {
-    /// Starts copying the leader's history, the epoch's initial history (I_e' in the paper), to a quorum.
+    /// Starts copying the leader's history to a quorum. It becomes the epoch's initial history (I_e' in the paper).
     mutating func beginSynchronisation(of epoch: Epoch, effects: inout Effects<Self>) {
         phase = .synchronisation
         currentEpoch = epoch
@@ -128,7 +128,7 @@ extension Zab {
         }
     }
 
-    /// The history is a prefix of the leader's that ends here.
+    /// Records that the follower's history ends at `point` and is a prefix of the leader's history.
     private mutating func alignHistory(at point: HistoryPoint) {
         replica.snapshots.abandonFetch()
         following.isInLine = true

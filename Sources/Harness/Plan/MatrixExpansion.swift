@@ -150,7 +150,9 @@ struct MatrixExpansion {
             if fault.value.afterNanoseconds >= trial.windowNanoseconds {
                 throw refuse("'\(fault.value.text)' would occur after the window's end")
             }
-            if let named = try? fault.value.fault(leader: NodeID(0)), !named.names(onlyNodesBelow: trial.nodes) {
+            if let named = try? fault.value.fault(leader: NodeID(0)),
+                named.nodes.contains(where: { Int($0.rawValue) >= trial.nodes })
+            {
                 throw refuse("'\(fault.value.text)' names a node that isn't there; there are \(trial.nodes), from 0")
             }
             if let client = fault.value.separatedClients?.first(where: { $0 >= trial.clients }) {

@@ -29,7 +29,7 @@ public struct Maekawa: MutualExclusion {
         case request
         /// The receiver has the sender's vote.
         case locked
-        /// An earlier request than the receiver's will have the sender's vote.
+        /// The sender prefers an earlier request to the receiver's.
         case failed
         /// The sender wants its vote back for an earlier request.
         case inquire
@@ -50,7 +50,7 @@ public struct Maekawa: MutualExclusion {
     private var votes = NodeSet()
     /// The nodes that prefer an earlier request.
     private var failures = NodeSet()
-    /// The nodes that want their votes back, in case the request can't succeed now.
+    /// The nodes that have asked for their votes back. These votes are returned if a FAILED arrives.
     private var inquiries = NodeSet()
 
     // The node as a voter.
@@ -128,7 +128,8 @@ public struct Maekawa: MutualExclusion {
 
     // MARK: Voting
 
-    /// Votes for a request or queues it. All queued requests except possibly the earliest have been sent FAILED.
+    /// Votes for a request or queues it. Every queued requester, except possibly the earliest, has been sent FAILED or
+    /// has returned this node's vote.
     private mutating func consider(_ request: Timestamp, _ moves: inout Moves<Message>) {
         guard let elected, fault != .voteTwice else { return elect(request, &moves) }
         let first = queue.first

@@ -13,7 +13,7 @@ public struct RunList<Element: Sendable>: Sendable {
         for element in elements { append(element) }
     }
 
-    /// The number of elements per chunk, which fill about a megabyte.
+    /// The number of elements per chunk. A chunk takes about a megabyte.
     @inlinable
     static var pieceCount: Int { Swift.max(1, (1 << 20) / Swift.max(1, MemoryLayout<Element>.stride)) }
 

@@ -62,17 +62,3 @@ extension TimedFault: CustomStringConvertible {
     /// The text form, which ``init(parsing:)`` accepts: `2s partition leader|rest`.
     package var description: String { "\(DurationText.write(afterNanoseconds)) \(text)" }
 }
-
-extension Fault {
-    /// Whether every node that it names has a number below `count`.
-    package func names(onlyNodesBelow count: Int) -> Bool {
-        let named: [NodeID] =
-            switch self {
-            case .kill(let node), .killAt(let node, _), .restart(let node), .pause(let node), .resume(let node): [node]
-            case .partition(let nodes, _): nodes
-            case .oneWay(let from, let to): from + to
-            default: []
-            }
-        return named.allSatisfy { Int($0.rawValue) < count }
-    }
-}

@@ -23,7 +23,7 @@ package struct SettingFacts: Sendable {
     var matters: @Sendable (PlannedTrial) -> Bool = { _ in true }
     /// A trial's values as the flag takes them; empty if the flag isn't needed.
     var values: @Sendable (PlannedTrial) -> [String] = { _ in [] }
-    /// The setting's description in a cell's text.
+    /// The words that this setting adds to the text that identifies a trial's settings (the cell's text).
     var cell: @Sendable (PlannedTrial) -> [String] = { _ in [] }
     var column: Metric?
 

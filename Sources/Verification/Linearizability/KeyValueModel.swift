@@ -1,6 +1,6 @@
 /// The sequential key-value store of one key: its state is the identity of its value.
 enum KeyValueModel {
-    /// The state after `operation` in `state`, or `nil` if the operation can't have answered as it did there.
+    /// The state after applying `operation` to `state`, or `nil` if its recorded result is impossible in `state`.
     ///
     /// An indeterminate operation may answer anything; `nil` then means that it would have no effect.
     @inline(__always)

@@ -31,7 +31,7 @@ struct MultiPaxosPhase1Tests {
         }
     }
 
-    @Test("a candidate needs a phase-1 quorum's promises of its own ballot, each in full and counted once")
+    @Test("a candidate needs complete promises for its ballot from a quorum of distinct acceptors")
     func quorum() {
         var candidate = Stepped(node: 0, of: 5)
         candidate.campaign()
@@ -70,7 +70,7 @@ struct MultiPaxosPhase1Tests {
         #expect(accept.ballot == ballot && accept.values.map(\.index.rawValue) == [1, 2, 3])
         #expect(accept.values[0] == newer && accept.values[2] == last)
         #expect(accept.values[1].kind == EntryKind.noOperation.rawValue)
-        #expect(candidate.node.replica.commitIndex == .zero, "found isn't chosen")
+        #expect(candidate.node.replica.commitIndex == .zero, "a value found in phase 1 isn't chosen yet")
     }
 
     @Test("a candidate commits the slots that an acceptor reports as decided")
@@ -100,7 +100,7 @@ struct MultiPaxosPhase1Tests {
             #expect(candidate.sent(to: 1).isEmpty)
         }
         candidate.campaign()
-        #expect(candidate.said(to: 1) == .prepare(ballot), "nothing was promised in it: to begin again is to ask again")
+        #expect(candidate.said(to: 1) == .prepare(ballot), "a ballot without promises is reused")
     }
 
     @Test("a candidate never leads the same ballot twice, even after a crash")

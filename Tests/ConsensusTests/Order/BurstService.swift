@@ -4,7 +4,8 @@ import RESP
 import Verification
 import Workload
 
-/// One user's operation is a burst: commands for a key that nothing else uses, sent on one connection without waiting.
+/// A service whose only operation is a burst: several commands, pipelined on one connection. Each burst has its own
+/// key.
 enum BurstService: Service {
     struct Burst: Sendable, Hashable {}
     /// The answers to ``Burst/commands(_:)``.

@@ -14,10 +14,10 @@ struct RaftSnapshotTests {
         return options
     }
 
-    /// Returns a leader that has applied `count` commands and taken a snapshot, and its maximum snapshot writes per
-    /// pass.
+    /// Returns a leader that has applied `count` commands and taken a snapshot. `chunks` is the largest number of
+    /// snapshot writes in one pass.
     ///
-    /// Server 2 never answers, or only once at the start.
+    /// Server 2 answers once at the start if `hasHeardOfBoth` is set, and never otherwise.
     private func compactedLeader(_ count: UInt64, hasHeardOfBoth: Bool = false) -> (SteppedServer, chunks: Int) {
         var leader = SteppedServer(options: options)
         var chunks = 0
@@ -48,7 +48,7 @@ struct RaftSnapshotTests {
         let (leader, chunks) = compactedLeader(200)
         let (mark, data) = try snapshot(of: leader)
         #expect(data.count > 3 * 256)
-        #expect(chunks == 4, "one chunk, and the configuration before the first: each a length and itself")
+        #expect(chunks == 4, "the configuration and one chunk, each preceded by its length")
         #expect(leader.node.replica.log.baseIndex > .zero)
         #expect(leader.node.replica.log.baseIndex < mark.index)
         #expect(leader.disk.written.log.first?.index == leader.node.replica.log.baseIndex.next)
@@ -149,7 +149,7 @@ struct RaftSnapshotTests {
         #expect(follower.node.replica.log.lastIndex == leader.node.replica.log.lastIndex)
     }
 
-    @Test("a follower that has all that a snapshot contains says so and fetches nothing")
+    @Test("a follower doesn't fetch a snapshot whose entries it already has")
     func oldSnapshot() {
         var follower = SteppedServer(1)
         follower.receive(.appendEntries(AppendEntries(term: 1, after: 0, of: 0, [1, 1, 1], commit: 3)), from: 0)

@@ -87,7 +87,7 @@ struct ZabBroadcastTests {
         #expect(ensemble.nodes[0]?.replica.lastApplied == LogIndex(2))
     }
 
-    @Test("a proposal without a quorum is dropped when a leader without it takes over")
+    @Test("an uncommitted proposal is dropped if the next leader doesn't have it")
     func overruled() {
         let ensemble = SteppedEnsemble.established()
         ensemble.request(.put(key: "a", value: "old"), at: 2)

@@ -86,7 +86,7 @@ struct RedlockClientTests {
         let first = bench.acquire(0, leaseMilliseconds: 300)
         let second = bench.acquire(1, leaseMilliseconds: 300)
         #expect(bench.grant(first) != nil)
-        // 300 ms and three times about 200 ms more.
+        // The lease lasts 300 ms, and each of the three extensions adds about 200 ms.
         bench.advance(milliseconds: 850)
         #expect(bench.grant(second) == nil)
         bench.advance(milliseconds: 150)

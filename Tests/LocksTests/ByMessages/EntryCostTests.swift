@@ -25,14 +25,14 @@ struct EntryCostTests {
         }
     }
 
-    @Test("lamport: 3(N − 1) messages and two delays, and one per hand-over", arguments: [2, 3, 5])
+    @Test("lamport: 3(N − 1) messages and two delays, and one delay per hand-over", arguments: [2, 3, 5])
     func lamport(sites: Int) {
         check(
             sites, { Lamport(site: $0, sites: sites, fault: nil) }, cost: { _, _ in EntryCost(3 * (sites - 1), 2) },
             handOver: { _, _ in 1 })
     }
 
-    @Test("ricart-agrawala: 2(N − 1) messages and two delays, and one per hand-over", arguments: [2, 3, 5])
+    @Test("ricart-agrawala: 2(N − 1) messages and two delays, and one delay per hand-over", arguments: [2, 3, 5])
     func ricartAgrawala(sites: Int) {
         check(
             sites, { _ in RicartAgrawala(fault: nil) }, cost: { _, _ in EntryCost(2 * (sites - 1), 2) },
@@ -54,7 +54,7 @@ struct EntryCostTests {
     }
 
     @Test(
-        "suzuki-kasami: N messages and two delays, none for the token's holder, and one per hand-over",
+        "suzuki-kasami: N messages and two delays, none for the token's holder, and one delay per hand-over",
         arguments: [2, 3, 5])
     func suzukiKasami(sites: Int) {
         check(
@@ -120,7 +120,8 @@ struct EntryCostTests {
             func cost<Algorithm: MutualExclusion>(_ make: (Int) -> Algorithm) -> Double {
                 costUnderContention(9, busy: busy, seed: seed, make)
             }
-            // Entries that are counted before all their messages are sent, or messages of entries that are yet to come.
+            // The run stops midway: some counted entries have messages still to send, and some counted messages belong
+            // to future entries.
             let margin = 0.5
             #expect(abs(cost { Lamport(site: $0, sites: 9, fault: nil) } - 24) < margin)
             #expect(abs(cost { _ in RicartAgrawala(fault: nil) } - 16) < margin)
