@@ -49,5 +49,9 @@ struct TransferMemoryTests {
         }
         for user in UInt64(2)...4 { #expect(restored.standing(of: Self.id(user, 1)) == .committed) }
         #expect(restored.standing(of: Self.id(1, 1)) == .forgotten)
+        restored.note(Self.id(1, 2), committed: true)
+        #expect(
+            restored.standing(of: Self.id(1, 1)) == .forgotten, "a returning user's old transfer may have committed")
+        #expect(restored.standing(of: Self.id(1, 2)) == .committed)
     }
 }

@@ -16,7 +16,7 @@ struct TransferMemory: Sendable {
         case givenUp
         /// A transfer with this id is in doubt.
         case pending
-        /// The id is older than the window.
+        /// The id is older than the window, or its user may have been evicted.
         case forgotten
     }
 
@@ -25,9 +25,10 @@ struct TransferMemory: Sendable {
         var number: UInt32
         /// The user's highest sequence number so far.
         var newest: UInt32
-        /// Bitmaps of the committed and the cancelled ids in the window; bit 0 is the newest.
-        var committed = UInt64(0)
-        var givenUp = UInt64(0)
+        /// Bitmaps of the committed and the cancelled ids in the window; bit 0 is the newest. If an id is in both,
+        /// its outcome may have been evicted.
+        var committed: UInt64
+        var givenUp: UInt64
 
         static let window = UInt32(64)
     }
@@ -53,6 +54,7 @@ struct TransferMemory: Sendable {
         let age = users[place].newest - count
         guard age < User.window else { return .forgotten }
         let bit = UInt64(1) << UInt64(age)
+        if users[place].committed & users[place].givenUp & bit != 0 { return .forgotten }
         return users[place].committed & bit != 0 ? .committed : users[place].givenUp & bit != 0 ? .givenUp : .unused
     }
 
@@ -66,7 +68,9 @@ struct TransferMemory: Sendable {
     mutating func note(_ id: UInt64, committed: Bool) {
         guard id != 0 else { return }
         let (user, count) = Self.split(id)
-        let place = places[user] ?? add(User(number: user, newest: count))
+        // This user may have been evicted earlier, and the outcomes of its older ids with it.
+        let unknown: UInt64 = hasForgotten ? ~1 : 0
+        let place = places[user] ?? add(User(number: user, newest: count, committed: unknown, givenUp: unknown))
         if count > users[place].newest {
             let step = UInt64(count - users[place].newest)
             users[place].committed <<= step
@@ -108,9 +112,8 @@ struct TransferMemory: Sendable {
         hasForgotten = try reader.readBool()
         next = Int(try reader.read(UInt32.self)) % limit
         for _ in 0..<(try reader.readCount(limit: limit, of: "number of users")) {
-            var user = User(number: try reader.read(), newest: try reader.read())
-            user.committed = try reader.read()
-            user.givenUp = try reader.read()
+            let user = try User(
+                number: reader.read(), newest: reader.read(), committed: reader.read(), givenUp: reader.read())
             places[user.number] = users.count
             users.append(user)
         }
