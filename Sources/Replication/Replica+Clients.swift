@@ -130,6 +130,13 @@ extension Replica {
         }
     }
 
+    /// Disconnects the clients that miss replies or notices because a snapshot is installed in place of log entries.
+    /// They reconnect and query the state.
+    public mutating func disconnectClients(skippedBy mark: SnapshotMark, effects: inout Effects<some ProtocolNode>) {
+        for connection in pending.removeAll(through: mark.index) { effects.disconnect(connection) }
+        if Machine.givesNotices { for connection in sessions.removeAll() { effects.disconnect(connection) } }
+    }
+
     /// Settles overwritten commands: replies if another leader restored the entry, and redirects the client otherwise.
     @usableFromInline
     package mutating func settleOthers<Node: ProtocolNode>(

@@ -215,10 +215,7 @@ extension Replica where Log == EntryLog {
         lastApplied = mark.index
         appliedTag = mark.tag
         effects.count(.snapshotInstalled)
-        // The outcomes of the commands covered by the snapshot are unknown.
-        for connection in pending.removeAll(through: mark.index) { effects.disconnect(connection) }
-        // Their notices weren't sent either. The clients reconnect and query the state.
-        if Machine.givesNotices { for connection in sessions.removeAll() { effects.disconnect(connection) } }
+        disconnectClients(skippedBy: mark, effects: &effects)
         let isInLog = log.tag(at: mark.index) == mark.tag
         if isInLog {
             log.discard(through: mark.index)

@@ -23,8 +23,10 @@ public protocol StateMachine: SnapshottableState {
     /// advance replicated time to that point even without requests. `UInt64.max` for never.
     var nextChange: UInt64 { get }
 
-    /// Called when a leader is elected, even the same node again. The service may have been unavailable for a while, so
-    /// this is the place to extend deadlines that clients normally renew.
+    /// Called when a new leader's no-op entry is applied. The service may have been unavailable for a while, so this is
+    /// the place to extend deadlines that clients normally renew.
+    ///
+    /// Raft and primary-backup write such an entry in every term, multi-Paxos only to fill gaps, and Zab never.
     mutating func leaderChanged()
 
     /// Whether commands set deadlines, such as a lease's end. Replicated time is then advanced before each command, to

@@ -44,8 +44,8 @@ extension Replica where Log == AcceptedSlots {
     /// Replaces the state with a peer's snapshot, keeping the values accepted for later slots.
     mutating func install(_ snapshot: FetchedSnapshot<Machine>, effects: inout Effects<some ProtocolNode>) {
         let mark = snapshot.mark
-        // The outcomes of the covered commands are unknown, and the states that waiting reads need are skipped.
-        for connection in pending.removeAll(through: mark.index) { effects.disconnect(connection) }
+        disconnectClients(skippedBy: mark, effects: &effects)
+        // The snapshot skips the states that waiting reads need.
         for read in reads.removeAll() { redirect(read.token, effects: &effects) }
         stand(at: mark, snapshot.machine)
         log.discard(through: mark.index)
