@@ -101,7 +101,7 @@ struct ForeignDataTests {
             defer { for server in servers { server.stop() } }
             for _ in 0..<count { servers.append(try await RedisServer(in: folder)) }
             let addresses = servers.map { "127.0.0.1:\($0.port)" }.joined(separator: ",")
-            let load = "--clients 4 --key-count 2 --hold 1ms --duration 1s --warm-up 20ms --format csv"
+            let load = "--clients 4 --key-count 2 --hold 1ms --duration 1s --warm-up 20ms --format csv --allow-debug"
             let result = try await Command.run(
                 ["run", system, "--connect", addresses] + load.split(separator: " ").map(String.init), in: folder)
             #expect(result.output.contains(",correct,"), "\(result.testDescription)")

@@ -10,7 +10,7 @@ struct LostDataTests {
         try await ServedCluster.withNodes(arguments) { nodes, _ in
             let leader = try #require(nodes.first { $0.isLeader })
             for count in 1...20 {
-                let answer = try await ServedFolderTests.ask(leader.address, ["INCR", "n"])
+                let answer = try await ServedFolderTests.askLeader(leader.address, ["INCR", "n"])
                 #expect(answer == .integer(Int64(count)))
             }
         }
@@ -61,13 +61,13 @@ struct LostDataTests {
 
             try await ServedCluster.withNodes(arguments + ["--replace", "1"]) { nodes, _ in
                 let leader = try #require(nodes.first { $0.isLeader })
-                #expect(try await ServedFolderTests.ask(leader.address, ["INCR", "n"]) == .integer(21))
+                #expect(try await ServedFolderTests.askLeader(leader.address, ["INCR", "n"]) == .integer(21))
             }
             let kept = node.appendingPathComponent("replaced-1").path
             #expect(FileManager.default.fileExists(atPath: kept) == (damage == "cut"), "old files are put aside")
             try await ServedCluster.withNodes(arguments) { nodes, _ in
                 let leader = try #require(nodes.first { $0.isLeader })
-                #expect(try await ServedFolderTests.ask(leader.address, ["INCR", "n"]) == .integer(22))
+                #expect(try await ServedFolderTests.askLeader(leader.address, ["INCR", "n"]) == .integer(22))
             }
         }
     }

@@ -14,6 +14,18 @@ struct ServedFolderTests {
         }
     }
 
+    /// Retries a command that a node refuses because it doesn't lead. On a busy machine the leader may change.
+    static func askLeader(_ address: String, _ words: [String]) async throws -> RESPValue {
+        var address = address
+        for _ in 0..<600 {
+            let answer = try await ask(address, words)
+            guard case .error(let line) = answer else { return answer }
+            if line.text.hasPrefix("MOVED") { address = String(line.text.split(separator: " ")[2]) }
+            try await Task.sleep(for: .milliseconds(50))
+        }
+        return try await ask(address, words)
+    }
+
     @Test(
         "a served folder is refused to a second server, which names the owning process, while the first keeps running")
     func twice() async throws {
