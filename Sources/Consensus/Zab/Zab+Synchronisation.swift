@@ -177,9 +177,10 @@ extension Zab {
         if following.newLeaderTicket == .none {
             currentEpoch = bond.epoch
             writeHardState(effects: &effects)
-            following.newLeaderTicket = hardStateTicket
             effects.count(.followerSynchronised)
         }
+        // The leader synchronises a lagging follower again, and that NEWLEADER covers more than the first one did.
+        following.newLeaderTicket = effects.lastTicket
         effects.send(.newLeaderAccepted(bond, end.index), to: from, after: newLeaderAcknowledgedAfter)
         if let committed = following.committed { learn(committed: committed, effects: &effects) }
     }

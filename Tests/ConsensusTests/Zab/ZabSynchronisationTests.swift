@@ -166,6 +166,21 @@ struct ZabSynchronisationTests {
         #expect(ensemble.leader == 2)
     }
 
+    @Test("a second NEWLEADER in an epoch is acknowledged only when its longer history is durable")
+    func repeatedNewLeader() throws {
+        let ensemble = SteppedEnsemble.established()
+        ensemble.kill(1)
+        ensemble.slowDisk(0)
+        ensemble.submit(.put(key: "a", value: "1"), at: 2)
+        let follower = try #require(ensemble.nodes[0])
+        ensemble.step(0, .message(.newLeader(follower.following.bond, follower.replica.log.last), from: NodeID(2)))
+        ensemble.settle()
+        #expect(ensemble.answers(at: 2).isEmpty)
+        ensemble.sync(0)
+        ensemble.settle()
+        #expect(ensemble.answers(at: 2) == [.ordered(.done, .z(1, 1))])
+    }
+
     @Test("every message of phases 1 and 2 that is lost is sent again", arguments: 0..<8)
     func lossy(phase: Int) {
         let ensemble = diverged(through: 9)
