@@ -84,6 +84,7 @@ public final class SharedCluster: RunningCluster {
             members[node].starts += 1
             return (members[node].address, members[node].starts)
         }
+        for address in [former.peer, former.client] { Socket.waitUntilFree(address) }
         let host = try makeHost(node, former, start)
         members.withLock {
             $0[node].host = host

@@ -112,6 +112,19 @@ package enum Socket {
         return nil
     }
 
+    /// Waits up to five seconds until no socket listens at an address.
+    ///
+    /// A closed listener lives on while another thread starts a child process, which has a copy of it until `exec`.
+    static func waitUntilFree(_ address: SocketAddress) {
+        for _ in 0..<500 {
+            if let fd = hold(address) {
+                close(fd)
+                return
+            }
+            usleep(10_000)
+        }
+    }
+
     private static func allowReuse(_ fd: Int32) {
         var yes: Int32 = 1
         setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
