@@ -105,14 +105,6 @@ let package = Package(
                 "Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Statistics", "Verification",
             ]),
 
-        // fuzzing
-        .target(
-            name: "FuzzTargets",
-            dependencies: [
-                "Analysis", "ByteCoding", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit",
-                "RESP", "Records", "Simulation", "Systems", "Verification", "Workload",
-            ]),
-
         // command
         .target(
             name: "CoordbenchCommand",
@@ -133,6 +125,14 @@ let package = Package(
                 "Locks", "Placement", "ProtocolKit", "ThreadLocks",
             ]),
         .executableTarget(name: "coordbench", dependencies: ["CoordbenchCommand", "Systems"]),
+
+        // fuzzing
+        .target(
+            name: "FuzzTargets",
+            dependencies: [
+                "Analysis", "ByteCoding", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit",
+                "RESP", "Records", "Simulation", "Systems", "Verification", "Workload",
+            ]),
 
         // tests, by room
         .testTarget(name: "ByteCodingTests", dependencies: ["CLinux", "ByteCoding"]),
@@ -214,3 +214,30 @@ let package = Package(
     ],
     swiftLanguageModes: [.v6]
 )
+
+// SwiftPM rebuilds a target only when a direct dependency has changed. With cross-module optimisation a target also
+// contains code of its indirect dependencies, and would keep their old code. So all of them are made direct.
+// One pass is enough, because each target is listed after its dependencies.
+var below: [String: Set<String>] = [:]
+for target in package.targets where target.type != .test {
+    var direct: Set<String> = []
+    for case .byNameItem(let name, _) in target.dependencies { direct.insert(name) }
+    let all = direct.union(direct.flatMap { below[$0] ?? [] })
+    below[target.name] = all
+    target.dependencies += all.subtracting(direct).sorted().map { .target(name: $0) }
+}
+
+// `Tests/run` optimises the targets in which the tests spend half of their time. Assertions stay on. This isn't the
+// default, because it hinders a debugger, and SwiftPM refuses a dependency that has unsafe flags.
+if Context.environment["COORDBENCH_TEST_BUILD"] == "1" {
+    let optimised: Set = [
+        "ByteCoding", "Measurement", "Statistics", "Workload", "Verification", "RESP", "ProtocolKit", "KeyValue",
+        "Placement", "Simulation",
+    ]
+    let flags = [
+        "-O", "-assert-config", "Debug", "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2",
+    ]
+    for target in package.targets where optimised.contains(target.name) {
+        target.swiftSettings = [.unsafeFlags(flags, .when(configuration: .debug))]
+    }
+}

@@ -6,17 +6,22 @@ struct ManifestTests {
     private struct Manifest: Decodable {
         struct Target: Decodable {
             struct Dependency: Decodable {
+                /// Set if the dependency is written in the target's list.
                 var byName: [String?]?
+                /// Set if the manifest added it as an indirect dependency.
+                var target: [String?]?
             }
             var name: String
             var type: String
             var dependencies: [Dependency]
+
+            var rebuiltAfter: Set<String> { Set(dependencies.compactMap { ($0.byName ?? $0.target)?.first ?? nil }) }
         }
         var targets: [Target]
     }
 
     /// The build catches only some of these errors, depending on the build order.
-    @Test("every target declares the targets that it imports, and no others")
+    @Test("every target declares the targets that it imports, and no others, and is rebuilt after all below it")
     func imports() async throws {
         // The build folder is locked while the tests run.
         let dump = try await TemporaryFolder.with { scratch in
@@ -32,6 +37,10 @@ struct ManifestTests {
             if imported.isEmpty { continue }  // C
             #expect(imported.subtracting(declared) == [], "\(target.name) imports these and doesn't declare them")
             #expect(declared.subtracting(imported) == [], "\(target.name) declares these and doesn't import them")
+            for lower in targets where target.type != "test" && declared.contains(lower.name) {
+                #expect(
+                    lower.rebuiltAfter.isSubset(of: target.rebuiltAfter), "list \(lower.name) before \(target.name)")
+            }
         }
     }
 

@@ -147,11 +147,10 @@ public struct NoOptions: SystemOptions {
 public protocol PlantedFault: RawRepresentable, CaseIterable, Sendable, Equatable where RawValue == String {}
 
 extension PlantedFault {
-    private var parts: [Substring] { rawValue.split(separator: ": ", maxSplits: 1) }
     /// The name on the command line.
-    public var name: String { parts.first.map(String.init) ?? "" }
+    public var name: String { String(rawValue.prefix { $0 != ":" }) }
     /// The rule that it breaks.
-    public var breaks: String { parts.dropFirst().first.map(String.init) ?? "" }
+    public var breaks: String { String(rawValue.drop { $0 != ":" }.dropFirst(2)) }
 }
 
 extension SystemDescriptor {
