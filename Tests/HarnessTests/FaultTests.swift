@@ -32,6 +32,26 @@ struct FaultTests {
         #expect(ScenarioFixtures.refusal(Self.scenario(fault))?.contains(hint) == true)
     }
 
+    @Test(
+        "faults beyond a system's fault model get a warning",
+        arguments: [
+            ("1s kill leader", FaultModel(tolerated: 1), nil),
+            ("1s kill leader, 2s kill 0", FaultModel(tolerated: 1), "leave 2 down"),
+            ("1s kill 0, 2s restart", FaultModel(tolerated: 0, replacesNodes: true), nil),
+            ("1s kill 0, 2s restart", FaultModel(tolerated: 1), "restarts with its data"),
+            ("1s kill 0, 2s restart", FaultModel(tolerated: 1, restarts: false), "stays down"),
+            ("1s clock jump 0 5s, 2s pause 0", FaultModel(tolerated: 1), nil),
+            ("1s clock jump 0 5s", FaultModel(tolerated: 1, clocks: .steady), "clocks are steady"),
+            ("1s pause 0", FaultModel(tolerated: 1, delays: .bounded), "delays are bounded"),
+            ("1s partition 0|rest", FaultModel(tolerated: 1, links: .reliable), "no message is lost"),
+        ] as [(String, FaultModel, String?)])
+    func beyondModel(faults: String, model: FaultModel, hint: String?) throws {
+        let plan = try ScenarioFixtures.plan(
+            "name: s\ntrials:\n  - systems: raft\n    durability: memory\n    duration: 4s\n    faults: [\(faults)]\n")
+        let warning = try model.warning(about: try #require(plan.trials.first), leader: NodeID(2))
+        if let hint { #expect(warning?.contains(hint) == true) } else { #expect(warning == nil) }
+    }
+
     @Test("a bare 'restart' starts the node that was killed last")
     func restartOfTheKilled() throws {
         let texts = ["1s kill leader", "2s kill 0", "3s restart", "4s restart"]

@@ -173,10 +173,7 @@ struct FieldReader {
             throw refuse(text, "\(error)")
         }
         guard fault.isForRealNodes else {
-            throw refuse(
-                text,
-                "real runs can kill, restart, pause, resume, partition, one-way and heal; 'coordbench simulate' does "
-                    + "the others")
+            throw refuse(text, "only 'coordbench simulate' can inject it; see 'coordbench list faults'")
         }
         return fault
     }

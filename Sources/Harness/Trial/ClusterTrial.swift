@@ -55,6 +55,10 @@ final class ClusterTrial {
                 started = cluster
                 preferred = try cluster.waitUntilReady(isCancelled: { environment.interruption.isRequested })
                 addresses = cluster.addresses.map(\.client)
+                let model = try entry.faultModel(variant.options, plan.nodes)
+                if let warning = try model.warning(about: plan, leader: preferred) {
+                    self.record.warnings.append(warning)
+                }
             } else {
                 var warnings: [String] = []
                 addresses = try Self.reachable(plan, environment.passwords, &warnings)

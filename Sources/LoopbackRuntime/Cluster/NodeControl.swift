@@ -31,6 +31,10 @@ public enum NodeControl {
                 host.crash(at: words.count > 1 ? String(words[1]) : nil)
                 continue
             }
+            if words.first == "clock", let jump = words.last.flatMap({ Int64($0) }) {
+                host.moveClock(byNanoseconds: jump)
+                continue
+            }
             guard words.first == "members" else { break }
             let addresses = try memberAddresses(words.dropFirst())
             if isStarted {

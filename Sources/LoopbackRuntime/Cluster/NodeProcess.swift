@@ -140,6 +140,8 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
     /// Cuts the node off from peers, replacing any earlier cut.
     func cut(_ cut: PeerCut) { say(cut.words) }
 
+    func moveClock(byNanoseconds jump: Int64) { say("clock \(jump)") }
+
     /// Has the node end itself when it next reaches a named point; nil cancels this.
     func kill(at point: String?) {
         isToCrash = point != nil

@@ -36,6 +36,7 @@ public final class ProcessCluster: RunningCluster {
         var starts: [Int]
         var held: [Int: HeldPorts] = [:]
         var cuts: [Int: PeerCut] = [:]
+        var clockOffsets: [Int: Int64] = [:]
         /// The incidents of processes that have been replaced.
         var incidents: [NodeIncident] = []
 
@@ -114,6 +115,7 @@ public final class ProcessCluster: RunningCluster {
             members.held[node] = nil
             members.addresses[node] = process.address
             if let cut = members.cuts[node] { process.cut(cut) }
+            if let offset = members.clockOffsets[node] { process.moveClock(byNanoseconds: offset) }
             for running in members.running { running?.tell(members.addresses) }
         }
     }
@@ -123,6 +125,14 @@ public final class ProcessCluster: RunningCluster {
         members.withLock { members in
             change(&members.cuts[node, default: .none])
             members.running[node]?.cut(members.cuts[node, default: .none])
+        }
+    }
+
+    /// Moves a member's wall clock forwards or back. The offset outlasts a restart of the member.
+    public func moveClock(of node: Int, byNanoseconds jump: Int64) {
+        members.withLock { members in
+            members.clockOffsets[node, default: 0] &+= jump
+            members.running[node]?.moveClock(byNanoseconds: jump)
         }
     }
 

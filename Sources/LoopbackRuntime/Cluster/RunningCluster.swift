@@ -15,6 +15,8 @@ public protocol RunningCluster: AnyObject, Sendable {
     func restart(_ node: Int) throws(RuntimeError)
     /// Changes which peers a member is cut off from. The cut outlasts a restart of the member.
     func changeCut(of node: Int, _ change: (inout PeerCut) -> Void)
+    /// Moves a member's wall clock forwards or back. The offset outlasts a restart of the member.
+    func moveClock(of node: Int, byNanoseconds jump: Int64)
     /// Pauses or resumes a member, keeping its connections open.
     func setPaused(_ node: Int, _ isPaused: Bool) throws(RuntimeError)
     /// Unplanned events of members since the cluster began.
@@ -33,7 +35,7 @@ extension Fault {
     /// Whether the fault can be injected into real nodes, not only into simulated ones.
     public var isForRealNodes: Bool {
         switch self {
-        case .kill, .killAt, .restart, .pause, .resume, .partition, .oneWay, .heal: true
+        case .kill, .killAt, .restart, .pause, .resume, .partition, .oneWay, .heal, .clockJump: true
         default: false
         }
     }
@@ -75,11 +77,8 @@ extension RunningCluster {
                 changeCut(of: node) { $0.sendingTo = Set($0.sendingTo + receivers).subtracting([node]).sorted() }
             }
         case .heal: for node in addresses.indices { changeCut(of: node) { $0 = .none } }
-        default:
-            throw .unsupportedFault(
-                fault: "\(fault)",
-                reason: "real runs can kill, restart, pause, resume, partition, one-way and heal; use the simulator"
-            )
+        case .clockJump(let node, let nanoseconds): moveClock(of: try place(node), byNanoseconds: nanoseconds)
+        default: throw .unsupportedFault(fault: "\(fault)", reason: "real runs can't inject it; use the simulator")
         }
     }
 }

@@ -11,6 +11,7 @@ public final class SharedCluster: RunningCluster {
         var starts: UInt64 = 1
         var held: HeldPorts?
         var cut = PeerCut.none
+        var clockOffset: Int64 = 0
     }
 
     private let makeHost:
@@ -90,6 +91,7 @@ public final class SharedCluster: RunningCluster {
             $0[node].host = host
             $0[node].held = nil
             host.cut($0[node].cut)
+            host.moveClock(byNanoseconds: $0[node].clockOffset)
         }
         ended.replace(node)
         self.start(host, node)
@@ -109,6 +111,14 @@ public final class SharedCluster: RunningCluster {
         members.withLock { members in
             change(&members[node].cut)
             members[node].host?.cut(members[node].cut)
+        }
+    }
+
+    /// Moves a member's wall clock forwards or back. The offset outlasts a restart of the member.
+    public func moveClock(of node: Int, byNanoseconds jump: Int64) {
+        members.withLock { members in
+            members[node].clockOffset &+= jump
+            members[node].host?.moveClock(byNanoseconds: jump)
         }
     }
 

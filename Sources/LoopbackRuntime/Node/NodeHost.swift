@@ -44,6 +44,8 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
     var plantedDelay: PlantedDelay?
     /// The named point at which a fault ends the node.
     private var crashPoint: String?
+    /// How far faults have moved the node's wall clock, in nanoseconds modulo 2⁶⁴.
+    private var clockOffset: UInt64 = 0
 
     /// The system error that halted the node. Read it once the node is stopped.
     private(set) var failure: RuntimeError?
@@ -218,6 +220,11 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
         }
     }
 
+    /// Moves the wall clock that the node sees. The machine's clock stays as it is.
+    func moveClock(byNanoseconds jump: Int64) {
+        loop.perform { [self] in clockOffset &+= UInt64(bitPattern: jump) }
+    }
+
     func reach(_ point: String) {
         guard point == crashPoint, !isStopped else { return }
         // Flush messages sent before the crash point, as if each had been written with its own system call.
@@ -231,7 +238,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
 
     // MARK: Passes
 
-    var now: Now { Now(monotonic: MonotonicClock.now(), wall: MonotonicClock.wall()) }
+    var now: Now { Now(monotonic: MonotonicClock.now(), wall: MonotonicClock.wall() &+ clockOffset) }
 
     var status: NodeStatus { node.status() }
 

@@ -1,0 +1,35 @@
+import ProtocolKit
+import Records
+
+extension FaultModel {
+    /// Says how a trial's faults exceed this model, or returns nil. They are injected anyway, to show what breaks.
+    func warning(about plan: PlannedTrial, leader: NodeID) throws(FaultTextError) -> String? {
+        var sequence = FaultSequence()
+        var down: Set<Int> = []
+        for timed in plan.faults {
+            let fault = try timed.fault(leader: leader, in: &sequence)
+            if let assumption = assumption(brokenBy: fault, plan.durability) {
+                return "\(plan.variant) assumes that \(assumption), so '\(timed.text)' may break its promise"
+            }
+            switch fault {
+            case .kill(let node), .killAt(let node, _): down.insert(Int(node.rawValue))
+            case .restart(let node): down.remove(Int(node.rawValue))
+            default: break
+            }
+        }
+        guard !tolerates(lossOf: down) else { return nil }
+        return "\(plan.variant) tolerates \(tolerated) of \(plan.nodes) nodes failing, and the faults leave "
+            + "\(down.count) down, so it may stop serving"
+    }
+
+    private func assumption(brokenBy fault: Fault, _ durability: Durability) -> String? {
+        switch fault {
+        case .clockJump: clocks == .any ? nil : "clocks are \(clocks)"
+        case .partition where links == .reliable, .oneWay where links == .reliable: "no message is lost"
+        case .pause, .partition, .oneWay: delays == .any ? nil : "delays are bounded"
+        case .restart where !restarts: "a node that has crashed stays down"
+        case .restart: durability != .memory || replacesNodes ? nil : "a node restarts with its data"
+        default: nil
+        }
+    }
+}
