@@ -30,10 +30,11 @@ final class BareLoop<Lock: ThreadLock>: @unchecked Sendable {
     /// violated.
     func run(threads: Int, nanoseconds: UInt64) throws(ThreadLockError) -> Double? {
         pthread_barrier_init(start, nil, UInt32(threads + 1))
-        defer { pthread_barrier_destroy(start) }
         let patience = Patience()
         var running: [TrialThread] = []
         for index in 0..<threads { running.append(try TrialThread { self.compete(index, patience) }) }
+        // Not earlier: if a thread can't be started, the others stay at the barrier, and destroying it would hang.
+        defer { pthread_barrier_destroy(start) }
         pthread_barrier_wait(start)
         let began = monotonicNanoseconds()
         usleep(UInt32(clamping: nanoseconds / 1_000))

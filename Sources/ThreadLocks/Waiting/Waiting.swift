@@ -79,6 +79,6 @@ extension OptionReader {
 
     /// How long waiters spin.
     mutating func spinLimit() -> UInt32 {
-        UInt32(integer("spin-limit", 0...1_000_000, default: 64, "pause instructions that a waiter spins for at first"))
+        UInt32(integer("spin-limit", 0...1_000_000, default: 64, "how long a waiter spins, in pause instructions"))
     }
 }
