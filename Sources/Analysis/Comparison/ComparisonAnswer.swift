@@ -15,15 +15,17 @@ extension ComparisonOutcome {
                 "No conclusion about \(a) and \(b): \(cell.problems.first ?? cell.shifts.first?.reason ?? "no metric")."
         }
         let name = Self.names[shift.metric] ?? shift.metric
+        let difference =
+            "The \(name) of \(b) is \(ShiftWords.difference(estimate)) than that of \(a) (\(ShiftWords.bounds(bounds)))"
         guard shift.verdict != .noChangeShown else {
+            if bounds.lower > 0 || bounds.upper < 0 {
+                return "\(difference), which isn't shown to exceed the margin of \(ShiftWords.percent(margin))."
+            }
             let seen =
                 shift.minimumDetectable.map { "; one of \(ShiftWords.percent($0)) would have been detected" } ?? ""
             return "No difference in \(name) between \(a) and \(b) was shown\(seen)."
         }
-        guard estimate > 1 || estimate < -0.5 else {
-            return
-                "The \(name) of \(b) is \(ShiftWords.difference(estimate)) than that of \(a) (\(ShiftWords.bounds(bounds)))."
-        }
+        guard estimate > 1 || estimate < -0.5 else { return "\(difference)." }
         // Large differences are easier to read as ratios.
         let (more, less) = estimate > 0 ? (b, a) : (a, b)
         let ratios = [estimate, bounds.lower, bounds.upper].map { estimate > 0 ? 1 + $0 : 1 / (1 + $0) }

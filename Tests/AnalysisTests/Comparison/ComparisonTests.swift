@@ -42,6 +42,16 @@ struct ComparisonTests {
         let seen = try #require(same.cells[0].shifts[0].minimumDetectable)
         #expect(seen > 0.02 && seen < 0.06)
         #expect(same.cells[0].shifts[0].reason.contains("would have been detected in four runs out of five"))
+        #expect(same.answers[0].hasPrefix("No difference in throughput"))
+    }
+
+    @Test("the answer doesn't deny a difference that lies within the margin")
+    func withinMargin() throws {
+        var options = try looking(at: "throughput")
+        options.margin = 0.2
+        let outcome = Comparison.paired(try InventedTrials.blocks(12, ratio: 1.1), options: options)
+        #expect(outcome.verdict == .noChangeShown)
+        #expect(outcome.answers[0].hasSuffix("higher), which isn't shown to exceed the margin of 20 %."))
     }
 
     @Test("a paired comparison never claims a detectable change smaller than its interval allows")
