@@ -55,7 +55,7 @@ struct CommitAnswersTests {
         ])
         #expect(
             sentences.suffix(2) == [
-                "Atomicity has its price: a transfer between two participants takes 1.00 ms with 2pc, 2.0 times as long as a "
+                "A transfer between two participants takes 1.00 ms with 2pc, 2.0 times as long as a "
                     + "local transaction at one (500 µs, 2pc); medians of one run. It is 3.0 times with 3pc.",
                 "A transaction locks its accounts for 1.00 ms with 2pc, and 1.50 ms with 3pc (means).",
             ])

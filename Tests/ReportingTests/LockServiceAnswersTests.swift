@@ -78,12 +78,19 @@ struct LockServiceAnswersTests {
         #expect(sentence(refused: 3, accepted: 2) == met + " 2 of 5 stale writes were accepted.")
     }
 
-    @Test("messages and syncs are given per pair of acquire and release")
-    func costs() {
-        var trials = ["etcd-recipe", "raft-lock"].map { trial($0, nodes: 3, clients: 4, grants: 100) }
-        for place in trials.indices { trials[place].counters = .init(messages: 800 >> place, syncs: 50) }
-        let sentence = LockServiceAnswers.sentences(for: trials).last
-        #expect(sentence?.hasSuffix("etcd-recipe 8.00 and 0.50; raft-lock 4.00 and 0.50.") == true)
+    @Test("requests, messages and syncs are given for each grant, if all services ran the same operations")
+    func costs() throws {
+        var trials = ["redlock", "raft-lock"].map { trial($0, nodes: 3, clients: 4, grants: 100) }
+        trials[0].counters = .init(messages: 0, requests: 600, syncs: 0)
+        trials[1].counters = .init(messages: 400, requests: 200, syncs: 50)
+        let table = try #require(ClusterLockContest.all(of: trials).first?.costsOfGrant)
+        #expect(
+            table.rows.map { $0.map(\.text) } == [
+                ["redlock", "6.00", "0.00", "0.00"], ["raft-lock", "2.00", "4.00", "0.50"],
+            ])
+        #expect(LockServiceAnswers.overview(trials).count == 1)
+        trials[1].plan.workload.mix = try OperationMix(parsing: "acquire=2,release=2,fenced-write=1")
+        #expect(LockServiceAnswers.overview(trials).isEmpty)
     }
 
     @Test("locks by messages and lock services are topics of their own")

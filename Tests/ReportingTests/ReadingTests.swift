@@ -66,12 +66,31 @@ struct ReadingTests {
         record.timeline = Fixtures.latencies(center: 60_000, perInterval: 100, intervals: 30, seed: 9).timeline
         let steps = TrialTimeline.steps(of: record, most: 100)
         #expect(steps.count == 50)
-        #expect(TrialTimeline.outages(in: steps) == [3...5])
+        #expect(TrialTimeline.outages(in: steps, of: record) == [3...5])
         let chart = try #require(TrialTimeline.chart(of: record, title: "raft"))
         let text = TextRenderer(style: TextStyle(width: 80)).text(Document(title: "", blocks: [.chart(chart)]))
         #expect(text.contains("no service for 2.00 s"), "\(text)")
         let course = try #require(text.split(separator: "\n").first { $0.hasPrefix("served a second") })
         #expect(course.contains("▁▁▁▁▁▁▁▁"), "\(course)")
+        let wide = TextRenderer(style: TextStyle(width: 200)).text(Document(title: "", blocks: [.chart(chart)]))
+        #expect(wide.contains(String(repeating: "▁", count: 20)), "a wide terminal leaves no holes: \(wide)")
+    }
+
+    @Test("an outage is shown in full if it takes most of the window and outlasts the restart")
+    func longOutage() throws {
+        let second: UInt64 = 1_000_000_000
+        var record = Fixtures.raft
+        record.timeline = Fixtures.latencies(center: 60_000, perInterval: 100, intervals: 10, seed: 9).timeline
+        record.plan.faults = try ["1s kill 0", "2s restart 0"].map { try TimedFault(parsing: $0) }
+        record.faults = [FaultRecord(fault: "kill 0", afterNanoseconds: second)]
+        record.availability = [
+            AvailabilityRecord(
+                side: "all", since: "kill 0", fromNanoseconds: second, toNanoseconds: 2 * second, clients: 1, kinds: [],
+                longestSilenceNanoseconds: second, servedShare: 0)
+        ]
+        let text = Report.summary(of: Self.results([record]), in: TextStyle(width: 200))
+        #expect(text.contains("no client was served for at least 4.00 s"), "\(text)")
+        #expect(text.contains("no service for 4.00 s"), "\(text)")
     }
 
     @Test("the report describes a fault's impact on clients")

@@ -215,7 +215,7 @@ final class TrialWatch {
     private func counters() -> TrafficCounters {
         TrafficCounters(
             messages: difference("messages_sent"),
-            messageBytes: difference("peer_bytes_sent"),
+            messageBytes: difference("peer_bytes_sent"), requests: difference("requests"),
             clientBytes: difference("client_bytes"), logWrites: difference("log_writes"),
             logBytes: difference("log_bytes"), syncs: difference("log_syncs"))
     }

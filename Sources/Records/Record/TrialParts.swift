@@ -114,17 +114,20 @@ package struct TrafficCounters: Sendable, Codable, Hashable {
     package var messages: UInt64?
     /// Bytes of messages between nodes, frames included.
     package var messageBytes: UInt64?
+    /// Requests that the nodes received from clients, retries included.
+    package var requests: UInt64?
     package var clientBytes: UInt64?
     package var logWrites: UInt64?
     package var logBytes: UInt64?
     package var syncs: UInt64?
 
     package init(
-        messages: UInt64? = nil, messageBytes: UInt64? = nil, clientBytes: UInt64? = nil, logWrites: UInt64? = nil,
-        logBytes: UInt64? = nil, syncs: UInt64? = nil
+        messages: UInt64? = nil, messageBytes: UInt64? = nil, requests: UInt64? = nil, clientBytes: UInt64? = nil,
+        logWrites: UInt64? = nil, logBytes: UInt64? = nil, syncs: UInt64? = nil
     ) {
         self.messages = messages
         self.messageBytes = messageBytes
+        self.requests = requests
         self.clientBytes = clientBytes
         self.logWrites = logWrites
         self.logBytes = logBytes

@@ -23,7 +23,9 @@ enum Answers {
             name: "Locks by messages",
             takes: { $0.family == .locks && MessageLockAnswers.systems.contains($0.systemName) },
             sentences: MessageLockAnswers.sentences),
-        Topic(name: "Lock services", takes: { $0.family == .locks }, sentences: LockServiceAnswers.sentences),
+        Topic(
+            name: "Lock services", takes: { $0.family == .locks }, sentences: LockServiceAnswers.sentences,
+            overview: LockServiceAnswers.overview),
         Topic(
             name: "Placement", takes: { $0.family == .placement }, sentences: PlacementAnswers.sentences,
             overview: PlacementAnswers.overview),
@@ -41,8 +43,8 @@ enum Answers {
         }
     }
 
-    /// The number of sentences per topic in the summary of a multi-topic report; the rest go in the topic's section.
-    private static let mostOfTopic = 3
+    /// How many sentences each topic gets in the summary. Several topics share six, which fit on one screen.
+    private static func share(among topics: Int) -> Int { topics > 1 ? max(1, 6 / topics) : .max }
 
     /// The summary at the top of the report, most serious first.
     static func sentences(for results: LoadedResults) -> [Sentence] {
@@ -54,7 +56,7 @@ enum Answers {
         let topics = byTopic(sound)
         return violations(results.records)
             + topics.flatMap { topic, records in
-                topic.sentences(records).prefix(topics.count > 1 ? mostOfTopic : .max).map {
+                topic.sentences(records).prefix(share(among: topics.count)).map {
                     Sentence(topic: topic.name, text: $0)
                 }
             } + LockFailureTable.answer(of: results.run.lockFailures ?? [])
@@ -62,9 +64,10 @@ enum Answers {
             + Doubts.sentences(for: results)
     }
 
-    /// The topic's sentences that don't fit in the summary of a multi-topic report.
-    static func furtherSentences(of topic: Topic, _ records: [TrialRecord]) -> [Sentence] {
-        topic.sentences(records.filter(isSound)).dropFirst(mostOfTopic).map { Sentence(text: $0) }
+    /// All sentences of a topic, for its own section; none if the summary has them all.
+    static func sentences(of topic: Topic, _ records: [TrialRecord], among topics: Int) -> [Sentence] {
+        let all = topic.sentences(records.filter(isSound))
+        return all.count > share(among: topics) ? all.map { Sentence(text: $0) } : []
     }
 
     private static func isSound(_ record: TrialRecord) -> Bool {

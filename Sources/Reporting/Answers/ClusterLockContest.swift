@@ -9,6 +9,7 @@ struct ClusterLockRow {
     let rates: [Double]
     /// Medians over the repetitions.
     let messages: Double?
+    let requests: Double?
     let syncs: Double?
     let handOver: Double?
 
@@ -33,6 +34,7 @@ struct ClusterLockRow {
             }.sorted().median
         }
         messages = perGrant(\.counters.messages)
+        requests = perGrant(\.counters.requests)
         syncs = perGrant(\.counters.syncs)
         handOver = records.compactMap { $0.extra("hand_over_ns") }.sorted().median
     }
@@ -53,7 +55,8 @@ struct ClusterLockContest {
     ///
     /// - Parameter isOnAnyNodes: whether locks on different numbers of nodes are compared.
     static func all(of trials: [TrialRecord], isOnAnyNodes: Bool = false) -> [ClusterLockContest] {
-        let loads = trials.orderedGroups { trial -> String in
+        // With groups of users, the rate depends on who gets the lock rather than on the lock's speed.
+        let loads = trials.filter { $0.plan.population == nil }.orderedGroups { trial -> String in
             let plan = trial.plan
             return
                 "\(plan.group) \(isOnAnyNodes ? 0 : plan.nodes) \(plan.clients) \(plan.inFlight) \(plan.arrival) \(plan.durability) "
@@ -75,10 +78,12 @@ struct ClusterLockContest {
         return "With \(clients == 1 ? "1 client" : "\(clients) clients") and \(locks)\(place)"
     }
 
+    /// Whether all locks ran the same operations. By default, those with fencing tokens do writes as well.
+    private var hasOneMix: Bool { rows.allSatisfy { $0.mix == rows[0].mix } }
+
     /// Names the lock with the highest grant rate, and the evidence for it.
     var mostTaken: String? {
-        // By default, locks with fencing tokens do writes as well.
-        guard rows.allSatisfy({ $0.mix == rows[0].mix }) else {
+        guard hasOneMix else {
             return "\(place) the locks ran different operations. To rank them, add --mix acquire=1,release=1."
         }
         let ranking = rows.sorted { $0.rate > $1.rate }
@@ -106,15 +111,16 @@ struct ClusterLockContest {
             + "\(HumanUnits.fixed(most, 1))."
     }
 
-    /// Lists the messages and syncs of each lock for an acquisition with its release.
-    var costOfPair: String? {
-        let costs = rows.compactMap { row -> String? in
-            guard let messages = row.messages, let syncs = row.syncs else { return nil }
-            return "\(row.name) \(HumanUnits.fixed(messages, 2)) and \(HumanUnits.fixed(syncs, 2))"
+    /// The requests, messages and syncs of each lock for an acquisition with its release.
+    var costsOfGrant: Table? {
+        let costs = rows.compactMap { row -> [String]? in
+            guard let requests = row.requests, let messages = row.messages, let syncs = row.syncs else { return nil }
+            return [row.name] + [requests, messages, syncs].map { HumanUnits.fixed($0, 2) }
         }
-        guard !costs.isEmpty else { return nil }
-        return
-            "\(place), messages between servers and disk syncs per acquire and release: \(costs.joined(separator: "; "))."
+        guard hasOneMix, !costs.isEmpty else { return nil }
+        return Table(
+            caption: "\(place), on average, release and retries included",
+            ["system", "#client requests", "#messages between servers", "#disk syncs"], costs)
     }
 
     /// Names the locks with the fastest and the slowest hand-over.

@@ -55,7 +55,7 @@ enum CommitAnswers {
         guard let local, let best = together.first, local.latency > 0 else { return nil }
         func factor(_ latency: Double) -> String { HumanUnits.fixed(latency / local.latency, 1) }
         let others = together.dropFirst().map { "\(factor($0.latency)) times with \($0.name)" }
-        return "\(place)atomicity has its price: a transfer between two participants takes ".capitalisedSentence
+        return "\(place)a transfer between two participants takes ".capitalisedSentence
             + "\(HumanUnits.duration(best.latency)) with \(best.name), \(factor(best.latency)) times as long as a local "
             + "transaction at one (\(HumanUnits.duration(local.latency)), \(local.name)); medians of "
             + "\(rows[0].repetitions.count == 1 ? "one run" : "\(rows[0].repetitions.count) runs")."

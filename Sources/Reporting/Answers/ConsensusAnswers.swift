@@ -42,7 +42,7 @@ enum ConsensusAnswers {
             return (contest, best, lead)
         }
         guard let (contest, best, lead) = known.max(by: { $0.0.rows.count < $1.0.rows.count }) else { return [] }
-        let words = "replication has its price: one server alone served \(lead.words(than: best.name))."
+        let words = "one server without replication served \(lead.words(than: best.name))."
         return [(contest.place + words).capitalisedSentence]
     }
 }

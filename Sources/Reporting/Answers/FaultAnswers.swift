@@ -1,4 +1,5 @@
 import Harness
+import Measurement
 import Records
 
 /// Summarises the impact of faults on clients.
@@ -13,6 +14,10 @@ enum FaultAnswers {
         /// The longest silence on the minority side of a partition, if there is one.
         var minorityNanoseconds: UInt64?
         var failed: UInt64
+        /// Whether the silence lasted to the end of the window.
+        var isUnended: Bool
+
+        var silence: String { (isUnended ? "at least " : "") + HumanUnits.duration(Double(silenceNanoseconds)) }
     }
 
     /// Describes the impact of the first fault of each schedule.
@@ -38,10 +43,19 @@ enum FaultAnswers {
         let period = record.availability.filter { $0.fromNanoseconds == start }
         let minority = period.first { $0.side == "minority" }
         guard let main = period.first(where: { $0.side != "minority" }) ?? period.first else { return nil }
+        // The next fault ends the period but not the outage: a server may wait for a while after its restart.
+        let steps = TrialTimeline.steps(of: record, most: Timeline.largestIntervalCount)
+        let windowEnd = steps.last?.range.upperBound ?? 0
+        let end = min(windowEnd, Double(main.toNanoseconds) / 1e9)
+        let outage = TrialTimeline.outages(in: steps, of: record).first {
+            $0.lowerBound + Double(FaultSection.noteworthySilence) / 1e9 < end && end <= $0.upperBound
+        }
+        let length = outage.map { UInt64(($0.upperBound - $0.lowerBound) * 1e9) } ?? 0
         return Cost(
-            record: record, silenceNanoseconds: main.longestSilenceNanoseconds,
+            record: record, silenceNanoseconds: max(main.longestSilenceNanoseconds, length),
             minorityNanoseconds: minority?.longestSilenceNanoseconds,
-            failed: period.flatMap(\.kinds).reduce(0) { $0 &+ $1.refused &+ $1.indeterminate })
+            failed: period.flatMap(\.kinds).reduce(0) { $0 &+ $1.refused &+ $1.indeterminate },
+            isUnended: outage?.upperBound == windowEnd)
     }
 
     private static func distance(_ start: UInt64, _ fault: FaultRecord) -> UInt64 {
@@ -59,7 +73,7 @@ enum FaultAnswers {
         } else if cost.silenceNanoseconds < FaultSection.noteworthySilence {
             words = "clients were served throughout"
         } else {
-            words = "no client was served for \(HumanUnits.duration(Double(cost.silenceNanoseconds)))"
+            words = "no client was served for \(cost.silence)"
         }
         if cost.failed > 0 {
             words += "; \(HumanUnits.count(cost.failed)) \(cost.failed == 1 ? "operation" : "operations") failed"
@@ -76,7 +90,7 @@ enum FaultAnswers {
     private static func summary(_ costs: [Cost], after fault: TimedFault) -> String {
         let sorted = costs.sorted { $0.silenceNanoseconds < $1.silenceNanoseconds }
         func words(_ cost: Cost) -> String {
-            "\(HumanUnits.duration(Double(cost.silenceNanoseconds))) with \(cost.record.plan.variant)"
+            "\(cost.silence) with \(cost.record.plan.variant)"
         }
         let broken = costs.count { $0.record.verdict.isViolated }
         return "After \(FaultWords.past(fault)), the longest time without an answer was from \(words(sorted[0])) to "

@@ -10,8 +10,14 @@ enum LockServiceAnswers {
         let contests = ClusterLockContest.all(of: calm, isOnAnyNodes: true)
         let hardest = contests.max { $0.clients < $1.clients }
         return contests.compactMap(\.mostTaken)
-            + [hardest?.fastestHandOver, hardest?.costOfPair, loneClient(calm), outlivedLeases(trials)].compactMap(
-                \.self)
+            + [hardest?.fastestHandOver, loneClient(calm), outlivedLeases(trials)].compactMap(\.self)
+    }
+
+    /// The costs of a grant under the load with the most clients.
+    static func overview(_ trials: [TrialRecord]) -> [Block] {
+        let contests = ClusterLockContest.all(of: trials.filter { $0.plan.faults.isEmpty }, isOnAnyNodes: true)
+        guard let table = contests.max(by: { $0.clients < $1.clients })?.costsOfGrant else { return [] }
+        return [.section("What a grant costs", [.table(table)])]
     }
 
     /// Describes the time that an uncontended client takes to acquire and release a lock.

@@ -32,7 +32,7 @@ package enum SaturationCurves {
     }
 
     /// The trial that a search began with, without its rate.
-    static func subject(of outcome: SaturationOutcome) -> String {
+    package static func subject(of outcome: SaturationOutcome) -> String {
         guard let plan = outcome.steps.first?.record.plan else { return "" }
         var words = [plan.variant]
         if plan.subject == .cluster {

@@ -40,8 +40,10 @@ enum TrialTimeline {
     }
 
     /// The periods without any answer, in a trial that normally has answers in every step.
-    static func outages(in steps: [Step]) -> [ClosedRange<Double>] {
-        let served = steps.map { Double($0.served) }.sorted()
+    static func outages(in steps: [Step], of record: TrialRecord) -> [ClosedRange<Double>] {
+        // A fault can empty most steps. Without one, that is a load with pauses.
+        let isStruck = !record.faults.isEmpty || steps.contains { $0.errors > 0 }
+        let served = steps.map { Double($0.served) }.filter { $0 > 0 || !isStruck }.sorted()
         guard !served.isEmpty, served[served.count / 2] >= usualAnswers else { return [] }
         var outages: [ClosedRange<Double>] = []
         for step in steps where step.served == 0 {
@@ -97,7 +99,8 @@ enum TrialTimeline {
                     x: time, panels: panels,
                     rules: record.faults.map {
                         Plot.Rule(value: Double($0.afterNanoseconds) / 1e9, text: $0.fault)
-                    }, bands: outages(in: steps).map { Plot.Band(range: $0, text: words($0, record)) }, isOverTime: true
+                    }, bands: outages(in: steps, of: record).map { Plot.Band(range: $0, text: words($0, record)) },
+                    isOverTime: true
                 )),
             file: file)
     }

@@ -15,6 +15,8 @@ struct Table: Sendable {
         var tone = Tone.plain
         /// Whether the text is formatted as code.
         var isCode = false
+        /// Explains the text below the table in a terminal, which has no room for details.
+        var footnote: String?
     }
 
     /// The settings that all rows share.

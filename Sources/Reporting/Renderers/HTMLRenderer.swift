@@ -41,7 +41,7 @@ struct HTMLRenderer {
     private func html(_ block: Block, level: Int) -> String {
         switch block {
         case .sentences(let sentences): return list(sentences)
-        case .paragraph(let text): return "<p>\(Self.escaped(text))</p>\n"
+        case .paragraph(let text): return "<p>\(Self.prose(text))</p>\n"
         case .code(let code): return "<pre tabindex=0>\(Self.escaped(code))</pre>\n"
         case .table(let table):
             guard table.isBehindChart else { return self.table(table) }
@@ -66,7 +66,7 @@ struct HTMLRenderer {
             let topic = sentence.topic == last ? "" : sentence.topic
             last = sentence.topic
             let heading = sentences.contains { !$0.topic.isEmpty } ? "<b>\(Self.escaped(topic))</b>" : ""
-            return "<li class=\"\(Self.style(sentence.tone))\">\(heading)<span>\(Self.escaped(sentence.text))</span>\n"
+            return "<li class=\"\(Self.style(sentence.tone))\">\(heading)<span>\(Self.prose(sentence.text))</span>\n"
         }
         return "<ul class=said>\n\(items.joined())</ul>\n"
     }
@@ -115,6 +115,12 @@ struct HTMLRenderer {
         XMLText.escaped(text).replacing("&#10;", with: "\n")
     }
 
+    /// Escapes running text, and keeps each number on the same line as its unit.
+    private static func prose(_ text: String) -> String {
+        escaped(text).replacingOccurrences(
+            of: #"(\d) (%|[kM]?/s|[nµm]?s\b|([KMG]i)?B\b)"#, with: "$1&nbsp;$2", options: .regularExpression)
+    }
+
     private static func anchor(_ title: String) -> String {
         title.lowercased().split { !($0.isASCII && ($0.isLetter || $0.isNumber)) }.joined(separator: "-")
     }
@@ -145,15 +151,17 @@ private enum PageStyle {
         .parts.one>svg{flex-basis:100%}
         details{border:1px solid var(--line);border-radius:9px;padding:0 14px;margin:10px 0}details[open]{padding-bottom:10px}
         summary{cursor:pointer;font-weight:600;padding:9px 0}
-        .scroll{overflow:auto;max-height:560px}table{border-collapse:collapse;font-size:14px;font-variant-numeric:tabular-nums}
+        .scroll{overflow:auto}details .scroll{max-height:560px}table{border-collapse:collapse;font-size:14px;font-variant-numeric:tabular-nums}
         th,td{padding:4px 16px 4px 0;border-bottom:1px solid var(--line);text-align:left;vertical-align:top;white-space:nowrap}
         td:last-child{white-space:normal;min-width:9em}.x{text-align:right}
         th{position:sticky;top:0;background:var(--bg)}th button{font:inherit;font-weight:600;color:inherit;background:none;border:0;padding:0;cursor:pointer}
         th[aria-sort] button{color:var(--accent)}code,pre{font:13px ui-monospace,"DejaVu Sans Mono",monospace}
         pre{background:var(--card);border-radius:8px;padding:10px 12px;overflow:auto;white-space:pre-wrap;overflow-wrap:anywhere}
         :focus-visible{outline:2px solid var(--accent);outline-offset:2px}
-        @media(max-width:600px){main{padding:18px 14px 60px}h1{font-size:23px}.said li{display:block}.said b{display:block}}
-        @media print{nav,details{display:none}main{max-width:none;padding:0}body{font-size:11pt}h2{margin-top:24px;break-after:avoid}}
+        @media(max-width:600px){main{padding:18px 14px 60px}h1{font-size:23px}.said li{display:block}.said b{display:block}
+        .facts{gap:6px}.facts li{flex:1;padding:7px 9px;font-size:12px}.facts b{font-size:16px;white-space:nowrap}}
+        @media print{nav,details,#each-trial{display:none}main{max-width:none;padding:0;zoom:.75}h2{margin-top:24px}
+        h2,h3,h4,.dim{break-after:avoid}li,tr{break-inside:avoid}.scroll{overflow:visible}th{position:static}th,td{white-space:normal}td.x{white-space:nowrap}}
         """
 
     /// Sorts a table by the clicked column, taking the units of numbers into account.

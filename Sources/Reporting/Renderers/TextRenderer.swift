@@ -1,3 +1,5 @@
+import Records
+
 /// Documents for a terminal.
 struct TextRenderer {
     var style: TextStyle
@@ -88,9 +90,11 @@ struct TextRenderer {
         }
         let caption = table.caption.isEmpty ? [] : wrapped(table.caption)
         guard !table.rows.isEmpty else { return caption.joined(separator: "\n") }
-        let rule = String(repeating: style.isUnicode ? "─" : "-", count: min(total(), style.width))
+        let rule = String(
+            repeating: style.isUnicode ? "─" : "-", count: style.isWrapped ? min(total(), style.width) : total())
         let body = zip(cells, table.rows).map { line($0, $1.map(\.tone)) }
-        return (caption + [line(titles, nil), rule] + body).joined(separator: "\n")
+        let notes = table.rows.flatMap { row in columns.compactMap { row[$0].footnote } }.uniqued().flatMap(wrapped)
+        return (caption + [line(titles, nil), rule] + body + notes).joined(separator: "\n")
     }
 
     // MARK: Charts
@@ -109,7 +113,9 @@ struct TextRenderer {
             let most = entry.line.points.max { $0.y < $1.y }?.y ?? 0
             return style.shown("max \(entry.panel.axis.text(most))")
         }
-        let width = max(8, style.width - left - 2 - (largest.map(\.count).max() ?? 0))
+        let room = max(8, style.width - left - 2 - (largest.map(\.count).max() ?? 0))
+        // More characters than points would leave holes that look like outages.
+        let width = min(room, lines.map(\.line.points.count).max() ?? room)
         var text = wrapped([chart.title, chart.remark].filter { !$0.isEmpty }.joined(separator: ": "))
         for (index, entry) in lines.enumerated() {
             let points = entry.line.points.map { (x: plot.x.place($0.x), level: entry.panel.axis.place($0.y)) }

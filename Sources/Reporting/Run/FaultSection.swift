@@ -50,8 +50,9 @@ enum FaultSection {
                         + ["\(record.verdict.word) (\(promise))", earned(record), staleness(record)])
             }
         }
-        // A narrow terminal drops the periods before the verdict, starting with the last.
-        let priorities = [0, 0] + (0..<periods).map { 2 + $0 } + [1, periods + 2, periods + 3]
+        // A narrow terminal keeps the period after the first fault longest. The trial's own row has the verdict too.
+        let priorities =
+            [0, 0] + (0..<periods).map { $0 == 0 ? periods + 2 : $0 } + [periods + 1, periods + 3, periods + 4]
         return Table(
             columns: zip(titles, priorities).map { Table.Column(title: $0, priority: $1) },
             rows: rows.map { $0.map { Table.Cell(text: $0) } })

@@ -169,7 +169,10 @@ enum PercentileText {
         case .interval(let interval):
             let upper = interval.upper.isFinite ? "– \(HumanUnits.duration(interval.upper))" : "or more"
             return Table.Cell(text: point, detail: "\(HumanUnits.duration(interval.lower)) \(upper)")
-        case .tooFew(let needed): return Table.Cell(text: "n/a", detail: "needs \(HumanUnits.count(needed)) samples")
+        case .tooFew(let needed):
+            return Table.Cell(
+                text: "n/a", detail: "needs \(HumanUnits.count(needed)) samples",
+                footnote: "n/a: too few independent samples; use a longer --duration")
         case .unbounded: return Table.Cell(text: "≥ \(point)")
         case .dependenceUnknown: return Table.Cell(text: point, detail: "±?")
         }

@@ -39,7 +39,7 @@ enum RunDocument {
         case 1...4: return systems.listed()
         default:
             let topics = Answers.byTopic(records).map(\.topic.name.localizedLowercase)
-            return "\(systems.count) systems: \(topics.listed())"
+            return "\(systems.count) systems" + (topics.count > 3 ? " side by side" : ": \(topics.listed())")
         }
     }
 
@@ -91,9 +91,10 @@ enum RunDocument {
                 let blocks =
                     charts.map(Block.chart) + (curve.map { [.chart($0)] } ?? [])
                     + [.table(table.table(isBehindChart: !charts.isEmpty))]
-                return group.isEmpty ? blocks : [.section(group, blocks)]
+                let repeatsTopic = groups.count == 1 && group.lowercased() == topic.name.lowercased()
+                return group.isEmpty || repeatsTopic ? blocks : [.section(group, blocks)]
             }
-            let sentences = topics.count > 1 ? Answers.furtherSentences(of: topic, records) : []
+            let sentences = Answers.sentences(of: topic, records, among: topics.count)
             return .section(
                 topic.name, fold: .inMarkdown,
                 (sentences.isEmpty ? [] : [.sentences(sentences)]) + topic.overview(records) + sections)
