@@ -27,6 +27,13 @@ struct LiveTests {
         return moment
     }
 
+    @Test("the time left covers the rest of the window, even if the estimate has run out")
+    func timeLeft() throws {
+        var late = try moment { $0.leftNanoseconds = 0 }
+        late.update(late.progress)
+        #expect(late.leftNanoseconds == 2_900_000_000)
+    }
+
     @Test(
         "live progress fits the terminal by dropping the least important parts first",
         arguments: [

@@ -71,7 +71,7 @@ final class LiveRun: PlanProgress {
     private func look() -> @Sendable () -> Void {
         { [self] in
             guard var moment = moment() else { return }
-            moment.progress = trial.progress()
+            moment.update(trial.progress())
             for view in views { view.show(moment) }
         }
     }

@@ -23,4 +23,12 @@ struct LiveMoment: Sendable {
     var elapsedNanoseconds: UInt64 = 0
     /// The estimated time until the run ends, or nil if unknown.
     var leftNanoseconds: UInt64?
+
+    /// Sets the progress. The time left is at least the rest of the window, which doesn't advance during pauses for
+    /// judging.
+    mutating func update(_ progress: TrialProgress?) {
+        self.progress = progress
+        guard let measured = progress?.elapsedNanoseconds, measured > 0, let left = leftNanoseconds else { return }
+        leftNanoseconds = max(left, trial.windowNanoseconds - min(trial.windowNanoseconds, measured))
+    }
 }
