@@ -10,7 +10,8 @@ defaults:
 trials:
   # The time to acquire and release a lock. Exclusion can't be checked without contention: the verdict is unknown.
   - group: one client
-    systems: &services [lock-server, raft-lock, zookeeper-recipe, etcd-recipe, redis-lock, redlock]
+    # Of the Redis locks, only the one with restart=log writes its keys to disk.
+    systems: &services [lock-server, raft-lock, zookeeper-recipe, etcd-recipe, redis-lock, redlock, "redlock[restart=log]"]
     mix: &pairs acquire=1,release=1
     clients: 1
     key-count: 1

@@ -128,8 +128,6 @@ struct RunCommand: ParsableCommand {
         let searches = SaturationOutcome.all(in: results.records)
         var shown = results
         shown.records = results.records.filter { $0.plan.search == nil } + searches.compactMap(\.best)
-        // Tables leave out trials that belong to a search.
-        for index in shown.records.indices { shown.records[index].plan.search = nil }
         let answers = searches.map { "\(SaturationCurves.subject(of: $0)):\n\(SaturationCurves.sentence(of: $0))" }
         return (answers + [Report.summary(of: shown, in: Terminal.style)]).joined(separator: "\n\n")
     }

@@ -37,7 +37,8 @@ struct FaultTests {
         arguments: [
             ("1s kill leader", FaultModel(tolerated: 1), nil),
             ("1s kill leader, 2s kill 0", FaultModel(tolerated: 1), "leave 2 down"),
-            ("1s kill 0, 2s restart", FaultModel(tolerated: 0, replacesNodes: true), nil),
+            ("1s kill 0, 2s restart", FaultModel(tolerated: 1, replacesNodes: true), nil),
+            ("1s kill 0, 2s kill 1, 3s restart", FaultModel(tolerated: 1, replacesNodes: true), "lose their data"),
             ("1s kill 0, 2s restart", FaultModel(tolerated: 1), "restarts with its data"),
             ("1s kill 0, 2s restart", FaultModel(tolerated: 1, restarts: false), "stays down"),
             ("1s clock jump 0 5s, 2s pause 0", FaultModel(tolerated: 1), nil),

@@ -132,6 +132,7 @@ struct PlanTests {
         arguments: [
             ("mcs", .durability, "synced"), ("ring", .clients, "8"), ("ring", .warmUp, "2s"), ("raft", .hold, "1ms"),
             ("lock-server", .valueSize, "1KiB"), ("2pc", .lease, "1s"), ("mcs", .inFlight, "4"),
+            ("cas-stack", .hold, "1ms"), ("cas-stack", .keyCount, "5"), ("cas-stack", .valueSize, "1KiB"),
         ] as [(String, TrialSetting, String)])
     func idleFlags(system: String, setting: TrialSetting, value: String) throws {
         let idle = try Scenario(flags: [(.systems, [system]), (setting, [value])])

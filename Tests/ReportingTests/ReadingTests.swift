@@ -103,6 +103,14 @@ struct ReadingTests {
             ])
     }
 
+    @Test("a noisy host doesn't hide that operations failed")
+    func gravestReason() {
+        var record = Fixtures.raft
+        record.validity.refuse(.noisyHost, "busy")
+        record.validity.refuse(.errors, "all failed")
+        #expect(Doubts.sentences(for: Self.results([record])).first?.text.hasSuffix("relied upon: errors.") == true)
+    }
+
     @Test("the report begins with the violations")
     func violations() {
         let sentences = Answers.sentences(for: Fixtures.results)

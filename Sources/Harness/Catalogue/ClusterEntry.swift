@@ -22,6 +22,8 @@ public struct ClusterEntry: Sendable {
     package let promise: @Sendable (VariantOptions) throws(OptionError) -> any ServicePromise
     /// The failures tolerated with the given options and cluster size.
     package let faultModel: @Sendable (VariantOptions, Int) throws(OptionError) -> FaultModel
+    /// Why nodes with these options can't serve a workload; nil if they can.
+    let objection: @Sendable (VariantOptions, WorkloadOptions) throws(OptionError) -> String?
     /// Whether Redis servers can take its nodes' place.
     package let runsOnRedis: Bool
     /// Each node's role for the given options and cluster size.
@@ -57,6 +59,9 @@ public struct ClusterEntry: Sendable {
         promise = { options throws(OptionError) in try System(options: options, mutation: nil).promise }
         faultModel = { options, nodes throws(OptionError) in
             try System(options: options, mutation: nil).faultModel(nodes: nodes)
+        }
+        objection = { options, workload throws(OptionError) in
+            try System(options: options, mutation: nil).objection(to: workload)
         }
         runsOnRedis = System.runsOnRedis
         roles = { options, nodes throws(OptionError) in

@@ -129,6 +129,10 @@ struct MatrixExpansion {
         trial.faults = try faults(trial, entry.cluster?.simulated.crashPoints ?? [])
         try normalise(&trial, one, entry)
         try checkConcurrency(trial, one)
+        // The options have been checked already.
+        if subject == .cluster, let objection = try? entry.cluster?.objection(name.value.options, trial.workload) {
+            throw ScenarioError("\(trial.variant): \(objection)", at: name.place)
+        }
         return trial
     }
 

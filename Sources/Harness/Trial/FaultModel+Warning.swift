@@ -9,10 +9,12 @@ extension FaultModel {
         for timed in plan.faults {
             let fault = try timed.fault(leader: leader, in: &sequence)
             if let assumption = assumption(brokenBy: fault, plan.durability) {
-                return "\(plan.variant) assumes that \(assumption), so '\(timed.text)' may break its promise"
+                return "'\(timed.text)' is outside the fault model of \(plan.variant), which assumes that \(assumption)"
             }
             switch fault {
             case .kill(let node), .killAt(let node, _): down.insert(Int(node.rawValue))
+            case .restart where plan.durability == .memory && !tolerates(lossOf: down):
+                return "more nodes lose their data at once than the fault model of \(plan.variant) allows"
             case .restart(let node): down.remove(Int(node.rawValue))
             default: break
             }

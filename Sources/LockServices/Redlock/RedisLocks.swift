@@ -65,6 +65,13 @@ extension RedisLocks {
             includesClients: true)
     }
 
+    /// Servers refuse a lease that a delayed restart wouldn't wait for.
+    public func objection(to workload: WorkloadOptions) -> String? {
+        let (asked, longest) = (workload.leaseNanoseconds / 1_000_000, settings.server.longestLease / 1_000_000)
+        guard asked > longest else { return nil }
+        return "its servers refuse leases above \(longest) ms; shorten lease, or add the option longest-lease=\(asked)"
+    }
+
     /// Short delays, long and short pauses, extensions, and all safe rules for a restart.
     public static func rareOptions(seed: UInt64) -> VariantOptions {
         var random = SeededGenerator(seed: seed)

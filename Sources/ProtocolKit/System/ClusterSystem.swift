@@ -66,6 +66,9 @@ public protocol ClusterSystem: Sendable {
     /// The failures that a cluster of this size tolerates without losing safety or availability.
     func faultModel(nodes: Int) -> FaultModel
 
+    /// Says why the nodes can't serve a workload, and what to change; nil if they can.
+    func objection(to workload: WorkloadOptions) -> String?
+
     /// The node that a client must use, in algorithms that bind each client to one node; nil if it should use the
     /// leader.
     static func seat(ofClient number: Int, nodes: Int) -> NodeID?
@@ -87,6 +90,8 @@ public protocol ClusterSystem: Sendable {
 extension ClusterSystem {
     /// By default all options are valid for every number of nodes.
     public func check(nodes: Int) throws(OptionError) {}
+    /// By default every workload is served.
+    public func objection(to workload: WorkloadOptions) -> String? { nil }
     /// By default clients have no session.
     public var hasSessions: Bool { false }
 

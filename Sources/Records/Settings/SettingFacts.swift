@@ -47,6 +47,9 @@ extension PlannedTrial {
     /// Whether the trial may use locks, that is, none of its operations is known to belong to another service.
     var mayTakeLocks: Bool { hasConnections && !hasKind(among: Self.storeKinds.union(Self.bankKinds)) }
 
+    /// Whether threads update a lock-free stack, which has no locks, holds or values.
+    var isOfStack: Bool { subject == .threads && hasKind(among: ["update"]) }
+
     var mayWriteValues: Bool { hasConnections && !hasKind(among: Self.lockKinds.union(Self.bankKinds)) }
 
     private func hasKind(among kinds: Set<String>) -> Bool { workload.mix.kinds.contains(where: kinds.contains) }

@@ -207,7 +207,7 @@ extension TrialSetting {
             SettingFacts(
                 help: "How many keys, locks or accounts, such as 10k.", usual: "1000, or 100k for placement",
                 example: "1000, 10k, 1M",
-                isLoad: true, values: { $0.hasOneLock ? [] : ["\($0.workload.keyCount)"] },
+                isLoad: true, matters: { !$0.isOfStack }, values: { $0.hasOneLock ? [] : ["\($0.workload.keyCount)"] },
                 cell: { trial in
                     let usual = trial.subject == .function ? TrialDefaults.placedKeys : TrialDefaults.keyCount
                     return trial.workload.keyCount == usual ? [] : ["\(trial.workload.keyCount) keys"]
@@ -220,7 +220,7 @@ extension TrialSetting {
                 help: "The size of written values in bytes: 256, 4KiB or 64..1024.", usual: "256",
                 example: "256, 4KiB, 64..1024",
                 isLoad: true,
-                matters: { $0.subject == .threads || $0.mayWriteValues },
+                matters: { ($0.subject == .threads && !$0.isOfStack) || $0.mayWriteValues },
                 values: { ["\($0.workload.valueSize)"] },
                 cell: { trial in
                     let usual = trial.subject == .threads ? TrialDefaults.threadValueBytes : TrialDefaults.valueBytes
@@ -234,7 +234,7 @@ extension TrialSetting {
                 help: "How long a lock is held, such as 500us.", usual: "0s, or 100ns for threads",
                 example: "500us, 10ms, 10s",
                 isLoad: true,
-                matters: { $0.subject == .threads || $0.mayTakeLocks },
+                matters: { ($0.subject == .threads && !$0.isOfStack) || $0.mayTakeLocks },
                 values: { SettingFacts.words($0.workload.holdNanoseconds, unless: 0) },
                 cell: { trial in
                     SettingFacts.cell(

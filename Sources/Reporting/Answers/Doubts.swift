@@ -14,12 +14,16 @@ enum Doubts {
     private static func doubt(_ text: String) -> Sentence { Sentence(topic: "In doubt", text: text, tone: .doubt) }
 
     private static func unsound(_ records: [TrialRecord]) -> [Sentence] {
-        let reasons = records.compactMap(\.validity.refusals.first)
+        // These must not hide a graver reason.
+        let ofMachine: [Validity.Reason] = [.noisyHost, .notSteady]
+        let reasons = records.map(\.validity.refusals).compactMap { all in
+            all.first { !ofMachine.contains($0) } ?? all.first
+        }
         guard !reasons.isEmpty else { return [] }
         let counts = Validity.Reason.allCases.map { reason in (reason, reasons.count { $0 == reason }) }
             .filter { $0.1 > 0 }.sorted { $0.1 > $1.1 }
         let words = counts.map { "\($0.rawValue)\(reasons.count == 1 ? "" : " \($1)")" }.joined(separator: ", ")
-        let isOfMachine = reasons.allSatisfy { $0 == .noisyHost || $0 == .notSteady }
+        let isOfMachine = reasons.allSatisfy(ofMachine.contains)
         return [
             doubt(
                 "The figures of \(of(reasons.count, records.count)) can't be relied upon: \(words)."

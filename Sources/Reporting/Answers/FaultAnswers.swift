@@ -17,7 +17,11 @@ enum FaultAnswers {
         /// Whether the silence lasted to the end of the window.
         var isUnended: Bool
 
-        var silence: String { (isUnended ? "at least " : "") + HumanUnits.duration(Double(silenceNanoseconds)) }
+        var silence: String { length(silenceNanoseconds) }
+
+        func length(_ silence: UInt64) -> String {
+            (isUnended ? "at least " : "") + HumanUnits.duration(Double(silence))
+        }
     }
 
     /// Describes the impact of the first fault of each schedule.
@@ -65,7 +69,7 @@ enum FaultAnswers {
     private static func sentence(_ cost: Cost, after fault: TimedFault) -> String {
         func served(_ silence: UInt64) -> String {
             silence < FaultSection.noteworthySilence
-                ? "was served throughout" : "wasn't served for \(HumanUnits.duration(Double(silence)))"
+                ? "was served throughout" : "wasn't served for \(cost.length(silence))"
         }
         var words: String
         if let minority = cost.minorityNanoseconds {

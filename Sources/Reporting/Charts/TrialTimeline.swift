@@ -42,7 +42,7 @@ enum TrialTimeline {
     /// The periods without any answer, in a trial that normally has answers in every step.
     static func outages(in steps: [Step], of record: TrialRecord) -> [ClosedRange<Double>] {
         // A fault can empty most steps. Without one, that is a load with pauses.
-        let isStruck = !record.faults.isEmpty || steps.contains { $0.errors > 0 }
+        let isStruck = !record.faults.isEmpty || record.validity.refusals.contains(.serverLost)
         let served = steps.map { Double($0.served) }.filter { $0 > 0 || !isStruck }.sorted()
         guard !served.isEmpty, served[served.count / 2] >= usualAnswers else { return [] }
         var outages: [ClosedRange<Double>] = []

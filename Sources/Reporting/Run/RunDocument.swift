@@ -14,7 +14,8 @@ enum RunDocument {
         let records = results.records
         return Document(
             title: title(of: records), facts: facts(of: results),
-            blocks: [.sentences(Answers.sentences(for: results))] + broken(records) + tables(records)
+            blocks: [.sentences(Answers.sentences(for: results))] + broken(records)
+                + tables(records.filter { $0.plan.search == nil })
                 + FaultSection.blocks(of: records) + LockFailureTable.blocks(of: results.run.lockFailures ?? [])
                 + SaturationCurves.blocks(of: records) + audits(results.run.audits)
                 + [.section("How to read this", fold: .always, [.sentences(howToRead)])] + machine(results)
@@ -78,7 +79,7 @@ enum RunDocument {
     /// A section for each topic: for each group its charts and the table.
     private static func tables(_ records: [TrialRecord]) -> [Block] {
         var index = 0
-        let topics = Answers.byTopic(records.filter { $0.plan.search == nil })
+        let topics = Answers.byTopic(records)
         return topics.map { topic, records in
             let rows = ResultRow.all(of: records)
             let groups = rows.map(\.plan.group).uniqued()

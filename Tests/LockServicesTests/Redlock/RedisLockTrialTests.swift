@@ -56,6 +56,16 @@ struct RedisLockTrialTests {
         }
     }
 
+    @Test("a plan refuses a lease that the servers would refuse, and names the option")
+    func longLease() throws {
+        func plan(_ system: String) throws -> Plan {
+            try Plan([try Scenario(flags: [(.systems, [system]), (.lease, ["60s"])])], catalogue: Self.catalogue)
+        }
+        let error = #expect(throws: ScenarioError.self) { try plan("redlock") }
+        #expect(error?.reason.contains("longest-lease=60000") == true)
+        #expect(try plan("redlock[longest-lease=60000]").trials.count == 1)
+    }
+
     /// Runs blocking work on a thread of its own, not in the tests' pool.
     private func onThread(_ body: @escaping @Sendable () throws -> Void) async throws {
         try await withCheckedThrowingContinuation { (done: CheckedContinuation<Void, any Error>) in
@@ -80,6 +90,7 @@ struct RedisLockTrialTests {
         #expect(plan.variant == system && plan.nodes == addresses.count && plan.durability == .memory)
         let record = try #require(try catalogue.perform(plan, in: environment))
         #expect(record.arrivals.completed > 0 && record.warnings == [], "\(record.warnings)")
+        #expect(record.counters.requests ?? 0 > 0)
         #expect(record.verdicts.map(\.verdict) == [.correct], "\(record.verdicts)")
     }
 }
