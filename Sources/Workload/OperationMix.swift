@@ -35,6 +35,8 @@ public struct OperationMix: Hashable, Sendable {
             if let allowedKinds, !allowedKinds.contains(kind) {
                 throw unreadable("no operation '\(kind)' here; there are \(allowedKinds.joined(separator: ", "))")
             }
+            // Some other characters merge with the "=" behind them, and the mix couldn't be read again.
+            guard kind.allSatisfy(\.isASCII) else { throw unreadable("the name '\(kind)' isn't ASCII") }
             guard !shares.contains(where: { $0.kind == kind }) else { throw unreadable("'\(kind)' is there twice") }
             shares.append(Share(kind: kind, weight: weight))
         }
