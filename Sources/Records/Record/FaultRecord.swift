@@ -7,6 +7,12 @@ package struct FaultRecord: Sendable, Codable, Hashable {
     package var afterNanoseconds: UInt64
     /// The reason why the injection failed, if it did.
     package var failure: String?
+    /// The role of the node that the fault hit, such as `leader` or `participant`; nil if it isn't known.
+    package var role: String?
+    /// Whether the node reached the crash point of `kill N at POINT`; nil for other faults, or if it isn't known.
+    package var wasReached: Bool?
+    /// When the node was seen to have died at its crash point, relative to the window's start.
+    package var reachedAfterNanoseconds: UInt64?
 
     package init(fault: String, afterNanoseconds: UInt64, failure: String? = nil) {
         self.fault = fault
