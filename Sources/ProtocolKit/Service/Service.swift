@@ -26,6 +26,8 @@ public protocol Service: Sendable {
     static var kinds: [String] { get }
     /// The mix that is used when the user names none, as text for `OperationMix`.
     static var defaultMix: String { get }
+    /// The load that is used when the user chooses none.
+    static var loadDefaults: LoadDefaults { get }
     /// The kind of an operation, as a position in ``kinds``.
     static func kind(of operation: Operation) -> Int
     /// Returns the data to retain while an operation is in flight.

@@ -52,6 +52,9 @@ public protocol ClusterSystem: Sendable {
     /// The default mix of operations, as text for `OperationMix`.
     static var defaultMix: String { get }
 
+    /// The load that is used when the user chooses none.
+    static var loadDefaults: LoadDefaults { get }
+
     /// Whether the nodes take the service's own commands, such as `LOCK` of a lock service. Otherwise the clients build
     /// the service from other commands, which a direct connection to a node has to use.
     static var takesServiceCommands: Bool { get }
