@@ -25,11 +25,12 @@ struct SimulateCommand: ParsableCommand {
 
             A failure is shrunk to the fewest faults and operations that still break the same property, and comes with \
             the command that replays it. A planted fault (--mutation; 'coordbench list raft' names them) shows that \
-            the checkers notice: it is caught when the exit code is 4.
+            the checkers notice: it is caught when the exit code is 4. A system and each planted fault may declare \
+            circumstances, such as more keys or frequent crashes. They are printed, and flags override them.
 
-            --audit counts, in runs without faults on 3, 5 and 7 nodes, what one operation of each kind costs in \
-            message delays, messages, sync delays and syncs, and compares it with the papers. It covers the named \
-            system, or all systems if none is named. The exit code is 4 if any operation differs.
+            --audit counts, in runs without faults on 3, 5 and 7 nodes or on --nodes, what one operation of each kind \
+            costs in message delays, messages, sync delays and syncs, and compares it with the papers. It covers \
+            the named system, or all systems if none is named. The exit code is 4 if any operation differs.
             """)
 
     @OptionGroup var flags: SimulateFlags
@@ -50,6 +51,13 @@ struct SimulateCommand: ParsableCommand {
     var format = ListFormat.text
 
     func validate() throws {
+        let switches = [("--keep-going", keepGoing), ("--no-shrink", noShrink)].filter(\.1).map(\.0)
+        if audit, let flag = (flags.givenForRuns + switches + (trace ? ["--trace"] : [])).first {
+            throw ValidationError("\(flag) has no effect with --audit, which takes a system, --nodes and --format.")
+        }
+        if trace, let flag = (switches + (format == .json ? ["--format json"] : [])).first {
+            throw ValidationError("\(flag) has no effect with --trace, which prints one run as text.")
+        }
         guard flags.system == nil, !audit else { return }
         throw ValidationError("Name a system; 'coordbench list' shows them, 'coordbench simulate raft' runs one.")
     }
@@ -59,7 +67,7 @@ struct SimulateCommand: ParsableCommand {
         let variant = try Variant(parsing: flags.system ?? "")
         let entry = try SystemCatalogue.offered.cluster(named: variant.system)
         let request = try SimulateRequest(flags, variant, entry)
-        let (system, options) = (entry.simulated, request.options(for: entry.simulated))
+        let (system, options) = (request.setting.system, request.setting.options)
         for note in request.notes(try Simulation(system, options: options).world) { Terminal.note(note) }
         if trace { return try printTrace(system, options) }
 
@@ -87,9 +95,24 @@ struct SimulateCommand: ParsableCommand {
     private func printAudit() throws {
         let catalogue = SystemCatalogue.offered
         let clusters = catalogue.entries.filter { $0.cluster != nil }.map(\.descriptor.name)
-        let audits = try (flags.system.map { [$0] } ?? clusters).flatMap { name in
-            try catalogue.audit(try Variant(parsing: name))
+        var audits: [CostAuditRecord] = []
+        var objection: (any Error)?
+        for name in flags.system.map({ [$0] }) ?? clusters {
+            let variant = try Variant(parsing: name)
+            if let nodes = flags.nodes {
+                let entry = try catalogue.cluster(named: variant.system)
+                do {
+                    try entry.descriptor.check(nodes: nodes)
+                    try entry.checkNodes(variant.options, nodes)
+                } catch {
+                    if flags.system == nil { Terminal.note("left out: \(error)") }
+                    objection = error
+                    continue
+                }
+            }
+            audits += try catalogue.audit(variant, nodes: flags.nodes.map { [$0] } ?? [])
         }
+        if audits.isEmpty, let objection { throw objection }
         switch format {
         case .json: try Terminal.write(JSONText.of(audits))
         case .text: try Terminal.write("\(AuditTable.text(of: audits))\n\(AuditTable.sentence(of: audits))")

@@ -47,6 +47,7 @@ struct SimulateRecord: Encodable {
     var inconclusive: [Failure]
     var isInterrupted: Bool
     var nextSeed: UInt64?
+    var circumstances: [String]
 }
 
 extension SimulateReport {
@@ -64,7 +65,8 @@ extension SimulateReport {
             virtualNanoseconds: summary.virtualNanoseconds, elapsedNanoseconds: summary.elapsedNanoseconds,
             coverage: Dictionary(SimulateCoverage(summary).counts.map { ($0.name, $0.count) }) { $0 + $1 },
             failures: summary.failures.map(failure), inconclusive: summary.unknown.map(failure),
-            isInterrupted: isInterrupted, nextSeed: isInterrupted ? summary.nextSeed : nil)
+            isInterrupted: isInterrupted, nextSeed: isInterrupted ? summary.nextSeed : nil,
+            circumstances: request.setting.circumstances)
     }
 
     private func shrunk(_ shrunk: ShrunkFailure) -> SimulateRecord.Shrunk {

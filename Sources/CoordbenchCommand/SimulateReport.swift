@@ -19,6 +19,10 @@ struct SimulateReport {
 
     var text: String {
         var parts = [totals, SimulateCoverage(summary).text]
+        let circumstances = request.setting.circumstances
+        if !circumstances.isEmpty {
+            parts[0] += "\ncircumstances: " + circumstances.map(Self.quoted).joined(separator: " ")
+        }
         for (place, result) in (summary.failures + summary.unknown).prefix(10).enumerated() {
             if place == 0, let shrunk, shrunk.result.seed == result.seed {
                 parts.append(describe(result, shrunk))
@@ -49,7 +53,7 @@ struct SimulateReport {
         let minimal = shrunk.isMinimal ? "none of them can be left out" : "there may be fewer"
         var lines = [
             "seed \(result.seed) \(result.outcome)",
-            "  found with \(shrunk.originalFaults) faults and \(request.flags.operations) operations: "
+            "  found with \(shrunk.originalFaults) faults and \(request.setting.options.operations) operations: "
                 + command(seed: result.seed),
             "  shrunk in \(shrunk.replays) runs to \(shrunk.script.count) faults (\(minimal)) and "
                 + "\(options.operations) operations on \(options.nodes) nodes by \(options.clients) clients with "
@@ -91,16 +95,20 @@ struct SimulateReport {
             if value != usual { words.append("--\(flag) \(Self.quoted(value))") }
         }
         if let nodes = shrunk?.nodes ?? flags.nodes { add("nodes", "\(nodes)") }
-        add("operations", "\(shrunk?.operations ?? flags.operations)", unless: "500")
-        add("clients", "\(shrunk?.clients ?? flags.clients)", unless: "3")
-        add("users", "\(shrunk?.usersPerClient ?? flags.users)", unless: "2")
+        let (options, usual) = (shrunk ?? request.setting.options, request.setting.usual)
+        add("operations", "\(options.operations)", unless: "\(usual.operations)")
+        add("clients", "\(options.clients)", unless: "\(usual.clients)")
+        add("users", "\(options.usersPerClient)", unless: "\(usual.usersPerClient)")
         add("workload", flags.workload ?? "")
-        add("keys", "\(flags.keys)", unless: "4")
-        add("fault", fault ?? flags.fault, unless: "all")
+        add("keys", "\(options.workload.keyCount)", unless: "\(usual.workload.keyCount)")
+        add("fault", fault ?? flags.fault ?? "")
         add("region-matrix", flags.regionMatrix ?? "")
         add("delay", flags.delay ?? "")
-        add("durability", flags.durability.rawValue, unless: Durability.synced.rawValue)
+        add("durability", options.durability.rawValue, unless: Durability.synced.rawValue)
         add("mutation", flags.mutation ?? "")
+        for clause in flags.circumstances where fault == nil || !SimulationOptions.choosesFaults(clause) {
+            add("with", clause)
+        }
         if isTrace { words.append("--trace") }
         return words.joined(separator: " ")
     }

@@ -58,27 +58,26 @@ struct SimulateRequest {
     let flags: SimulateFlags
     let variant: Variant
     let seeds: ClosedRange<UInt64>
-    let mix: OperationMix?
     let faults: RequestedFaults
-    let regions: RegionMatrix
-    let delay: DelayDistribution?
-    let runtimeMutation: RuntimeMutation?
-    /// A planted fault of the system.
-    let mutation: String?
+    let setting: SimulateSetting
 
     init(_ flags: SimulateFlags, _ variant: Variant, _ entry: ClusterEntry) throws {
         self.flags = flags
         self.variant = variant
-        runtimeMutation = flags.mutation.flatMap(RuntimeMutation.init)
-        mutation = runtimeMutation == nil ? flags.mutation : nil
+        let runtimeMutation = flags.mutation.flatMap(RuntimeMutation.init)
+        let mutation = runtimeMutation == nil ? flags.mutation : nil
         try Self.checkOptions(variant, mutation, entry)
-        seeds = try ClosedRange<UInt64>(parsing: flags.seeds)
-        mix = try flags.workload.map { try OperationMix(parsing: $0, allowedKinds: entry.service.kinds) }
-        faults = try RequestedFaults(parsing: flags.fault)
-        regions = try flags.regionMatrix.map(Self.matrix) ?? .lan
-        delay = try flags.delay.map(Self.distribution)
-        try check(entry.descriptor)
-        if case .script(let script) = faults {
+        seeds = try ClosedRange<UInt64>(parsing: flags.seeds ?? "1..100")
+        let mix = try flags.workload.map { try OperationMix(parsing: $0, allowedKinds: entry.service.kinds) }
+        faults = try RequestedFaults(parsing: flags.fault ?? "all")
+        let choices = SimulateChoices(
+            flags: flags, variant: variant.options, seed: seeds.lowerBound, mix: mix, faults: faults,
+            regions: try flags.regionMatrix.map(Self.matrix) ?? .lan, delay: try flags.delay.map(Self.distribution),
+            runtimeMutation: runtimeMutation, mutation: mutation)
+        try Self.check(flags, entry.descriptor)
+        setting = try SimulateSetting(choices, for: entry.simulated)
+        try checkScript()
+        if case .script(let script) = setting.options.faults {
             for item in script { try item.fault.check(against: entry.simulated.crashPoints) }
         }
     }
@@ -95,31 +94,33 @@ struct SimulateRequest {
         }
     }
 
-    private func check(_ descriptor: SystemDescriptor) throws(ScenarioError) {
-        if let nodes = flags.nodes, !descriptor.nodeRange.contains(nodes) {
-            throw ScenarioError(
-                "\(descriptor.name) can't run on \(nodes) nodes; it takes \(descriptor.nodeRange.lowerBound) to "
-                    + "\(descriptor.nodeRange.upperBound)", at: .commandLine("--nodes"))
+    private static func check(_ flags: SimulateFlags, _ descriptor: SystemDescriptor) throws(ScenarioError) {
+        if let nodes = flags.nodes { try descriptor.check(nodes: nodes) }
+        if flags.fault != nil, let clause = flags.circumstances.first(where: SimulationOptions.choosesFaults) {
+            throw ScenarioError("'\(clause)' has no effect with --fault; give one of them", at: .commandLine("--with"))
         }
         let bounds = [
             ("--operations", flags.operations, 1...100_000), ("--clients", flags.clients, 1...64),
             ("--users", flags.users, 1...64), ("--keys", flags.keys, 1...1_000_000),
         ]
-        for (flag, value, range) in bounds where !range.contains(value) {
+        for case (let flag, let value?, let range) in bounds where !range.contains(value) {
             throw ScenarioError(
                 "\(value) \(flag.dropFirst(2)); \(range.lowerBound) to \(range.upperBound) are possible",
                 at: .commandLine(flag))
         }
-        guard case .script(let script) = faults else { return }
-        let nodes = flags.nodes ?? descriptor.defaultNodes
+    }
+
+    private func checkScript() throws(ScenarioError) {
+        guard case .script(let script) = setting.options.faults else { return }
+        let (nodes, clients) = (setting.options.nodes, setting.options.clients)
         for item in script {
             if let stranger = item.fault.nodes.first(where: { Int($0.rawValue) >= nodes }) {
                 throw ScenarioError(
                     "'\(item.fault)' names node \(stranger); there are 0 to \(nodes - 1)", at: .commandLine("--fault"))
             }
-            if let stranger = item.fault.clients.first(where: { $0 >= flags.clients }) {
+            if let stranger = item.fault.clients.first(where: { $0 >= clients }) {
                 throw ScenarioError(
-                    "'\(item.fault)' names client c\(stranger); there are c0 to c\(flags.clients - 1)",
+                    "'\(item.fault)' names client c\(stranger); there are c0 to c\(clients - 1)",
                     at: .commandLine("--fault"))
             }
         }
@@ -148,62 +149,21 @@ struct SimulateRequest {
         throw ScenarioError("no delay '\(text)'; write it as \(forms)", at: .commandLine("--delay"))
     }
 
-    /// The options shared by the runs of all seeds.
-    func options(for system: SimulatedSystem) -> SimulationOptions {
-        var options: SimulationOptions
-        switch faults {
-        case .none: options = SimulationOptions(for: system)
-        case .all: options = .chaos(for: system)
-        case .kinds(let kinds, let mishaps): options = Self.only(kinds, mishaps, .chaos(for: system))
-        case .script(let script): options = .chaos(for: system).replaying(script)
-        }
-        options.variant = variant.options
-        options.mutation = mutation
-        options.disk.lieAboutSync = runtimeMutation == .announceBeforeSync
-        options.disk.ignoresChecksums = runtimeMutation == .ignoreChecksum
-        options.nodes = flags.nodes ?? options.nodes
-        options.operations = flags.operations
-        options.clients = flags.clients
-        options.usersPerClient = flags.users
-        options.workload.mix = mix ?? options.workload.mix
-        options.workload.keyCount = flags.keys
-        options.durability = flags.durability
-        if regions != .lan { options.spread(over: regions) }
-        if let delay { options.network.delay = delay }
-        options.seed = seeds.lowerBound
-        return options
-    }
-
-    /// Enables exactly the given kinds of fault for every seed.
-    private static func only(
-        _ kinds: [FaultRates.Kind], _ mishaps: [String], _ chaos: SimulationOptions
-    ) -> SimulationOptions {
-        var options = chaos
-        var rates = FaultRates()
-        let usual = FaultRates.chaos
-        for kind in kinds {
-            rates[kind] = usual[kind].interval > 0 ? usual[kind] : FaultRates.Rate(every: .milliseconds(300))
-        }
-        options.faults = .random(rates, swarm: false)
-        options.network.variesMishaps = false
-        if !mishaps.contains("loss") { options.network.loss = 0 }
-        if !mishaps.contains("duplicate") { options.network.duplication = 0 }
-        if !mishaps.contains("reorder") { options.network.reordering = 0 }
-        return options
-    }
-
     /// Explains which requested faults are omitted or behave differently for this system.
     func notes(_ world: FaultWorld) -> [String] {
         let wanted: [FaultRates.Kind]
         let mishaps: [String]
         switch faults {
-        case .none, .script: return []
+        case .none, .script: return setting.notes(world)
         case .all:
-            wanted = FaultRates.Kind.allCases.filter { FaultRates.chaos[$0].interval > 0 && !$0.isParticular }
+            guard case .random(let rates, _) = setting.options.faults else { return setting.notes(world) }
+            wanted = FaultRates.Kind.allCases.filter {
+                rates[$0].interval > 0 && (!$0.isParticular || rates[$0] != FaultRates.chaos[$0])
+            }
             mishaps = RequestedFaults.mishaps
         case .kinds(let kinds, let others): (wanted, mishaps) = (kinds, others)
         }
-        var notes: [String] = []
+        var notes = setting.notes(world)
         if world.durability == .memory, world.allows(.crash) {
             notes.append("durability memory: a node that crashes forgets everything, so it is started as a replacement")
         }
@@ -215,6 +175,16 @@ struct SimulateRequest {
                 let names = omitted.filter { $0.reason == reason }.map(\.name)
                 return "left out: \(names.joined(separator: ", ")); \(reason)"
             }
+    }
+}
+
+extension SystemDescriptor {
+    /// Checks the value of `--nodes`.
+    func check(nodes: Int) throws(ScenarioError) {
+        guard !nodeRange.contains(nodes) else { return }
+        throw ScenarioError(
+            "\(name) can't run on \(nodes) nodes; it takes \(nodeRange.lowerBound) to \(nodeRange.upperBound)",
+            at: .commandLine("--nodes"))
     }
 }
 

@@ -10,7 +10,9 @@ public struct SimulatedSystem: Sendable {
     public let descriptor: SystemDescriptor
     /// The places in its algorithm at which a fault can stop a node.
     public let crashPoints: [CrashPoint]
-    let kinds: [String]
+    /// The system's own circumstances for nil, and those that expose a planted fault for its name.
+    package let circumstances: @Sendable (_ mutation: String?) -> Circumstances
+    package let kinds: [String]
     let defaultMix: OperationMix
     let rareOptions: @Sendable (_ seed: UInt64) -> VariantOptions
     let costs: @Sendable (VariantOptions, _ nodes: Int) throws(OptionError) -> [OperationCost]
@@ -26,6 +28,7 @@ public struct SimulatedSystem: Sendable {
             descriptor: System.descriptor, crashPoints: System.crashPoints, kinds: System.ProvidedService.kinds,
             operationKinds: System.operationKinds,
             defaultMix: System.defaultMix, rareOptions: { System.rareOptions(seed: $0) },
+            circumstances: { System.circumstances(for: $0) },
             costs: { options, nodes throws(OptionError) in
                 try System(options: options, mutation: nil).costs(nodes: nodes)
             },
@@ -41,11 +44,18 @@ public struct SimulatedSystem: Sendable {
             hasSeats: { System.seat(ofClient: 0, nodes: $0) != System.seat(ofClient: 1, nodes: $0) })
     }
 
+    /// Wraps a stand-in. Its type isn't known when the simulator is compiled, so its steps are slower.
+    package init(_ standIn: Circumstances.StandIn) {
+        func wrap<System: ClusterSystem>(_ system: System.Type) -> SimulatedSystem { SimulatedSystem(system) }
+        self = wrap(standIn.system)
+    }
+
     @usableFromInline
     init(
         descriptor: SystemDescriptor, crashPoints: [CrashPoint], kinds: [String], operationKinds: [String],
         defaultMix: String,
         rareOptions: @escaping @Sendable (UInt64) -> VariantOptions,
+        circumstances: @escaping @Sendable (String?) -> Circumstances,
         costs: @escaping @Sendable (VariantOptions, Int) throws(OptionError) -> [OperationCost],
         faultWorld: @escaping @Sendable (SimulationOptions) throws(OptionError) -> FaultWorld,
         engine: @escaping @Sendable (SimulationOptions) throws(OptionError) -> Engine,
@@ -59,6 +69,7 @@ public struct SimulatedSystem: Sendable {
         self.kinds = kinds
         self.defaultMix = mix
         self.rareOptions = rareOptions
+        self.circumstances = circumstances
         self.costs = costs
         self.faultWorld = faultWorld
         self.engine = engine

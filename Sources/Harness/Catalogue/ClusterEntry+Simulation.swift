@@ -15,8 +15,8 @@ extension ClusterEntry {
         _ variant: VariantOptions, _ nodes: Int, _ seeds: ClosedRange<UInt64>, _ operations: Int,
         _ isCancelled: @escaping @Sendable () -> Bool
     ) throws(OptionError) -> SimulationCampaign.Summary {
-        var options = SimulationOptions.chaos(for: simulated)
-        options.variant = variant
+        var options = SimulationOptions.usual(for: simulated)
+        options.choose(variant)
         options.nodes = nodes
         options.operations = operations
         return try SimulationCampaign.run(simulated, seeds: seeds, options: options, isCancelled: isCancelled)

@@ -86,6 +86,12 @@ public protocol ClusterSystem: Sendable {
     /// batches.
     static func rareOptions(seed: UInt64) -> VariantOptions
 
+    /// The circumstances in which the system is simulated unless flags say otherwise.
+    ///
+    /// - Parameter mutation: nil for the system's own circumstances, or a planted fault for those that expose it. The
+    ///   latter are applied after the former.
+    static func circumstances(for mutation: String?) -> Circumstances
+
     /// Properties to be checked after every step of a simulation.
     static var invariants: [InvariantCheck<Node>] { get }
 }
@@ -122,6 +128,8 @@ extension ClusterSystem {
     public static var crashPoints: [CrashPoint] { [] }
     /// By default simulations change no options.
     public static func rareOptions(seed: UInt64) -> VariantOptions { VariantOptions() }
+    /// By default the simulator's own load and faults are used.
+    public static func circumstances(for mutation: String?) -> Circumstances { [] }
     /// By default no states are compared.
     public static func replicaState(of node: Node) -> ReplicaState? { nil }
 }

@@ -4,8 +4,6 @@ import Simulation
 import Verification
 import Workload
 
-@testable import Consensus
-
 /// Raft with an operator that requests random membership changes and leadership transfers under load.
 ///
 /// The option `operator-ms` is the mean interval in milliseconds.

@@ -3,7 +3,7 @@ import ProtocolKit
 import RESP
 import Verification
 
-/// Wraps a key-value system so that its clients send bursts.
+/// Wraps a key-value system so that its clients send bursts, which test that a connection keeps its order.
 struct BurstSystem<Base: ClusterSystem>: ClusterSystem {
     typealias ProvidedService = BurstService
 
@@ -93,7 +93,14 @@ struct BurstClient<Node: ProtocolNode>: ProtocolClient, Sendable {
     }
 
     private static func request(_ words: [String]) -> Node.Request {
-        guard let request: Node.Request = try? parseRequest(words) else {
+        var writer = ByteWriter()
+        writer.writeArrayHeader(words.count)
+        for word in words { writer.writeBulk(Bytes(word)) }
+        let parser = RESPCommandParser()
+        defer { withExtendedLifetime(parser) {} }
+        guard case .command(let command, _)? = try? parser.parse(writer.readable),
+            let request = try? Node.Request(command)
+        else {
             preconditionFailure("\(words) is not a command of \(Node.self)")
         }
         return request

@@ -1,0 +1,11 @@
+import ProtocolKit
+
+extension DynamoSystem {
+    /// The load and the faults that expose each planted fault.
+    public static func circumstances(for mutation: String?) -> Circumstances {
+        switch DynamoFault(named: mutation) {
+        case .readOvertakesWrite: .pipelining(Self.self)
+        default: []
+        }
+    }
+}
