@@ -14,13 +14,14 @@ struct TransferMemoryTests {
         memory.note(Self.id(1, 12), committed: false)
         #expect(memory.standing(of: Self.id(1, 10)) == .committed)
         #expect(memory.standing(of: Self.id(1, 12)) == .givenUp)
-        for count in [UInt64(9), 11, 13] { #expect(!memory.isSpent(Self.id(1, count))) }
+        for count in [UInt64(9), 11, 13] { #expect(memory.objection(to: Self.id(1, count)) == nil) }
         memory.note(Self.id(1, 9), committed: true)
         #expect(memory.standing(of: Self.id(1, 9)) == .committed, "one that came late")
         memory.note(Self.id(1, 73), committed: true)
         #expect(memory.standing(of: Self.id(1, 10)) == .committed, "the last one in the window")
         #expect(memory.standing(of: Self.id(1, 9)) == .forgotten)
-        #expect(memory.isSpent(Self.id(1, 9)), "a transfer that may have happened doesn't happen again")
+        #expect(
+            memory.objection(to: Self.id(1, 9)) == .forgotten, "a transfer that may have happened doesn't happen again")
         memory.note(Self.id(1, 1_000), committed: true)
         #expect(memory.standing(of: Self.id(1, 73)) == .forgotten)
         #expect(memory.standing(of: Self.id(2, 9)) == .unused, "another user's")
@@ -30,7 +31,7 @@ struct TransferMemoryTests {
     func anonymous() {
         var memory = TransferMemory()
         memory.note(0, committed: true)
-        #expect(!memory.isSpent(0))
+        #expect(memory.objection(to: 0) == nil)
     }
 
     @Test("the number of remembered users is bounded, and a checkpoint preserves them")
@@ -38,7 +39,7 @@ struct TransferMemoryTests {
         var memory = TransferMemory(limit: 3)
         for user in UInt64(1)...4 { memory.note(Self.id(user, 1), committed: true) }
         #expect(memory.standing(of: Self.id(1, 1)) == .forgotten)
-        #expect(!memory.isSpent(Self.id(5, 1)), "new users are let in")
+        #expect(memory.objection(to: Self.id(5, 1)) == nil, "new users are let in")
         var writer = ByteWriter()
         memory.write(into: &writer)
         var restored = TransferMemory(limit: 3)

@@ -91,7 +91,7 @@ extension TransactionTable {
         case .committed: .result(.committed)
         case .givenUp: .result(.aborted(.notDone))
         case .forgotten:
-            .refused(.rejected("transfer \(transfer) is forgotten: the newest 64 of each user are known"))
+            .refused(.rejected("transfer \(transfer) is forgotten: the newest 64 ids of 65,536 users are known"))
         case .pending, .unused, nil: .pending
         }
     }

@@ -43,6 +43,8 @@ public enum AbortReason: UInt8, CaseIterable, Hashable, Sendable {
     /// A saga or an outbox message is partially done and waits for an operator. Until then `BALANCES` can't read its
     /// accounts.
     case parked
+    /// The id is too old for the bank to know whether an earlier transfer has used it.
+    case forgotten
 
     /// The word after `ABORTED`.
     public var word: StaticString {
@@ -56,13 +58,14 @@ public enum AbortReason: UInt8, CaseIterable, Hashable, Sendable {
         case .notDone: "not-done"
         case .byHand: "by-hand"
         case .parked: "parked"
+        case .forgotten: "forgotten-id"
         }
     }
 
     /// The event that counts aborts with this reason; nil if they are counted only in the total of aborts.
     var event: ProtocolEvent? {
         switch self {
-        case .insufficientFunds, .noSuchAccount, .duplicate, .notDone, .byHand, .parked: nil
+        case .insufficientFunds, .noSuchAccount, .duplicate, .notDone, .byHand, .parked, .forgotten: nil
         case .lockConflict, .locksLost: .abortedForConflict
         case .unavailable: .abortedForAbsence
         }

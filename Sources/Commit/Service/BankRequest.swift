@@ -14,7 +14,8 @@ import RESP
 /// | `OPEN first count balance` | `COMMITTED` or `ABORTED reason`; accounts that are open stay as they are |
 ///
 /// A transfer's id must be unique: the upper 32 bits identify the user, and the lower 32 bits are a sequence number.
-/// Each user's newest 64 ids are remembered, and duplicates are refused. The id 0 is anonymous and can be reused.
+/// Each user's newest 64 ids are remembered, and duplicates and older ids are refused. The id 0 is anonymous and can
+/// be reused.
 public struct BankRequest: Hashable, Sendable {
     /// The operation asked for.
     public let operation: BankOperation

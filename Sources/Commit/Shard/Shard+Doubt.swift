@@ -54,6 +54,7 @@ extension Shard {
                 return effects.reply(.refused(.rejected(reason)), to: client)
             }
             let ticket = log.append(commits ? .commitByHand : .abortByHand, TransactionID(id), &effects)
+            executed = ticket
             decideByHand(index, committed: commits)
             effects.count(.decidedByHand)
             effects.reply(.result(commits ? .committed : .aborted(.byHand)), to: client, after: ticket)

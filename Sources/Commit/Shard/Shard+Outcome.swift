@@ -27,7 +27,16 @@ extension Shard {
         return executed
     }
 
-    /// Commits or aborts a prepared branch, and releases its locks.
+    /// Decides a prepared branch in the coordinator's place. The decision is final once the record is durable.
+    mutating func decide<Node: ProtocolNode>(_ index: Int, committed: Bool, _ effects: inout Effects<Node>) -> Ticket {
+        executed = log.append(committed ? .commit : .abort, branches[index].id, &effects)
+        if committed { commit(branches[index].work) }
+        forget(index, committed: committed, after: executed)
+        wake()
+        return executed
+    }
+
+    /// Commits or aborts a prepared branch as another node has durably decided, and releases its locks.
     ///
     /// The record isn't forced. If a crash loses it, the branch is in doubt again, and the participant asks for the
     /// outcome.

@@ -54,7 +54,8 @@ struct Shard: Sendable {
     var isAcknowledging = false
     var isTicking = false
     var stamps = UInt64(0)
-    /// The ticket of the last one-phase commit. Later reads may depend on it.
+    /// The ticket of the last decision that this participant made by itself. A crash undoes the decision until its
+    /// record is durable, so whatever a later transaction reports must wait for it: values, and refusals too.
     var executed = Ticket.none
     /// Decisions of this participant's own, whose records aren't durable yet.
     private var undurable = Fifo<(ticket: Ticket, decision: Decision)>()
@@ -164,8 +165,8 @@ struct Shard: Sendable {
 
     /// Why a payment can't be made, or nil if it can.
     private func obstacle(to payment: Payment) -> AbortReason? {
-        let isRepeated = accounts.payer(of: payment) != nil && transfers.isSpent(payment.id)
-        return isRepeated ? .duplicate : accounts.obstacle(to: payment)
+        let objection = accounts.payer(of: payment) == nil ? nil : transfers.objection(to: payment.id)
+        return objection ?? accounts.obstacle(to: payment)
     }
 
     mutating func refuse(_ index: Int, _ reason: AbortReason) {

@@ -6,6 +6,9 @@ import ProtocolKit
 ///
 /// The upper half of an id identifies the user, and the lower half is a sequence number. A sliding window holds each
 /// user's newest 64 numbers, like IPsec's anti-replay window (RFC 4303, section 3.4.3). The id 0 is anonymous.
+///
+/// Users are evicted in the order of their arrival. Their ids stay unusable (``ForgottenUsers``), and they can go on
+/// with higher sequence numbers.
 struct TransferMemory: Sendable {
     /// The state of an id. The raw value is sent as the result of a read.
     enum Standing: Int64 {
@@ -37,11 +40,14 @@ struct TransferMemory: Sendable {
     private var places: [UInt32: Int] = [:]
     /// The slot to evict next, once the limit is reached.
     private var next = 0
-    private var hasForgotten = false
+    private var forgotten: ForgottenUsers
     /// The maximum number of users to remember.
     private let limit: Int
 
-    init(limit: Int = 1 << 16) { self.limit = limit }
+    init(limit: Int = 1 << 16) {
+        self.limit = limit
+        forgotten = ForgottenUsers(limit: limit)
+    }
 
     private static func split(_ id: UInt64) -> (user: UInt32, count: UInt32) {
         (UInt32(truncatingIfNeeded: id >> 32), UInt32(truncatingIfNeeded: id))
@@ -49,7 +55,9 @@ struct TransferMemory: Sendable {
 
     func standing(of id: UInt64) -> Standing {
         let (user, count) = Self.split(id)
-        guard let place = places[user] else { return hasForgotten ? .forgotten : .unused }
+        guard let place = places[user] else {
+            return forgotten.newest(of: user).map { count <= $0 } == true ? .forgotten : .unused
+        }
         guard count <= users[place].newest else { return .unused }
         let age = users[place].newest - count
         guard age < User.window else { return .forgotten }
@@ -58,19 +66,21 @@ struct TransferMemory: Sendable {
         return users[place].committed & bit != 0 ? .committed : users[place].givenUp & bit != 0 ? .givenUp : .unused
     }
 
-    /// Whether an id can no longer be used.
-    func isSpent(_ id: UInt64) -> Bool {
-        guard id != 0, places[Self.split(id).user] != nil else { return false }
-        return standing(of: id) != .unused
+    /// Why an id can't be used; nil if it can.
+    func objection(to id: UInt64) -> AbortReason? {
+        guard id != 0 else { return nil }
+        switch standing(of: id) {
+        case .unused: return nil
+        case .forgotten: return .forgotten
+        case .committed, .givenUp, .pending: return .duplicate
+        }
     }
 
     /// Records that a transfer has committed, or never will.
     mutating func note(_ id: UInt64, committed: Bool) {
         guard id != 0 else { return }
         let (user, count) = Self.split(id)
-        // This user may have been evicted earlier, and the outcomes of its older ids with it.
-        let unknown: UInt64 = hasForgotten ? ~1 : 0
-        let place = places[user] ?? add(User(number: user, newest: count, committed: unknown, givenUp: unknown))
+        let place = places[user] ?? add(newcomer(user))
         if count > users[place].newest {
             let step = UInt64(count - users[place].newest)
             users[place].committed <<= step
@@ -79,11 +89,21 @@ struct TransferMemory: Sendable {
         }
         let age = users[place].newest - count
         guard age < User.window else { return }
+        let bit = UInt64(1) << UInt64(age)
         if committed {
-            users[place].committed |= 1 << UInt64(age)
+            users[place].committed |= bit
+            users[place].givenUp &= ~bit
         } else {
-            users[place].givenUp |= 1 << UInt64(age)
+            users[place].givenUp |= bit
         }
+    }
+
+    /// The window of a user that isn't in the table. If the user was evicted, it ends at the newest forgotten id.
+    private func newcomer(_ user: UInt32) -> User {
+        guard let newest = forgotten.newest(of: user) else {
+            return User(number: user, newest: 0, committed: 0, givenUp: 0)
+        }
+        return User(number: user, newest: newest, committed: .max, givenUp: .max)
     }
 
     private mutating func add(_ user: User) -> Int {
@@ -93,9 +113,9 @@ struct TransferMemory: Sendable {
         } else {
             place = next
             places[users[place].number] = nil
+            forgotten.insert(users[place].number, upTo: users[place].newest)
             users[place] = user
             next = (next + 1) % limit
-            hasForgotten = true
         }
         places[user.number] = place
         return place
@@ -103,13 +123,29 @@ struct TransferMemory: Sendable {
 
     // MARK: Checkpoints
 
+    /// The first byte of a checkpoint, which says what it holds about evicted users.
+    private enum Evictions: UInt8 {
+        case nothing
+        /// Users were evicted, and the checkpoint doesn't say which.
+        case unlisted
+        case listed
+    }
+
     func write(into writer: inout ByteWriter) {
-        writer.write(hasForgotten, UInt32(next), UInt32(users.count))
+        writer.write((forgotten.isEmpty ? Evictions.nothing : .listed).rawValue)
+        if !forgotten.isEmpty { forgotten.write(into: &writer) }
+        writer.write(UInt32(next), UInt32(users.count))
         for user in users { writer.write(user.number, user.newest, user.committed, user.givenUp) }
     }
 
     mutating func restore(from reader: inout ByteReader) throws(WireError) {
-        hasForgotten = try reader.readBool()
+        let code = try reader.read(UInt8.self)
+        switch Evictions(rawValue: code) {
+        case .nothing: break
+        case .unlisted: forgotten.insertAll()
+        case .listed: try forgotten.restore(from: &reader)
+        case nil: throw .unknownTag(what: "record of evicted users", value: UInt64(code))
+        }
         next = Int(try reader.read(UInt32.self)) % limit
         for _ in 0..<(try reader.readCount(limit: limit, of: "number of users")) {
             let user = try User(

@@ -51,7 +51,7 @@ struct ThreePhaseParticipant: ParticipantRole {
                 after: settings.forcesPrepares ? ticket : .none)
             effects.reach("prepared")
         case .refused(let id, _, let reason):
-            effects.send(.vote(Ballot(id: id, vote: .no(reason))), to: Self.coordinator)
+            effects.send(.vote(Ballot(id: id, vote: .no(reason))), to: Self.coordinator, after: shard.executed)
         case .decided(let id, _, false):
             effects.send(
                 .vote(Ballot(id: id, vote: .no(.unavailable))), to: Self.coordinator, after: effects.lastTicket)
@@ -147,12 +147,11 @@ struct ThreePhaseParticipant: ParticipantRole {
         }
     }
 
-    /// Ends a transaction in the coordinator's place. The record is durable before the others are notified.
+    /// Ends a transaction in the coordinator's place. The record is durable before the others are notified, and
+    /// before any transaction reports what it has seen of the outcome.
     private mutating func decide(_ index: Int, committed: Bool, _ effects: inout Effects<ThreePhaseCommit>) {
         let (id, others) = (shard.branches[index].id.rawValue, shard.others(in: index))
-        shard.end(index, committed: committed, &effects)
-        shard.log.flush(&effects)
-        shard.sharding.send(
-            committed ? .commit(id: id) : .abort(id: id), to: others, after: effects.lastTicket, &effects)
+        let ticket = shard.decide(index, committed: committed, &effects)
+        shard.sharding.send(committed ? .commit(id: id) : .abort(id: id), to: others, after: ticket, &effects)
     }
 }

@@ -39,7 +39,7 @@ struct TwoPhaseParticipant: ParticipantRole {
             // The refusal must be durable if this participant decides alone, or if a forgotten transaction counts as
             // committed: the answer to a late copy of PREPARE must not be a yes.
             let mustLast = deciders.isEmpty || settings.acknowledgesAborts
-            send(.no(reason), id, after: mustLast ? shard.renounce(id, &effects) : .none, &effects)
+            send(.no(reason), id, after: mustLast ? shard.renounce(id, &effects) : shard.executed, &effects)
         case .decided(let id, let deciders, let committed):
             if deciders.isEmpty || !committed {
                 send(committed ? .committed : .no(.unavailable), id, after: effects.lastTicket, &effects)
