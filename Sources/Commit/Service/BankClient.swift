@@ -8,6 +8,10 @@ import Verification
 ///
 /// A transaction counts as failed if it aborted because a participant is unavailable, or if it never reached the
 /// coordinator. The client reports the failure after a short pause, so that users don't retry in a tight loop.
+///
+/// Answers come in the order of the requests, so a transaction that waits for a dead participant holds up all later
+/// answers on its connection. The client closes a connection that has been silent for half a timeout when an operation
+/// on it times out.
 public struct BankClient<Node: ProtocolNode>: RetryingClient
 where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.Response == BankResponse {
     /// An operation that a user submits.
@@ -32,11 +36,18 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
         var stage = Stage.new
         /// Whether the transaction was aborted because a participant is unavailable, or never sent.
         var hasFailed = false
+
+        /// False for the reading of balances, which the judge needs: it is repeated after lock conflicts.
+        var isInLoad: Bool { if case .balances = request.operation { false } else { true } }
     }
 
     /// The operations under way.
     public var requests: RequestTable<Transaction>
     private let question: Question?
+    /// When each of the members last answered, in their order.
+    private var heardAt: ContiguousArray<UInt64>
+    /// The servers whose connections were found blocked in this step.
+    private var blocked: [NodeID] = []
 
     /// A client of `members` that asks `preferred` first and times operations out after `timeoutNanoseconds`.
     ///
@@ -44,6 +55,30 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
     public init(members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, question: Question? = nil) {
         requests = RequestTable(members: members, preferred: preferred, timeoutNanoseconds: timeoutNanoseconds)
         self.question = question
+        heardAt = ContiguousArray(repeating: 0, count: members.count)
+    }
+
+    /// Handles one input.
+    public mutating func step(_ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>) {
+        switch input {
+        case .response(let response, let request, let server):
+            if let place = requests.members.firstIndex(of: server) { heardAt[place] = now.monotonic }
+            serve(.response(response, to: request, from: server), at: now, effects: &effects)
+        default: serve(input, at: now, effects: &effects)
+        }
+        while let server = blocked.popLast() {
+            effects.disconnect(from: server)
+            serve(.disconnected(server), at: now, effects: &effects)
+        }
+    }
+
+    /// Switches to the next server, and notes a blocked connection.
+    public mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now) {
+        requests.turnAway(from: server)
+        guard error == .timedOut, !blocked.contains(server), let place = requests.members.firstIndex(of: server),
+            heardAt[place] &+ requests.timeout / 2 <= now.monotonic
+        else { return }
+        blocked.append(server)
     }
 
     /// The request of an operation.
@@ -87,6 +122,9 @@ where Node.Request: RequestEnvelope, Node.Request.Content == BankRequest, Node.R
         switch response {
         case .result(.aborted(.unavailable)):
             requests[slot].hasFailed = true
+            requests.hold(slot, now, &effects)
+        case .result(.aborted(let reason))
+        where reason.event == .abortedForConflict && !requests[slot].isInLoad:
             requests.hold(slot, now, &effects)
         case .result(let result): requests.end(slot, .answered(result), &effects)
         case .pending: requests.hold(slot, now, &effects)

@@ -71,6 +71,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
     private func step(_ place: Int, _ input: consuming ClientInput<Client>, _ now: UInt64) {
         if now > wallSampled &+ Self.wallSamplingNanoseconds { sampleWall() }
         clients[place].step(input, at: Now(monotonic: now, wall: now &+ wallAhead), effects: &effects)
+        while let server = effects.disconnections.popLast() { links.disconnect(place, from: server) }
         // Effects are moved out rather than copied. There is almost always exactly one.
         if effects.list.count == 1 { return carryOut(effects.list.removeLast(), place, now) }
         guard !effects.list.isEmpty else { return }

@@ -112,6 +112,13 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
         return connection
     }
 
+    /// Closes a client's connection at its own request, without an event.
+    func disconnect(_ place: Int, from server: NodeID) {
+        let server = Int(server.rawValue)
+        guard server < addresses.count else { return }
+        seats[place].connections[server].take()?.channel.close()
+    }
+
     private func connect(_ place: Int, _ server: Int) -> ServerConnection? {
         guard !seats[place].cutOff[server] else {
             if !refusals.contains(where: { $0.place == place && $0.server == server }) {

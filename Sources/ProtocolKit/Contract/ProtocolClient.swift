@@ -102,6 +102,8 @@ public enum ClientEffect<Client: ProtocolClient> {
 public struct ClientEffects<Client: ProtocolClient> {
     /// The step's effects, in order.
     public var list: [ClientEffect<Client>] = []
+    /// The servers whose connections are closed before the effects in ``list`` are performed.
+    public var disconnections: [NodeID] = []
 
     /// An empty buffer.
     @inlinable
@@ -113,6 +115,14 @@ public struct ClientEffects<Client: ProtocolClient> {
     @inlinable
     public mutating func removeAll() {
         list.removeAll(keepingCapacity: true)
+        if !disconnections.isEmpty { disconnections = [] }
+    }
+
+    /// Closes the connection to a server, so that the next request opens a new one. Its pending requests will get no
+    /// response, but may take effect. No ``ClientInput/disconnected(_:)`` follows.
+    @inlinable
+    public mutating func disconnect(from server: NodeID) {
+        disconnections.append(server)
     }
 
     /// Sends a request to a server, connecting first if there is no connection.

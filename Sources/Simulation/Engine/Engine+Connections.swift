@@ -151,6 +151,16 @@ extension Engine {
         breakConnection(number, cutsFlight: false, isSlow: false)
     }
 
+    /// Closes a connection at the client's request. Requests that are on their way still arrive.
+    @usableFromInline
+    func disconnect(client: Int, from server: NodeID) {
+        guard Int(server.rawValue) < members.count else { return }
+        let number = current[client * members.count + Int(server.rawValue)]
+        guard number >= 0 else { return }
+        closeAtClient(number)
+        breakConnection(number, cutsFlight: false, isSlow: false)
+    }
+
     /// Closes the client's end of a connection.
     func closeAtClient(_ number: Int) {
         let connection = connections[number]

@@ -14,6 +14,7 @@ extension SystemUnderTest {
         } catch {
             return engine.violate("codec", "client \(index) can't read \(event): \(error)")
         }
+        while let server = clientEffects.disconnections.popLast() { engine.disconnect(client: index, from: server) }
         guard !clientEffects.list.isEmpty else { return }
         var list: [ClientEffect<Client>] = []
         swap(&list, &clientEffects.list)
