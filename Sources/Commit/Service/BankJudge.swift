@@ -1,7 +1,8 @@
 import ProtocolKit
 import Verification
 
-/// Checks a bank's history: every transfer is atomic, and no money is created or lost.
+/// Checks a bank's history: every transfer is atomic, no money is created or lost, no account is overdrawn, and no
+/// audit sees a transfer half done. The last two are named only if the run has tested them.
 ///
 /// The final balances show whether transfers were atomic. So the judge can drop a committed transfer at any time if it
 /// adds it to the opening balances. An aborted transfer can simply be dropped.
@@ -20,6 +21,12 @@ public struct BankJudge: HistoryJudge {
     private var others = 0
     /// The partial transfers that audits have seen, if the isolation level allows them.
     private var halfDone: HalfDoneTransfers
+    private var funds: FundsEvidence
+    /// The evidence from the audits that were settled, of which ``audits`` still holds the first `settledAudits`.
+    private var isolation: IsolationEvidence
+    private var settledAudits = 0
+    /// Whether the load has transfers that can commit.
+    private let hasTransfers: Bool
     /// Whether accounts couldn't be read because of a parked transaction.
     private var isParked = false
 
@@ -29,7 +36,11 @@ public struct BankJudge: HistoryJudge {
         accounts = BankSource.accounts(options)
         final = Array(repeating: nil, count: accounts)
         balances = Array(repeating: BankSource.openingBalance, count: accounts)
-        halfDone = HalfDoneTransfers(total: Int64(accounts) * BankSource.openingBalance)
+        let total = Int64(accounts) * BankSource.openingBalance
+        halfDone = HalfDoneTransfers(total: total)
+        funds = FundsEvidence(total: total)
+        isolation = IsolationEvidence(total: total)
+        hasTransfers = [BankOperationKind.transfer, .local, .payout].contains { options.mix.kinds.contains($0.name) }
     }
 
     /// Number of operations recorded.
@@ -49,11 +60,12 @@ public struct BankJudge: HistoryJudge {
             if outcome == .committed, BankOperationKind(operation) != .local {
                 halfDone.move(amount * Int64(count), from: sent, to: received)
             }
-            transfers.append(
-                TransferRecord(
-                    transaction: id, from: from, to: to, receivers: count, amount: amount, outcome: outcome,
-                    client: UInt16(truncatingIfNeeded: user), invokedNanoseconds: sent,
-                    returnedNanoseconds: outcome == .indeterminate ? .max : received))
+            let transfer = TransferRecord(
+                transaction: id, from: from, to: to, receivers: count, amount: amount, outcome: outcome,
+                client: UInt16(truncatingIfNeeded: user), invokedNanoseconds: sent,
+                returnedNanoseconds: outcome == .indeterminate ? .max : received)
+            funds.record(transfer, completion)
+            transfers.append(transfer)
         case (.audit, .answered(.values(let sums))):
             let total = sums.reduce(0, &+)
             audits.append(AuditRecord(total: total, invokedNanoseconds: sent, returnedNanoseconds: received))
@@ -94,6 +106,9 @@ public struct BankJudge: HistoryJudge {
             if verdict.isUnknown { return }
             if verdict.isViolated { wrongAudit = verdict }
         }
+        if promise.isolation.hidesHalfDone {
+            isolation.add(history.audits.dropFirst(settledAudits), among: history.transfers)
+        }
         // Keep one transfer and one audit, so that the history doesn't look empty.
         let witness = history.transfers.lastIndex { $0.outcome == .committed }
         var kept: [TransferRecord] = []
@@ -111,9 +126,11 @@ public struct BankJudge: HistoryJudge {
         transfers = RunList(kept)
         dropped.audits += max(0, audits.count - 1)
         audits = RunList(history.audits.suffix(1))
+        settledAudits = audits.count
     }
 
-    /// The verdicts on `atomic` and, if the isolation level hides partial transfers, on `money-conserved`.
+    /// The verdicts on `atomic` and, if the isolation level hides partial transfers, on `money-conserved`. Those on
+    /// `isolated` and `no-overdraft` follow if the run has tested them.
     public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         let final = self.final.compactMap { $0 }
         var atomic = BankHistory(
@@ -124,23 +141,27 @@ public struct BankJudge: HistoryJudge {
         let parked = Verdict.unknown(reason: "a transaction is parked: PARKED lists it, and RETRY tries it again")
         let start = ContinuousClock.now
         let budget = Duration.nanoseconds(Int64(clamping: budgetNanoseconds))
-        let atomicVerdict =
+        var atomicVerdict =
             isParked ? parked : isOpened ? AtomicityChecker.check(atomic, deadline: start + budget / 2) : unopened
+        if atomicVerdict.isUnknown, !hasTransfers {
+            atomicVerdict = .unknown(reason: "the load has no transfer that can commit; add transfer to --mix")
+        }
+        let overdraft = isOpened ? funds.verdict(final: self.final).map { [$0] } ?? [] : []
         let atomicity = JudgedProperty(
             property: promise.atomicity.rawValue, verdict: atomicVerdict,
             basis: "\(dropped.transfers + transfers.count) transfers on \(accounts) accounts, \(committed) committed, "
                 + "\(indeterminate) without an answer; \(final.count) final balances")
-        guard promise.isolation.hidesHalfDone else { return [atomicity] }
+        guard promise.isolation.hidesHalfDone else { return [atomicity] + overdraft }
         atomic.finalBalances = nil
         atomic.audits = audits.all
         let conserved =
             isOpened ? wrongAudit ?? AtomicityChecker.check(atomic, deadline: start + budget) : unopened
-        return [
-            atomicity,
-            JudgedProperty(
-                property: "money-conserved", verdict: conserved,
-                basis: "\(dropped.audits + audits.count) audits of \(accounts) accounts"),
-        ]
+        let conservation = JudgedProperty(
+            property: "money-conserved", verdict: conserved,
+            basis: "\(dropped.audits + audits.count) audits of \(accounts) accounts")
+        var isolation = isolation
+        if isOpened { isolation.add(atomic.audits.dropFirst(settledAudits), among: atomic.transfers) }
+        return [atomicity, conservation] + (isOpened ? isolation.verdict.map { [$0] } ?? [] : []) + overdraft
     }
 
     /// Statistics on the partial transfers that audits have seen; empty if the isolation level hides them.

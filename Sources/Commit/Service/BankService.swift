@@ -17,8 +17,8 @@ public enum BankService: Service {
     public static let name = "bank"
     /// The kinds of operations; see ``BankOperationKind``.
     public static let kinds = BankOperationKind.allCases.map(\.name)
-    /// One audit in a hundred operations.
-    public static let defaultMix = "transfer=99,audit=1"
+    /// Transfers, with a few that must be refused and a few audits, which test the funds check and the isolation.
+    public static let defaultMix = "transfer=97,overdraft=2,audit=1"
 
     /// The position in ``kinds``.
     public static func kind(of operation: BankOperation) -> Int { BankOperationKind(operation).rawValue }

@@ -96,6 +96,9 @@ public struct BankSource: OperationSource {
             return random.chance(0.5)
                 ? .transfer(id: nextID, from: first, to: second, amount: amount)
                 : .transfer(id: nextID, from: second, to: first, amount: amount)
+        case .overdraft:
+            // Even accounts pay odd ones. A saga may credit the payee first, who must not pass that money on.
+            return .transfer(id: nextID, from: UInt32(from & ~1), to: UInt32(stranger(to: from & ~1)), amount: amount)
         default: return .transfer(id: nextID, from: UInt32(from), to: UInt32(stranger(to: from)), amount: amount)
         }
     }
@@ -118,12 +121,12 @@ public struct BankSource: OperationSource {
         [.open(first: 0, count: UInt32(accounts(options)), balance: openingBalance)]
     }
 
-    /// A last audit, then every account's balance.
+    /// Every account's balance, then a last audit, which finds all locks free.
     public static func epilogue(options: WorkloadOptions) -> [BankOperation] {
         let count = UInt32(accounts(options))
         let ranges = Swift.stride(from: 0, to: count, by: Int(BankRequest.rangeLimit)).map { first in
             BankOperation.balances(first: first, count: min(BankRequest.rangeLimit, count - first))
         }
-        return [.audit] + ranges
+        return ranges + [.audit]
     }
 }

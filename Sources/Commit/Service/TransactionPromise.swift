@@ -32,4 +32,10 @@ public struct TransactionPromise: ServicePromise {
 
     /// `atomic, serializable`.
     public var name: String { "\(atomicity.rawValue), \(isolation.rawValue)" }
+
+    /// The name without an isolation level that no audit has tested.
+    public func name(shownBy verdicts: [JudgedProperty]) -> String {
+        let isTested = verdicts.contains { $0.property == IsolationEvidence.property }
+        return isolation.hidesHalfDone && !isTested ? atomicity.rawValue : name
+    }
 }

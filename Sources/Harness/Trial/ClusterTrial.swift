@@ -28,6 +28,7 @@ final class ClusterTrial {
     private var turns = 0
     private var isStopped = false
     private var hasRemovedWrites = false
+    private let promise: any ServicePromise
 
     /// Starts the cluster and the prologue.
     init(_ entry: ClusterEntry, _ planned: PlannedTrial, _ environment: TrialEnvironment) throws {
@@ -43,7 +44,8 @@ final class ClusterTrial {
         // The costs of operations on external servers aren't known: an address may be one of many nodes, or of another
         // system.
         if plan.subject == .cluster { record.costs = try entry.costs(variant.options, plan.nodes) }
-        record.promise = try entry.promise(variant.options).name
+        promise = try entry.promise(variant.options)
+        record.promise = promise.name
         self.record = record
         folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
         var started: (any RunningCluster)?
@@ -212,6 +214,7 @@ final class ClusterTrial {
                 return
             }
             record.verdicts = found
+            record.promise = promise.name(shownBy: found)
             guard !plan.faults.isEmpty else { return }
             let left = budget - min(budget, MonotonicClock.now() - start)
             record.consistency =

@@ -7,6 +7,14 @@ import Verification
 public protocol ServicePromise: Sendable, Hashable {
     /// The promise in a few words: `linearizable`, or `exclusive, first come first served, fenced`.
     var name: String { get }
+
+    /// The name of the part of the promise that a run has tested, given its verdicts.
+    func name(shownBy verdicts: [JudgedProperty]) -> String
+}
+
+extension ServicePromise {
+    /// By default the verdicts cover the whole promise.
+    public func name(shownBy verdicts: [JudgedProperty]) -> String { name }
 }
 
 extension ConsistencyModel: ServicePromise {

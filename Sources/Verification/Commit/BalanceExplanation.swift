@@ -1,8 +1,9 @@
 /// Checks that the final balances equal the initial balances plus the transfers that took effect.
 ///
 /// Indeterminate transfers are resolved one by one. If only one of them touches an account, the balance shows whether
-/// it took effect, which may in turn resolve its other accounts. The remainder is a subset-sum problem: a small
-/// instance is solved by brute force, a large one gives an unknown verdict.
+/// it took effect, which may in turn resolve its other accounts. The remainder falls into groups that share no account.
+/// Each is a subset-sum problem: a small one is solved by search. A large one has so many subsets that they would
+/// explain almost any balances, so it gives an unknown verdict.
 struct BalanceExplanation {
     private(set) var verdict = Verdict.correct
 
@@ -67,31 +68,65 @@ struct BalanceExplanation {
                 }
             }
         }
-        let left = Set(touching.joined()).sorted()
-        if left.isEmpty { return }
-        if left.count > Self.largestTrial {
-            verdict = .unknown(
-                reason: "\(left.count) transfers without an answer can't be told apart by the final balances")
-        } else {
-            switch isExplained(left[...]) {
-            case true?: break
-            case false?: verdict = unexplained(missing.firstIndex { $0 != 0 } ?? 0)
-            case nil: verdict = Self.late
+        var isGrouped = Array(repeating: false, count: open.count)
+        for account in touching.indices where touching[account].contains(where: { !isGrouped[$0] }) {
+            verdict = verdict.combined(with: explain(group(around: account, &isGrouped)))
+            if verdict.isViolated { return }
+        }
+    }
+
+    /// The open transfers that are connected with an account, nearest first.
+    private func group(around first: Int, _ isGrouped: inout [Bool]) -> [Int] {
+        var group: [Int] = []
+        var seen: Set<Int> = []
+        func visit(_ account: Int) {
+            guard seen.insert(account).inserted else { return }
+            for index in touching[account] where !isGrouped[index] {
+                isGrouped[index] = true
+                group.append(index)
             }
+        }
+        visit(first)
+        var next = 0
+        while next < group.count {
+            open[group[next]].forEachChange { account, _ in visit(account) }
+            next += 1
+        }
+        return group
+    }
+
+    private mutating func explain(_ group: [Int]) -> Verdict {
+        guard group.count <= Self.largestTrial else {
+            return .unknown(
+                reason: "\(group.count) transfers without an answer can't be told apart by the final balances")
+        }
+        // An account's balance must be explained once its last transfer has been chosen or left out.
+        var closed = [[Int]](repeating: [], count: group.count)
+        var seen: Set<Int> = []
+        for step in group.indices.reversed() {
+            open[group[step]].forEachChange { account, _ in
+                if seen.insert(account).inserted { closed[step].append(account) }
+            }
+        }
+        switch isExplained(group[...], closed) {
+        case true?: return .correct
+        case false?: return unexplained(seen.filter { missing[$0] != 0 }.min() ?? 0)
+        case nil: return Self.late
         }
     }
 
     /// Whether a subset of the remaining transfers explains the differences; `nil` if time ran out.
-    private mutating func isExplained(_ left: ArraySlice<Int>) -> Bool? {
+    private mutating func isExplained(_ left: ArraySlice<Int>, _ closed: [[Int]]) -> Bool? {
         trials += 1
         if trials % 256 == 0, isOutOfTime { return nil }
-        guard let index = left.first else { return missing.allSatisfy { $0 == 0 } }
-        let without = isExplained(left.dropFirst())
+        if left.startIndex > 0, closed[left.startIndex - 1].contains(where: { missing[$0] != 0 }) { return false }
+        guard let index = left.first else { return true }
+        let without = isExplained(left.dropFirst(), closed)
         if without != false { return without }
         let transfer = open[index]
         apply(transfer)
         defer { transfer.forEachChange { missing[$0] &+= $1 } }
-        return isExplained(left.dropFirst())
+        return isExplained(left.dropFirst(), closed)
     }
 
     private func unexplained(_ account: Int) -> Verdict {

@@ -57,7 +57,7 @@ public struct TransferRecord: Sendable, Hashable {
     }
 
     /// The transfer as an event of a counter-example.
-    var event: Counterexample.Event {
+    package var event: Counterexample.Event {
         let payees = receivers == 1 ? "\(to)" : "each of \(to) to \(lastPayee)"
         return Counterexample.Event(
             actor: "client \(client)", label: "t\(transaction): \(amount) from \(from) to \(payees), told \(outcome)",
@@ -109,7 +109,7 @@ public struct AuditRecord: Sendable, Hashable {
     }
 
     /// The audit as an event of a counter-example.
-    var event: Counterexample.Event {
+    package var event: Counterexample.Event {
         Counterexample.Event(
             actor: "audit", label: "total \(total)", startNanoseconds: invokedNanoseconds,
             endNanoseconds: returnedNanoseconds)

@@ -1,0 +1,47 @@
+import ProtocolKit
+import Verification
+
+/// Checks that a bank refuses transfers that the payer can't afford.
+///
+/// Clients don't know an account's balance while others use it. So only two things show a missing check: a committed
+/// transfer of more money than the bank has, and a final balance below zero.
+struct FundsEvidence: Sendable {
+    /// The sum of all balances.
+    private let total: Int64
+    /// The transfers of the kind `overdraft` that were refused for lack of funds.
+    private var refused = 0
+    /// The committed transfers of more money than the bank has, and the first of them.
+    private var paid = 0
+    private var firstPaid: TransferRecord?
+
+    init(total: Int64) { self.total = total }
+
+    mutating func record(_ transfer: TransferRecord, _ completion: Completion<BankResult>) {
+        guard transfer.amount > BankSource.largestAmount else { return }
+        if case .answered(.aborted(.insufficientFunds)) = completion { refused += 1 }
+        guard transfer.outcome == .committed, transfer.amount > total else { return }
+        paid += 1
+        firstPaid = firstPaid ?? transfer
+    }
+
+    /// The verdict on `no-overdraft`; nil if the run hasn't tested it.
+    func verdict(final: [Int64?]) -> JudgedProperty? {
+        let overdrawn = final.indices.filter { final[$0] ?? 0 < 0 }
+        let verdict: Verdict
+        if let transfer = firstPaid {
+            let summary =
+                "overdraft: account \(transfer.from) paid \(transfer.amount), and the bank has \(total) in all"
+            verdict = .violated(Counterexample(summary: summary, events: [transfer.event]))
+        } else if let account = overdrawn.first {
+            verdict = .violated(Counterexample(summary: "overdraft: account \(account) ends at \(final[account] ?? 0)"))
+        } else if refused > 0 {
+            verdict = .correct
+        } else {
+            return nil
+        }
+        return JudgedProperty(
+            property: "no-overdraft", verdict: verdict,
+            basis: "\(refused) of \(refused + paid) transfers beyond the payer's funds refused; \(overdrawn.count) of "
+                + "\(final.count { $0 != nil }) final balances below zero")
+    }
+}
