@@ -18,8 +18,11 @@ struct GateCommand: ParsableCommand {
               coordbench gate gate.yaml --base git:origin/main
               coordbench gate gate.yaml --results results/latest --format markdown
 
-            gate.md, gate.json and junit.xml are written into the output folder. Data that is missing, not valid or \
-            from too different a machine is inconclusive, which is never a pass.
+            gate.md, gate.json and junit.xml are written into the output folder. Data that is missing or from too \
+            different a machine is inconclusive, which is never a pass. So are trials that are not valid, except for a \
+            condition on the verdict, an upper bound on an open loop's latency that a noisy host or a late generator \
+            can only have made harder to meet, and disturbances that a paired check tolerates. A pass then says how \
+            many trials were not valid.
 
             Exit codes: 0 all checks passed; 3 a check failed; 4 a checker found a violation; 5 inconclusive or \
             missing data; 64 invalid gate file; 65 damaged baseline or results; 69 a required resource is unavailable.
@@ -52,7 +55,9 @@ struct GateCommand: ParsableCommand {
     @Option(help: "The output format: human, json, markdown or junit.")
     var format = GateFormat.human
 
-    @Flag(help: "Allow a debug build. Its measurements are not valid, so their checks are inconclusive.")
+    @Flag(
+        help: "Allow a debug build. Its measurements are not valid, so stored checks of their figures are inconclusive."
+    )
     var allowDebug = false
 
     func run() throws {

@@ -64,6 +64,7 @@ struct PlaceCommand: ParsableCommand {
         let entry = try PlacementCatalogue.entry(named: variant.system)
         let nodes = try PlaceNodes(named: named, count: self.nodes, zones: zones)
         var placer = try entry.make(nodes.all, variant.options)
+        try checkEffects(of: variant)
         for name in remove { try placer.remove(try nodes.id(of: name)) }
         guard replicas >= 1 else {
             throw ScenarioError("\(replicas) replicas; there must be at least one", at: .commandLine("--replicas"))
@@ -90,6 +91,20 @@ struct PlaceCommand: ParsableCommand {
             }
         }
         if !lines.isEmpty { try Terminal.write(lines) }
+    }
+
+    /// The options that describe the nodes of a trial, each with the flag that says the same here.
+    private static let trialOptions = [
+        (name: "weights", flag: "--node ID=WEIGHT"), (name: "zones", flag: "--zone ID=ZONE"),
+    ]
+
+    private func checkEffects(of variant: Variant) throws(ScenarioError) {
+        if let idle = Self.trialOptions.first(where: { variant.options[$0.name] != nil }) {
+            throw ScenarioError(
+                "\(idle.name) describes the nodes of a trial and has no effect here; use \(idle.flag)",
+                at: .commandLine("--algorithm"))
+        }
+        if !zones.isEmpty, replicas == 1 { Terminal.note("warning: --zone has no effect with one replica") }
     }
 }
 
@@ -124,7 +139,9 @@ struct PlaceNodes {
             guard let zone, !zone.isEmpty else {
                 throw ScenarioError("'\(text)' names no zone: write ID=ZONE", at: .commandLine("--zone"))
             }
-            zoneOfName[name] = zone
+            if let other = zoneOfName.updateValue(zone, forKey: name), other != zone {
+                throw ScenarioError("'\(name)' can't be in both \(other) and \(zone)", at: .commandLine("--zone"))
+            }
         }
         let texts = count.map { (0..<$0).map { "\($0)" } } ?? named
         all = try texts.enumerated().map { index, text in

@@ -42,6 +42,17 @@ public struct Timeline: Sendable {
     public mutating func recordCompletion(atNanoseconds offset: UInt64, latencyNanoseconds: UInt64) {
         guard let index = interval(at: offset) else { return }
         closed[index].completed += 1
+        record(latencyNanoseconds, in: index)
+    }
+
+    /// Records the latency of an answer that doesn't count as a success, such as an abort.
+    public mutating func recordLatency(atNanoseconds offset: UInt64, latencyNanoseconds: UInt64) {
+        guard let index = interval(at: offset) else { return }
+        record(latencyNanoseconds, in: index)
+    }
+
+    @inline(__always)
+    private mutating func record(_ latencyNanoseconds: UInt64, in index: Int) {
         guard latencyNanoseconds <= HistogramLayout.timeline.highestTrackable else {
             rejectedCount += 1
             return

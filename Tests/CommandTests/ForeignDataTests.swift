@@ -3,7 +3,7 @@ import Glibc
 import Testing
 
 /// A private Redis server on a free port, holding data that no load may touch.
-private final class RedisServer: Sendable {
+final class RedisServer: Sendable {
     let port: UInt16
     let process: Process
     let foreignKeys: Int

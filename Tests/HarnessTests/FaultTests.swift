@@ -6,6 +6,8 @@ import Testing
 
 @Suite("Faults of a trial")
 struct FaultTests {
+    private static let three = ClusterRoles(fixed: [[], [], []], hasLeader: true)
+
     private static func scenario(_ fault: String, systems: String = "raft", more: String = "") -> String {
         "name: s\ntrials:\n  - systems: \(systems)\n    duration: 4s\n    faults: '\(fault)'\n\(more)"
     }
@@ -49,7 +51,7 @@ struct FaultTests {
     func beyondModel(faults: String, model: FaultModel, hint: String?) throws {
         let plan = try ScenarioFixtures.plan(
             "name: s\ntrials:\n  - systems: raft\n    durability: memory\n    duration: 4s\n    faults: [\(faults)]\n")
-        let warning = try model.warning(about: try #require(plan.trials.first), leader: NodeID(2))
+        let warning = model.warning(about: try #require(plan.trials.first), roles: Self.three, leader: NodeID(2))
         if let hint { #expect(warning?.contains(hint) == true) } else { #expect(warning == nil) }
     }
 
@@ -59,8 +61,8 @@ struct FaultTests {
         let list = texts.map { "      - \($0)\n" }.joined()
         let plan = try ScenarioFixtures.plan(
             "name: s\ntrials:\n  - systems: raft\n    duration: 5s\n    faults:\n\(list)")
-        var sequence = FaultSequence()
-        let faults = try #require(plan.trials.first).faults.map { try $0.fault(leader: NodeID(2), in: &sequence) }
+        var resolver = FaultResolver(Self.three, firstLeader: NodeID(2))
+        let faults = try #require(plan.trials.first).faults.map { try resolver.rehearse($0.text) }
         #expect(faults == [.kill(NodeID(2)), .kill(NodeID(0)), .restart(NodeID(0)), .restart(NodeID(2))])
         #expect(ScenarioFixtures.refusal(Self.scenario("1s restart"))?.contains("none is down") == true)
     }

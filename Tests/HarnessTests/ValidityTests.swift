@@ -56,6 +56,17 @@ struct ValidityTests {
         #expect(prompt.isValid)
     }
 
+    @Test("noise that can't be told from a server's own work is noted, and doesn't make the trial invalid")
+    func uncheckedNoise() throws {
+        for (idle, isNoted) in [(0, true), (3_500_000_000, false)] as [(UInt64, Bool)] {
+            let validity = try judged {
+                $0.hostActivity = try activity(total: 4_000_000_000, idle: idle, steal: 0, pressure: 1_000_000_000)
+                $0.generatorCost.processorNanoseconds = 400_000_000
+            }
+            #expect(validity.isValid && validity.has(.noiseUnchecked) == isNoted)
+        }
+    }
+
     @Test("steal time or contention from other programs marks a noisy host")
     func noisyHost() throws {
         let stolen = try judged {

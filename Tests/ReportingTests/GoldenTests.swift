@@ -28,6 +28,27 @@ import Testing
         try Golden.expect(CatalogueListing(.all).markdown, "../../../Documentation/systems.md")
     }
 
+    @Test("the rows of Documentation/results.schema.json have the columns of the registry") func schema() throws {
+        let name = "../../../Documentation/results.schema.json"
+        let path = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Golden/\(name)").path
+        var text = String(decoding: try AtomicFile.read(path), as: UTF8.self)
+        let row = try #require(text.firstRange(of: "\n    \"Row\": {\n"))
+        let start = try #require(text[row.upperBound...].firstRange(of: "      \"properties\": {\n")).upperBound
+        let end = try #require(text[start...].firstRange(of: "\n      },\n")).lowerBound
+        let columns = Metric.all.map { metric in
+            let unit = metric.unit == .text || metric.unit == .number ? "" : " Unit: \(metric.unit.rawValue)."
+            let summary = metric.summary.replacing("`", with: "").replacing("\"", with: "\\\"") + unit
+            return """
+                        "\(metric.name)": {
+                          "type": "\(metric.unit == .text ? "string" : "number")",
+                          "description": "\(summary)"
+                        }
+                """
+        }
+        text.replaceSubrange(start..<end, with: columns.joined(separator: ",\n"))
+        try Golden.expect(text, name)
+    }
+
     @Test("Documentation/metrics.md is what the registry prints") func documentation() throws {
         try Golden.expect(MetricDocumentation.markdown, "../../../Documentation/metrics.md")
     }

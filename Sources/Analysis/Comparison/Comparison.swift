@@ -23,7 +23,9 @@ package enum Comparison {
     ///
     /// Unpaired records and warm-up trials are only checked for correctness.
     package static func paired(_ records: [TrialRecord], options: ComparisonOptions = .init()) -> ComparisonOutcome {
-        PairedAnalysis(records, options).result
+        var outcome = PairedAnalysis(records, options).result
+        outcome.invalidTrials = InvalidTrials(records.filter { ($0.plan.pairing?.block ?? 0) > 0 }).words
+        return outcome
     }
 
     /// Compares two runs, matching cells with equal settings.

@@ -52,4 +52,6 @@ package struct ComparisonOutcome: RecordFile, Hashable {
     package var notes: [String] = []
     package var verdict: ComparisonVerdict
     package var sentence: String
+    /// In a paired comparison: how many of the analysed trials aren't valid, and why; nil if all are valid.
+    package var invalidTrials: String?
 }

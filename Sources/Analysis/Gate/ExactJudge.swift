@@ -37,6 +37,7 @@ struct ExactJudge {
         let what = figure.operation == OperationRecord.all ? figure.metric : "\(figure.operation).\(figure.metric)"
         var finding = GateFinding(
             subject: subject.subject, condition: condition.text, outcome: .inconclusive, reason: "")
+        if condition.operation == nil, figure.operation != OperationRecord.all { finding.operation = figure.operation }
         guard let seen = figure.value else {
             finding.reason =
                 "\(what) could not be counted: the operation was not seen, or "

@@ -28,6 +28,8 @@ package struct GateFinding: Sendable, Codable, Hashable {
     package var subject: String
     /// The condition as it was written; for a paired check the metric and the margin.
     package var condition: String
+    /// The kind of operation, if the condition names none and is judged for each kind.
+    package var operation: String?
     package var outcome: GateOutcome
     /// The value found, as text in the metric's unit; nil if there is none.
     package var value: String?
@@ -57,6 +59,8 @@ package struct CheckReport: Sendable, Codable {
     /// The check's findings, in order; a check without any is inconclusive.
     package var findings: [GateFinding]
     package var notes: [String] = []
+    /// How many of the trials behind the findings aren't valid, and why; nil if all are valid.
+    package var invalidTrials: String?
 
     /// The worst outcome among the findings; inconclusive if there are none.
     package var outcome: GateOutcome { findings.map(\.outcome).max() ?? .inconclusive }
@@ -87,6 +91,11 @@ package struct GateReport: Sendable, Codable {
         outcome = checks.map(\.outcome).max() ?? .inconclusive
     }
 
+    /// Names the checks that rest on trials that aren't valid, after a space; empty if there are none.
+    private var reservation: String {
+        checks.compactMap { check in check.invalidTrials.map { " In '\(check.name)', \($0)." } }.joined()
+    }
+
     package var sentence: String {
         func list(_ outcome: GateOutcome) -> String {
             let names = checks.filter { $0.outcome == outcome }.map { "'\($0.name)'" }
@@ -97,7 +106,7 @@ package struct GateReport: Sendable, Codable {
         case .passed:
             let all = conditions == 1 ? "the one condition" : "all \(conditions) conditions"
             return "\(gate): passed; \(all) of \(checks.count) \(checks.count == 1 ? "check" : "checks") "
-                + "\(conditions == 1 ? "holds" : "hold")."
+                + "\(conditions == 1 ? "holds" : "hold")." + reservation
         case .inconclusive:
             return "\(gate): inconclusive, which is not a pass: no verdict for \(list(.inconclusive))."
         case .failed: return "\(gate): failed: \(list(.failed))."

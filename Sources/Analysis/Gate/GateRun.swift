@@ -94,14 +94,16 @@ package struct GateRun {
                 return try Plan([short], catalogue: instruments.catalogue).trials.map(Cell.init)
             }
             let judge = StoredJudge(baseline: instruments.baseline, host: results.run.host)
+            let (measured, expected) = (CellTrials.of(try results.complete()), cells ?? [])
+            let judged = measured.filter { expected.isEmpty || expected.contains($0.cell) }
             return CheckReport(
-                name: check.name, kind: .stored,
-                findings: judge.findings(stored, CellTrials.of(try results.complete()), expected: cells ?? []),
-                notes: judge.notes(stored))
+                name: check.name, kind: .stored, findings: judge.findings(stored, measured, expected: expected),
+                notes: judge.notes(stored), invalidTrials: InvalidTrials(judged.flatMap(\.records)).words)
         case .paired(let paired):
             let outcome = try instruments.compare(check.name, paired)
             return CheckReport(
-                name: check.name, kind: .paired, findings: PairedJudge.findings(paired, outcome), notes: outcome.notes)
+                name: check.name, kind: .paired, findings: PairedJudge.findings(paired, outcome), notes: outcome.notes,
+                invalidTrials: outcome.invalidTrials)
         }
     }
 }

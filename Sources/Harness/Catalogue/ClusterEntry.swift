@@ -28,6 +28,8 @@ public struct ClusterEntry: Sendable {
     package let runsOnRedis: Bool
     /// Each node's role for the given options and cluster size.
     let roles: @Sendable (VariantOptions, Int) throws(OptionError) -> [String?]
+    /// The roles by which faults can name nodes.
+    package let faultRoles: @Sendable (VariantOptions, Int) throws(OptionError) -> ClusterRoles
     /// Options that make rare paths common, drawn from a seed.
     package let rareOptions: @Sendable (UInt64) -> VariantOptions
     /// Whether a trial's history can be judged in pieces.
@@ -67,6 +69,9 @@ public struct ClusterEntry: Sendable {
         roles = { options, nodes throws(OptionError) in
             let system = try System(options: options, mutation: nil)
             return (0..<nodes).map { system.role(of: NodeID(UInt32($0)), nodes: nodes) }
+        }
+        faultRoles = { options, nodes throws(OptionError) in
+            ClusterRoles(of: try System(options: options, mutation: nil), nodes: nodes)
         }
         rareOptions = { System.rareOptions(seed: $0) }
         canSettle = { plan in

@@ -28,8 +28,10 @@ package struct FaultListing: Codable, Sendable {
             TextTable(header: ["  fault", "what happens"], rows: entries.map { ["  \($0.fault)", $0.meaning] }).text
         }
         return """
-            In runs, --fault '2s kill leader', and in simulations. Nodes have numbers from 0;
-            'leader' is the one that leads when the window begins. Clients are c0, c1 and so on.
+            In runs, --fault '2s kill leader', and in simulations. Nodes have numbers from 0,
+            and clients are c0, c1 and so on. A role can stand for a node: leader, follower,
+            coordinator, participant or acceptor, if the system has it. It means a node that
+            has the role at the fault's time; after restart and resume, the one that had it.
 
             \(table(faults.filter(\.isForRuns)))
             In simulations only, --faults '@1s loss 0.1; @2s heal':

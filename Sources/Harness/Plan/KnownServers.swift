@@ -10,6 +10,8 @@ package struct ServerIdentity: Sendable, Hashable {
     package var version: String?
     /// The durability of acknowledged writes; nil if the server doesn't report it.
     package var durability: Durability?
+    /// Whether a Redis server keeps an append-only file.
+    fileprivate var hasLog = false
 
     /// Servers that identify as Redis for compatibility and also report their own name.
     private static let relatives = ["valkey", "dragonfly", "keydb", "kvrocks"]
@@ -28,8 +30,9 @@ package struct ServerIdentity: Sendable, Hashable {
         guard relative != nil || facts["redis_version"] != nil else { return nil }
         system = relative ?? "redis"
         version = facts["\(system)_version"] ?? facts["redis_version"]
-        // Only the configuration shows whether the log is synced before a response.
-        durability = facts["aof_enabled"].map { $0 == "1" ? .buffered : .memory }
+        hasLog = facts["aof_enabled"] == "1"
+        // Only the configuration shows whether a log is synced before a response.
+        durability = facts["aof_enabled"] == "0" ? .memory : nil
     }
 
     /// `redis 7.0.15`
@@ -84,10 +87,10 @@ package struct KnownServers: Sendable {
         guard let facts = try? ControlConnection.facts(answer), var identity = ServerIdentity(facts: facts) else {
             return nil
         }
-        if identity.durability == .buffered, ServerIdentity.names.contains(identity.system),
-            case .array(let pair)? = try? connection.ask(["CONFIG", "GET", "appendfsync"]), pair.last == .bulk("always")
+        if identity.hasLog, case .array(let pair)? = try? connection.ask(["CONFIG", "GET", "appendfsync"]),
+            pair.count == 2
         {
-            identity.durability = .synced
+            identity.durability = pair.last == .bulk("always") ? .synced : .buffered
         }
         return identity
     }

@@ -126,9 +126,14 @@ struct MatrixExpansion {
         if subject == .threads, one.clients.isEmpty { trial.clients = TrialDefaults.threads }
         try setArrivals(of: &trial, one)
         try setPopulation(of: &trial, one, entry)
-        trial.faults = try faults(trial, entry.cluster?.simulated.crashPoints ?? [])
+        trial.faults = try faults(trial, entry.cluster, name.value.options)
         try normalise(&trial, one, entry)
         try checkConcurrency(trial, one)
+        if let group = trial.population?.first(where: { $0.holdNanoseconds != nil }),
+            !TrialSetting.hold.matters(to: trial)
+        {
+            throw ScenarioError("hold has no effect on \(trial.variant); leave it out of '\(group)'", at: name.place)
+        }
         // The options have been checked already.
         if subject == .cluster, let objection = try? entry.cluster?.objection(name.value.options, trial.workload) {
             throw ScenarioError("\(trial.variant): \(objection)", at: name.place)
@@ -136,20 +141,30 @@ struct MatrixExpansion {
         return trial
     }
 
-    /// A trial's faults, checked against its nodes, clients and window, and against the algorithm's crash points.
-    private func faults(_ trial: PlannedTrial, _ points: [CrashPoint]) throws(ScenarioError) -> [TimedFault] {
-        var sequence = FaultSequence()
+    /// A trial's faults, checked against its nodes, clients and window, and against the algorithm's roles and crash
+    /// points.
+    private func faults(
+        _ trial: PlannedTrial, _ cluster: ClusterEntry?, _ options: VariantOptions
+    ) throws(ScenarioError) -> [TimedFault] {
+        guard !matrix.faults.isEmpty else { return [] }
+        // The options have been checked already. A system that can only be planned is taken to have a leader.
+        let roles =
+            (try? cluster?.faultRoles(options, trial.nodes))
+            ?? ClusterRoles(fixed: Array(repeating: [], count: trial.nodes), hasLeader: true)
+        // The leader isn't known yet, so take a node that no fault names by its number.
+        let numbered = matrix.faults.flatMap { (try? $0.value.fault(leader: NodeID(.max)))?.nodes ?? [] }
+        let leader = (0..<trial.nodes).map { NodeID(UInt32($0)) }.first { !numbered.contains($0) }
+        var resolver = FaultResolver(roles, firstLeader: leader ?? NodeID(0))
         let faults = matrix.faults.sorted { $0.value.afterNanoseconds < $1.value.afterNanoseconds }
         for fault in faults {
             func refuse(_ reason: String) -> ScenarioError { ScenarioError(reason, at: fault.place) }
-            do throws(FaultTextError) {
-                // The leader isn't known yet, so use an ID that differs from every real node's.
-                try fault.value.fault(leader: NodeID(.max), in: &sequence).check(against: points)
-            } catch {
-                throw refuse("\(error)")
-            }
             guard trial.subject == .cluster else {
                 throw refuse("\(trial.variant) has no nodes to inject a fault into")
+            }
+            do throws(FaultTextError) {
+                try resolver.rehearse(fault.value.text).check(against: cluster?.simulated.crashPoints ?? [])
+            } catch {
+                throw refuse("\(trial.variant): \(error)")
             }
             if fault.value.afterNanoseconds >= trial.windowNanoseconds {
                 throw refuse("'\(fault.value.text)' would occur after the window's end")
@@ -194,9 +209,12 @@ struct MatrixExpansion {
         }
     }
 
-    /// Sets the durability that an external server reports.
+    /// Sets the durability that the external servers report.
     private func setDurability(of trial: inout PlannedTrial, _ one: TrialMatrix) throws(ScenarioError) {
-        guard let address = trial.connect.first, let identity = servers[address], let real = identity.durability else {
+        guard let address = trial.connect.first, let identity = servers[address], let real = identity.durability,
+            trial.connect.allSatisfy({ servers[$0]?.durability == real })
+        else {
+            trial.isDurabilityUnknown = true
             return
         }
         if let wanted = one.durability.first, wanted.value != real {

@@ -29,12 +29,43 @@ struct AvailabilityLedger {
     private var nodesOnNamedSide: Int?
     private var windowStart: UInt64 = 0
     private var periods: [Period] = []
+    private var demand: DemandLedger
+    /// Whether any operation has been answered without being declined.
+    private var hasUsefulAnswer = false
 
     init(_ plan: PlannedTrial, kinds: [String]) {
         self.kinds = kinds
         nodes = plan.nodes
         let named = plan.faults.lazy.compactMap(\.separatedClients).first
-        sideOfClient = (0..<plan.clients).map { client in named.map { $0.contains(client) ? 0 : 1 } ?? 0 }
+        let sides = (0..<plan.clients).map { client in named.map { $0.contains(client) ? 0 : 1 } ?? 0 }
+        sideOfClient = sides
+        let isClosed = if case .closed = plan.arrival { true } else { false }
+        demand = DemandLedger(
+            isClosed: isClosed, sideOfUser: (0..<plan.clients * plan.inFlight).map { sides[$0 % plan.clients] })
+    }
+
+    func side(ofClient client: Int) -> Int { sideOfClient[client] }
+
+    /// Whether an operation that ends in this way serves its user. A declined one does only if the load gets no others.
+    private func serves(_ ending: Ending) -> Bool {
+        switch ending {
+        case .answered: true
+        case .declined: !hasUsefulAnswer
+        case .failed, .indeterminate: false
+        }
+    }
+
+    /// Records the end of any operation, including one of the warm-up, or one that is never sent or never answered.
+    mutating func noteDemand(user: Int, ending: Ending, intended: UInt64, at now: UInt64, windowEnd: UInt64) {
+        var hasFailed = false
+        switch ending {
+        case .answered: hasUsefulAnswer = true
+        case .declined: break
+        case .failed, .indeterminate: hasFailed = true
+        }
+        demand.ended(
+            user: user, isServed: serves(ending), hasFailed: hasFailed, intended: intended, at: now,
+            windowEnd: windowEnd)
     }
 
     private var sideCount: Int { (sideOfClient.max() ?? 0) + 1 }
@@ -53,6 +84,7 @@ struct AvailabilityLedger {
     private mutating func open(_ fault: String, at time: UInt64) {
         let empty = Cell(kinds: kinds.map { KindAvailability(kind: $0) }, lastAnswer: time)
         periods.append(Period(fault: fault, from: time, cells: Array(repeating: empty, count: sideCount)))
+        demand.beginPeriod(at: time)
     }
 
     private mutating func close(at time: UInt64) {
@@ -76,7 +108,7 @@ struct AvailabilityLedger {
         switch ending {
         case .answered, .declined:
             periods[begun].cells[side].kinds[kind].answered &+= 1
-            guard let now = periods.indices.last, received >= periods[now].from else { return }
+            guard serves(ending), let now = periods.indices.last, received >= periods[now].from else { return }
             let silence = received &- min(received, periods[now].cells[side].lastAnswer)
             periods[now].cells[side].longestSilence = max(periods[now].cells[side].longestSilence, silence)
             periods[now].cells[side].lastAnswer = max(periods[now].cells[side].lastAnswer, received)
@@ -103,6 +135,9 @@ struct AvailabilityLedger {
                         longestSilenceNanoseconds: min(cell.longestSilence, end &- period.from),
                         servedShare: Self.share(cell.servedSlots, of: end &- min(end, period.from))))
             }
+        }
+        for (place, cell) in demand.finish(windowEnd: windowEnd).enumerated() {
+            (records[place].demand, records[place].unmetDemand) = cell
         }
         return records
     }

@@ -20,7 +20,8 @@ final class ClusterTrial {
     private var record: TrialRecord
     private let folder: String
     private let cluster: (any RunningCluster)?
-    private let leader: NodeID
+    /// Chooses the nodes for the faults' roles.
+    private let resolver: FaultResolver
     let session: LoadSession
     private let watch: TrialWatch
     private let phases = PhaseSignal()
@@ -52,15 +53,18 @@ final class ClusterTrial {
         do {
             let addresses: [SocketAddress]
             var preferred = NodeID(0)
+            var roles = ClusterRoles(fixed: [], hasLeader: false)
             if plan.connect.isEmpty {
                 let cluster = try Self.start(entry, variant, plan, environment, folder)
                 started = cluster
                 preferred = try cluster.waitUntilReady(isCancelled: { environment.interruption.isRequested })
                 addresses = cluster.addresses.map(\.client)
                 let model = try entry.faultModel(variant.options, plan.nodes)
-                if let warning = try model.warning(about: plan, leader: preferred) {
-                    self.record.warnings.append(warning)
-                }
+                roles = try entry.faultRoles(variant.options, plan.nodes)
+                self.record.warnings += [
+                    model.warning(about: plan, roles: roles, leader: preferred),
+                    roles.warning(about: plan, firstLeader: preferred),
+                ].compactMap { $0 }
             } else {
                 var warnings: [String] = []
                 addresses = try Self.reachable(plan, environment.passwords, &warnings)
@@ -71,7 +75,7 @@ final class ClusterTrial {
             watch = TrialWatch(
                 addresses: addresses, isShared: plan.isolation == .shared && started != nil, cluster: started,
                 interruption: environment.interruption)
-            leader = preferred
+            resolver = FaultResolver(roles, firstLeader: preferred)
         } catch {
             started?.stop()
             FileTree.remove(folder)
@@ -253,8 +257,9 @@ extension ClusterTrial: HeldTrial {
         if turn.windowNanoseconds > 0 { watch.begin(session.loop) }
         if let cluster, !plan.faults.isEmpty {
             let start = session.loop.ask { [session] in session.recorder.windowStart }
-            record.faults = FaultSchedule(faults: plan.faults, cluster: cluster, leader: leader).run(
-                start: start, isOver: { phases.wait(for: .drain, inTurn: turns, until: $0) },
+            var schedule = FaultSchedule(cluster: cluster, resolver: resolver, start: start)
+            record.faults = schedule.run(
+                plan.faults, isOver: { phases.wait(for: .drain, inTurn: turns, until: $0) },
                 strike: {
                     environment.live?.strike("\($0)")
                     session.strike($0)
@@ -286,6 +291,7 @@ extension ClusterTrial: HeldTrial {
         if var ledger = recorder.availability { record.availability = ledger.records(windowEnd: recorder.windowEnd) }
         watch.fill(&record)
         record.isInterrupted = environment.interruption.isRequested
+        if !record.isInterrupted { record.warnings += session.loop.queue.sync { session.unmetSettings } }
         judge(recorder)
         TrialValidity.judge(&record)
         return record

@@ -3,11 +3,11 @@ import Records
 
 extension FaultModel {
     /// Says how a trial's faults exceed this model, or returns nil. They are injected anyway, to show what breaks.
-    func warning(about plan: PlannedTrial, leader: NodeID) throws(FaultTextError) -> String? {
-        var sequence = FaultSequence()
+    func warning(about plan: PlannedTrial, roles: ClusterRoles, leader: NodeID) -> String? {
+        var resolver = FaultResolver(roles, firstLeader: leader)
         var down: Set<Int> = []
         for timed in plan.faults {
-            let fault = try timed.fault(leader: leader, in: &sequence)
+            guard let fault = try? resolver.rehearse(timed.text) else { continue }
             if let assumption = assumption(brokenBy: fault, plan.durability) {
                 return "'\(timed.text)' is outside the fault model of \(plan.variant), which assumes that \(assumption)"
             }

@@ -3,47 +3,170 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// Injects a trial's faults into a running cluster at their scheduled times.
+/// Injects a trial's faults into a running cluster at their scheduled times, and records what became of each.
 struct FaultSchedule {
-    let faults: [TimedFault]
-    let cluster: any RunningCluster
-    let leader: NodeID
+    /// How long a fault that names the leader or a follower waits for an election to end.
+    private static let electionNanoseconds: UInt64 = 1_000_000_000
+    /// How long the nodes may take to say which of them leads.
+    private static let answerNanoseconds: UInt64 = 500_000_000
+    /// How often the cluster is asked while a fault waits for a leader or for a crash point.
+    private static let lookNanoseconds: UInt64 = 2_000_000
+
+    private let cluster: any RunningCluster
+    /// The window's start.
+    private let start: UInt64
+    private var resolver: FaultResolver
+    private var records: [FaultRecord] = []
+    /// The nodes that are to die at a crash point, each with the position of its fault's record.
+    private var armed: [(node: Int, record: Int)] = []
+    /// The nodes that faults have ended.
+    private var dead: Set<Int> = []
+
+    init(cluster: any RunningCluster, resolver: FaultResolver, start: UInt64) {
+        self.cluster = cluster
+        self.resolver = resolver
+        self.start = start
+    }
 
     /// Injects each fault at its time, until the window ends. Then heals cuts and resumes paused nodes, so that the
     /// judge can read at the end.
     ///
     /// - Parameters:
-    ///   - start: the window's start.
     ///   - isOver: waits at most until the given time, and returns whether the window has ended.
     ///   - strike: applies a fault to the clients.
-    func run(
-        start: UInt64, isOver: (_ until: UInt64) -> Bool, strike: (Fault) -> Void
+    /// - Returns: a record for each of the faults.
+    mutating func run(
+        _ faults: [TimedFault], isOver: (_ until: UInt64) -> Bool, strike: (Fault) -> Void
     ) -> [FaultRecord] {
-        var records: [FaultRecord] = []
-        var (paused, armed): ([NodeID], [NodeID]) = ([], [])
-        var sequence = FaultSequence()
         for timed in faults {
-            guard !isOver(start + timed.afterNanoseconds) else { break }
-            var record = FaultRecord(fault: timed.text, afterNanoseconds: MonotonicClock.now() &- start)
-            do {
-                let fault = try timed.fault(leader: leader, in: &sequence)
-                record.fault = "\(fault)"
-                // Clients notice a kill before it is complete, so its period must begin first.
-                let isKill = if case .kill = fault { true } else { false }
-                if isKill { strike(fault) }
-                try cluster.apply(fault)
-                if !isKill { strike(fault) }
-                if case .pause(let node) = fault { paused.append(node) }
-                if case .killAt(let node, _) = fault { armed.append(node) }
-            } catch {
-                record.failure = "\(error)"
+            var record = FaultRecord(fault: timed.text, afterNanoseconds: timed.afterNanoseconds)
+            if wait(until: start + timed.afterNanoseconds, isOver) {
+                record.failure = "the window had ended"
+            } else {
+                inject(&record, isOver, strike)
             }
             records.append(record)
         }
-        while !isOver(.max) {}
+        while !wait(until: .max, isOver) {}
         try? cluster.apply(.heal)
-        for node in paused { try? cluster.apply(.resume(node)) }
-        for node in armed { try? cluster.kill(Int(node.rawValue), at: nil) }
+        for member in cluster.addresses where resolver.isPaused(member.id) { try? cluster.apply(.resume(member.id)) }
+        for node in armed.map(\.node) {
+            try? cluster.kill(node, at: nil)
+            giveUpPoint(of: node)
+        }
         return records
+    }
+
+    private mutating func inject(_ record: inout FaultRecord, _ isOver: (UInt64) -> Bool, _ strike: (Fault) -> Void) {
+        var leader = currentLeader()
+        let deadline = MonotonicClock.now() + Self.electionNanoseconds
+        while leader == nil, resolver.needsLeader(record.fault) {
+            let now = MonotonicClock.now()
+            guard now < deadline, !wait(until: now + Self.lookNanoseconds, isOver) else { break }
+            leader = currentLeader()
+        }
+        record.afterNanoseconds = MonotonicClock.now() &- start
+        do {
+            let resolved = try resolver.resolve(record.fault, leader: leader)
+            let fault = resolved.fault
+            record.fault = "\(fault)"
+            record.role = resolved.role
+            record.failure = obstacle(to: fault)
+            guard record.failure == nil else { return }
+            // Clients notice a kill before it is complete, so its period must begin first.
+            let isKill = if case .kill = fault { true } else { false }
+            if isKill { strike(fault) }
+            try cluster.apply(fault)
+            if !isKill { strike(fault) }
+            resolver.note(resolved)
+            note(fault)
+        } catch {
+            record.failure = "\(error)"
+        }
+    }
+
+    /// Says why a fault would have no effect; nil if it has one.
+    private func obstacle(to fault: Fault) -> String? {
+        switch fault {
+        case .kill(let node), .killAt(let node, _): dead.contains(Int(node.rawValue)) ? "node \(node) was down" : nil
+        case .pause(let node) where dead.contains(Int(node.rawValue)): "node \(node) was down"
+        case .pause(let node): resolver.isPaused(node) ? "node \(node) was paused already" : nil
+        case .resume(let node): resolver.isPaused(node) ? nil : "node \(node) wasn't paused"
+        default: nil
+        }
+    }
+
+    /// Follows which nodes are dead and which are armed. The fault's record is the next one.
+    private mutating func note(_ fault: Fault) {
+        switch fault {
+        case .kill(let node):
+            giveUpPoint(of: Int(node.rawValue))
+            dead.insert(Int(node.rawValue))
+        case .killAt(let node, _):
+            giveUpPoint(of: Int(node.rawValue))
+            armed.append((Int(node.rawValue), records.count))
+        case .restart(let node):
+            // An armed node can only have been restarted if it died since the last look.
+            for item in armed where item.node == Int(node.rawValue) { noteDeath(item) }
+            dead.remove(Int(node.rawValue))
+        default: break
+        }
+    }
+
+    /// Waits until a time, and meanwhile looks for nodes that have died at their crash points.
+    ///
+    /// - Returns: whether the window has ended.
+    private mutating func wait(until time: UInt64, _ isOver: (UInt64) -> Bool) -> Bool {
+        while !armed.isEmpty {
+            let hasEnded = isOver(min(time, MonotonicClock.now() + Self.lookNanoseconds))
+            for item in armed where cluster.hasDiedAtPoint(item.node) == true { noteDeath(item) }
+            if hasEnded || MonotonicClock.now() >= time { return hasEnded }
+        }
+        return isOver(time)
+    }
+
+    private mutating func noteDeath(_ item: (node: Int, record: Int)) {
+        records[item.record].wasReached = true
+        records[item.record].reachedAfterNanoseconds = MonotonicClock.now() &- start
+        dead.insert(item.node)
+        armed.removeAll { $0.node == item.node }
+    }
+
+    /// Records that a node didn't reach the crash point at which it was to die, if there is one.
+    private mutating func giveUpPoint(of node: Int) {
+        for item in armed where item.node == node && cluster.hasDiedAtPoint(node) != nil {
+            records[item.record].wasReached = false
+            records[item.record].failure = "node \(node) never reached that point"
+        }
+        armed.removeAll { $0.node == node }
+    }
+
+    /// Asks the running nodes which of them leads; nil if none does, or the system has no leader.
+    private func currentLeader() -> NodeID? {
+        guard resolver.roles.hasLeader else { return nil }
+        let patience = Patience(nanoseconds: Self.answerNanoseconds)
+        let connections = cluster.addresses.map { member -> ControlConnection? in
+            guard !dead.contains(Int(member.id.rawValue)), !resolver.isPaused(member.id) else { return nil }
+            return try? ControlConnection(to: member.client, patience: patience)
+        }
+        return ClusterRoles.leader(
+            among: ControlConnection.infos(of: connections, patience: patience).map { facts in
+                facts.map { facts in
+                    NodeStatus(
+                        role: facts["role"] ?? "", isLeader: facts["is_leader"] == "1",
+                        leader: facts["leader"].flatMap { UInt32($0) }.map { NodeID($0) })
+                }
+            })
+    }
+}
+
+extension ClusterRoles {
+    /// Says what `leader` stands for, if a trial's faults name it and the system has none; otherwise nil.
+    func warning(about plan: PlannedTrial, firstLeader: NodeID) -> String? {
+        guard !hasLeader, fixed.count > 1,
+            plan.faults.contains(where: { FaultResolver.roles(in: $0.text).contains(Self.leader) })
+        else { return nil }
+        let role = roles(of: firstLeader, leader: nil).first.map { " (\($0))" } ?? ""
+        return "\(plan.variant) elects no leader; 'leader' stands for node \(firstLeader)\(role)"
     }
 }

@@ -19,7 +19,7 @@ package struct TrialProgress: Sendable, Hashable {
     package var elapsedNanoseconds: UInt64 = 0
     package var completed: UInt64 = 0
     package var errors: UInt64 = 0
-    /// Successes per second, over the last second; nil before there is a figure.
+    /// Useful operations per second, over the last second; nil before there is a figure.
     package var perSecond: Double?
     /// Median latency of the last second, in nanoseconds.
     package var p50Nanoseconds: UInt64?

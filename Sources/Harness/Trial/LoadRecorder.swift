@@ -24,18 +24,22 @@ extension Completion {
 /// Records a trial's figures while it runs, without allocating once it is warm.
 struct LoadRecorder {
     struct Kind {
+        var isFollowUp = false
         var completed: UInt64 = 0
         var completedInWindow: UInt64 = 0
+        var declinedInWindow: UInt64 = 0
         var errors = ContiguousArray<UInt64>(repeating: 0, count: OperationError.allCases.count)
         var latency = LatencyHistogram()
         var service = LatencyHistogram()
         /// The part of ``latency`` that was declined.
         var declined = LatencyHistogram()
+        /// The latencies of all answers, and the count of those that add to the throughput of all kinds.
         var timeline = Timeline()
         /// Operations that were never sent, and those that were still in flight when the drain ended.
         var dropped: UInt64 = 0
         var leftOver: UInt64 = 0
-        var unserved = UnservedOperations()
+        /// Lower bounds of the latencies of operations that were never served.
+        var unserved = LatencyHistogram()
     }
 
     private let names: [String]
@@ -46,6 +50,8 @@ struct LoadRecorder {
     var backPressureWait = LatencyHistogram()
     /// Operations that users of a closed loop didn't start while they waited for operations that were never served.
     var missing = MissingOperations()
+    /// Operations that were given up, until their users are served again.
+    private var givenUp = UnservedOperations()
     /// Successes inside the windows of earlier turns.
     private var servedBefore: UInt64 = 0
     /// Availability between faults; nil in a trial without faults.
@@ -67,7 +73,7 @@ struct LoadRecorder {
         windowStart = start
         windowEnd = start + nanoseconds
         isOpen = true
-        for kind in kinds.indices { kinds[kind].unserved.beginWindow(nanoseconds: nanoseconds) }
+        givenUp.beginWindow(nanoseconds: nanoseconds)
     }
 
     /// All operations of the turn are accounted for; one that ends later doesn't count.
@@ -75,19 +81,37 @@ struct LoadRecorder {
         isOpen = false
         let length = windowEnd &- min(windowStart, windowEnd)
         let served = kinds.reduce(UInt64(0)) { $0 &+ $1.completedInWindow }
+        let end = windowEnd
         var missing = missing
-        missing.take(windowNanoseconds: length, served: served &- servedBefore) { count, kind, start in
-            kinds[kind].unserved.add(count, startedAfter: start &- windowStart, givenUpAfter: length)
+        missing.take(windowNanoseconds: length, served: served &- servedBefore) { count, kind, start, servedAt in
+            let until = servedAt ?? end
+            kinds[kind].unserved.record(until &- min(until, start), count: count)
         }
         self.missing = missing
         servedBefore = served
-        for kind in kinds.indices { kinds[kind].unserved.endWindow(after: length) }
+        for run in givenUp.takeAll() { charge(run, until: end) }
     }
 
-    init(clients: Int, kinds names: [String]) {
+    private mutating func charge(_ run: UnservedOperations.Run, until end: UInt64) {
+        kinds[run.kind].unserved.record(end &- min(end, run.latestStart), count: run.count)
+    }
+
+    /// The unit whose next answer ends an unserved operation's wait. In a closed loop it is the user. An open loop has
+    /// no lasting users, so it is all clients on one side of a partition.
+    private func party(client: Int, user: Int) -> Int {
+        missing.users > 0 ? user : availability?.side(ofClient: client) ?? 0
+    }
+
+    /// Ends the waits of a party that has got an answer.
+    private mutating func served(_ party: Int, at received: UInt64) {
+        for run in givenUp.take(of: party) { charge(run, until: received) }
+        missing.serve(party, at: received)
+    }
+
+    init(clients: Int, kinds names: [String], followUpKinds: [String] = []) {
         completedPerClient = Array(repeating: 0, count: clients)
         self.names = names
-        kinds = ContiguousArray(repeating: Kind(), count: names.count)
+        kinds = ContiguousArray(names.map { Kind(isFollowUp: followUpKinds.contains($0)) })
     }
 
     /// The measured time elapsed at `time`, excluding the gaps between turns.
@@ -100,18 +124,25 @@ struct LoadRecorder {
 
     @inline(__always)
     mutating func ended(
-        kind: Int, client: Int, ending: Ending, intended: UInt64, sent: UInt64, received: UInt64
+        kind: Int, client: Int, user: Int = 0, ending: Ending, intended: UInt64, sent: UInt64, received: UInt64
     ) {
         availability?.ended(kind: kind, client: client, ending: ending, sent: sent, received: received)
         let isInWindow = received >= windowStart && received < windowEnd
         let isCounted = isCounted(intended)
+        noteDemand(user: user, ending: ending, intended: intended, at: received)
         switch ending {
         case .answered, .declined:
+            if !givenUp.isEmpty || missing.isAnyWaiting { served(party(client: client, user: user), at: received) }
             if isInWindow {
+                let (offset, latency) = (sinceStart(received), received &- intended)
                 kinds[kind].completedInWindow &+= 1
-                completedPerClient[client] &+= 1
-                kinds[kind].timeline.recordCompletion(
-                    atNanoseconds: sinceStart(received), latencyNanoseconds: received &- intended)
+                if case .declined = ending { kinds[kind].declinedInWindow &+= 1 }
+                if case .answered = ending, !kinds[kind].isFollowUp {
+                    completedPerClient[client] &+= 1
+                    kinds[kind].timeline.recordCompletion(atNanoseconds: offset, latencyNanoseconds: latency)
+                } else {
+                    kinds[kind].timeline.recordLatency(atNanoseconds: offset, latencyNanoseconds: latency)
+                }
             }
             guard isCounted else { return }
             kinds[kind].completed &+= 1
@@ -121,11 +152,18 @@ struct LoadRecorder {
             kinds[kind].service.record(received &- sent)
         case .failed(let error), .indeterminate(let error):
             if isInWindow { kinds[kind].timeline.recordError(atNanoseconds: sinceStart(received)) }
-            guard isCounted else { return waited(kind: kind, since: intended, until: received) }
+            guard isCounted else { return waited(kind: kind, user: user, since: intended, until: received) }
             kinds[kind].errors[Int(error.rawValue)] &+= 1
             if error == .timedOut { account.timedOut &+= 1 } else { account.failed &+= 1 }
-            notServed(kind: kind, intended: intended, at: received)
+            notServed(kind: kind, client: client, user: user, intended: intended, at: received)
         }
+    }
+
+    @inline(__always)
+    private mutating func noteDemand(user: Int, ending: Ending, intended: UInt64, at now: UInt64) {
+        guard isOpen else { return }
+        let end = windowEnd
+        availability?.noteDemand(user: user, ending: ending, intended: intended, at: now, windowEnd: end)
     }
 
     /// Records an arrival that is never sent, because no user was free for it.
@@ -133,27 +171,34 @@ struct LoadRecorder {
         guard isCounted(intended) else { return }
         account.dropped &+= 1
         kinds[kind].dropped &+= 1
-        notServed(kind: kind, intended: intended, at: now)
+        // Any client could have got the arrival, so they are charged in turn.
+        let client = Int(account.dropped % UInt64(completedPerClient.count))
+        noteDemand(user: client, ending: .failed(.overloaded), intended: intended, at: now)
+        notServed(kind: kind, client: client, user: client, intended: intended, at: now)
     }
 
     /// Records an operation that is still in flight when the drain ends.
-    mutating func leftOver(kind: Int, intended: UInt64, at now: UInt64) {
-        guard isCounted(intended) else { return waited(kind: kind, since: intended, until: now) }
+    mutating func leftOver(kind: Int, client: Int = 0, user: Int = 0, intended: UInt64, at now: UInt64) {
+        noteDemand(user: user, ending: .indeterminate(.timedOut), intended: intended, at: now)
+        guard isCounted(intended) else { return waited(kind: kind, user: user, since: intended, until: now) }
         account.inFlightAtEnd &+= 1
         kinds[kind].leftOver &+= 1
-        notServed(kind: kind, intended: intended, at: now)
+        notServed(kind: kind, client: client, user: user, intended: intended, at: now)
     }
 
     /// Records that an operation started before the window blocked its user during the window.
-    private mutating func waited(kind: Int, since intended: UInt64, until end: UInt64) {
+    private mutating func waited(kind: Int, user: Int, since intended: UInt64, until end: UInt64) {
         guard isOpen, intended < windowStart else { return }
-        missing.add(kind: kind, from: windowStart, to: min(end, windowEnd), isCounted: false)
+        missing.add(kind: kind, user: user, from: windowStart, to: min(end, windowEnd), isCounted: false)
     }
 
-    private mutating func notServed(kind: Int, intended: UInt64, at now: UInt64) {
-        kinds[kind].unserved.add(
-            startedAfter: intended &- windowStart, givenUpAfter: now >= windowEnd ? now &- windowStart : nil)
-        missing.add(kind: kind, from: intended, to: min(now, windowEnd), isCounted: true)
+    private mutating func notServed(kind: Int, client: Int, user: Int, intended: UInt64, at now: UInt64) {
+        if now >= windowEnd {
+            kinds[kind].unserved.record(now &- intended)
+        } else {
+            givenUp.add(kind: kind, party: party(client: client, user: user), start: intended)
+        }
+        missing.add(kind: kind, user: user, from: intended, to: min(now, windowEnd), isCounted: true)
     }
 
     /// The figures by kind; kinds that never occurred are left out.
@@ -165,13 +210,16 @@ struct LoadRecorder {
                     NamedCount(name: "dropped", count: kind.dropped),
                     NamedCount(name: "in_flight_at_end", count: kind.leftOver),
                 ]).filter { $0.count > 0 }
-            guard kind.completed > 0 || kind.completedInWindow > 0 || !errors.isEmpty || !kind.unserved.latency.isEmpty
+            guard kind.completed > 0 || kind.completedInWindow > 0 || !errors.isEmpty || !kind.unserved.isEmpty
             else { return nil }
-            return OperationRecord(
+            var record = OperationRecord(
                 kind: name, completed: kind.completed, completedInWindow: kind.completedInWindow, errors: errors,
                 latency: kind.latency, service: kind.service, declined: kind.declined.isEmpty ? nil : kind.declined,
-                unserved: kind.unserved.latency.isEmpty ? nil : kind.unserved.latency,
+                unserved: kind.unserved.isEmpty ? nil : kind.unserved,
                 effectiveSamples: EffectiveSample.sizes(of: kind.timeline))
+            record.usefulInWindow = kind.completedInWindow - kind.declinedInWindow
+            record.isFollowUp = kind.isFollowUp
+            return record
         }
     }
 

@@ -58,7 +58,8 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     private var thinking: SeededGenerator
     var idleUsers = IdleUsers(all: 0)
     var backlog = Backlog()
-    var issued = 0
+    /// The operations that count towards the plan's `requests`: those due in the window, without their follow-ups.
+    private(set) var issued = 0
     private let mostIssued: Int
     /// When a drain or the epilogue ends at the latest.
     var deadline = UInt64.max
@@ -73,7 +74,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// Called on the loop whenever a phase begins, with the time.
     var onPhase: @Sendable (LoadPhase, UInt64) -> Void = { _, _ in }
 
-    init(plan: PlannedTrial, kinds: [String], loop: EventLoop, trace: ArrivalTrace?) {
+    init(plan: PlannedTrial, kinds: [String], followUpKinds: [String] = [], loop: EventLoop, trace: ArrivalTrace?) {
         self.plan = plan
         mostIssued = plan.requests ?? .max
         turn = plan
@@ -87,7 +88,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
             isWithoutPause = false
         }
         thinking = SeededGenerator(seed: plan.seed).split(0x7468_696E_6B)
-        recorder = LoadRecorder(clients: plan.clients, kinds: kinds)
+        recorder = LoadRecorder(clients: plan.clients, kinds: kinds, followUpKinds: followUpKinds)
         if case .closed = plan.arrival { recorder.missing.users = plan.clients * plan.inFlight }
         if !plan.faults.isEmpty { recorder.availability = AvailabilityLedger(plan, kinds: kinds) }
         let userCount = plan.clients * plan.inFlight
@@ -124,6 +125,8 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     func sendRemoval(_ place: Int, client: Int, _ id: OperationID, at now: UInt64) { isMissing() }
     /// Cuts a client off from servers, replacing any earlier cut.
     func cut(_ client: Int, from servers: [Int]) { isMissing() }
+    /// The positions of the servers that no client has turned to.
+    var unusedServers: [Int] { isMissing() }
     func stopClients() { isMissing() }
 
     // MARK: Controlling the load
@@ -268,8 +271,8 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     private func endDrainIfDone(_ now: UInt64) {
         guard phase == .drain, now >= deadline || (busyUsers == 0 && backlog.isEmpty && delayed.isEmpty) else { return }
-        for user in users where user.isBusy {
-            recorder.leftOver(kind: user.kind, intended: user.intended, at: now)
+        for (number, user) in users.enumerated() where user.isBusy {
+            recorder.leftOver(kind: user.kind, client: user.client, user: number, intended: user.intended, at: now)
         }
         while let arrival = backlog.popFirst() { drop(arrival, at: now) }
         backlog = Backlog()
@@ -296,15 +299,15 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     /// Starts a user's next operation, unless the request limit has been reached.
     private func issueNext(_ user: Int, intended: UInt64, at now: UInt64) {
-        if let limit = plan.requests, issued >= limit {
+        if issued >= mostIssued {
             if busyUsers == 0, phase <= .window {
-                recorder.windowEnd = min(recorder.windowEnd, now)
-                if phase == .warmUp { recorder.windowStart = min(recorder.windowStart, now) }
+                // The window includes the moment of the last answer.
+                recorder.windowEnd = min(recorder.windowEnd, now + 1)
                 beginDrain(now)
             }
             return
         }
-        issued += 1
+        if intended >= recorder.windowStart { issued += 1 }
         startNext(user, intended, now)
     }
 
@@ -324,8 +327,8 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         busyUsers -= 1
         users[user].isBusy = false
         recorder.ended(
-            kind: users[user].kind, client: users[user].client, ending: ending, intended: users[user].intended,
-            sent: users[user].sent, received: received)
+            kind: users[user].kind, client: users[user].client, user: user, ending: ending,
+            intended: users[user].intended, sent: users[user].sent, received: received)
         if phase == .warmUp || phase == .window { passWindowBounds(received) }
     }
 
@@ -335,7 +338,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     @inline(__always)
     func goesOnAtOnce() -> Bool {
         guard isWithoutPause, phase == .window || phase == .warmUp, issued < mostIssued else { return false }
-        issued += 1
+        if phase == .window { issued += 1 }
         return true
     }
 
@@ -362,7 +365,6 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     }
 
     private func startArrived(_ user: Int, _ intended: UInt64, at now: UInt64) {
-        issued += 1
         // Counted as offered when it arrived, not when it starts.
         if recorder.isCounted(intended) { recorder.account.offered &-= 1 }
         startNext(user, intended, now)
@@ -411,13 +413,15 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// Admits the arrivals that are due by the schedule: each gets a free user or waits for one.
     private func admitArrivals(dueBy time: UInt64, _ now: UInt64) {
         while let arrival = arrivals?.popDue(time) {
-            if let limit = plan.requests, issued >= limit {
+            if issued >= mostIssued {
                 arrivals = nil
-                recorder.windowEnd = min(recorder.windowEnd, arrival)
+                // The last operations may have arrived at this same moment, in one burst.
+                recorder.windowEnd = min(recorder.windowEnd, arrival + 1)
                 return
             }
             let isCounted = recorder.isCounted(arrival)
             if isCounted {
+                issued += 1
                 recorder.account.offered &+= 1
                 recorder.wakeLateness.record(now &- arrival)
             }

@@ -33,7 +33,9 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
     ) {
         clients = ClientHost(loop: loop, addresses: addresses)
         judge = plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: system.promise) : nil
-        super.init(plan: plan, kinds: ProvidedService.kinds, loop: loop, trace: trace)
+        super.init(
+            plan: plan, kinds: ProvidedService.kinds, followUpKinds: ProvidedService.followUpKinds, loop: loop,
+            trace: trace)
         startNext = { [unowned(unsafe) self] in sendNext($0, intended: $1, at: $2) }
         startFollowUp = { [unowned(unsafe) self] in sendFollowUp($0, intended: $1, at: $2) }
         drawKind = { [unowned(unsafe) self] in drawnKind() }
@@ -195,6 +197,8 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
     }
 
     override func cut(_ client: Int, from servers: [Int]) { clients.cut(client, from: servers) }
+
+    override var unusedServers: [Int] { clients.unusedServers }
 
     override func stopClients() { clients.stop() }
 }

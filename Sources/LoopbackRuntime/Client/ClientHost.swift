@@ -42,6 +42,9 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
         links.activate()
     }
 
+    /// The positions of the servers that no client has turned to.
+    public var unusedServers: [Int] { links.isUsed.indices.filter { !links.isUsed[$0] } }
+
     /// Adds a client and returns its index.
     public func add(_ client: Client, seed: UInt64) -> Int {
         clients.append(client)

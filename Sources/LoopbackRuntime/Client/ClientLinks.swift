@@ -33,6 +33,9 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
     /// Reads a server's answers; a malformed one ends the connection.
     var onAnswers: (_ place: Int, ServerConnection, NodeID) throws -> Void = { _, _, _ in }
 
+    /// Whether any client has turned to each server.
+    private(set) var isUsed: [Bool]
+
     private let loop: EventLoop
     private let addresses: [SocketAddress]
     private let takesNotices: Bool
@@ -46,6 +49,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
         self.loop = loop
         self.addresses = addresses
         self.takesNotices = takesNotices
+        isUsed = addresses.map { _ in false }
     }
 
     func activate() {
@@ -120,6 +124,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
     }
 
     private func connect(_ place: Int, _ server: Int) -> ServerConnection? {
+        isUsed[server] = true
         guard !seats[place].cutOff[server] else {
             if !refusals.contains(where: { $0.place == place && $0.server == server }) {
                 let due = MonotonicClock.now() + Self.connectTimeout

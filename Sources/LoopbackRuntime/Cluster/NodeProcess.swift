@@ -17,6 +17,8 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
     private var isInputShut = false
     /// Whether a fault is armed at one of the node's crash points.
     private var isToCrash = false
+    /// Whether ``incident(at:)`` has found that the process ended itself at that point.
+    private(set) var hasDiedAtPoint = false
     /// Whether a fault has paused it.
     private var isPaused = false
     /// When the process was stopped by something other than an injected fault.
@@ -172,7 +174,8 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
             case .continued: endStop(at: now)
             case .ended(let how):
                 endStop(at: now)
-                if !isToCrash || status != SIGKILL { end = how }
+                hasDiedAtPoint = isToCrash && status == SIGKILL
+                if !hasDiedAtPoint { end = how }
                 isRunning = false
                 close(control)
             }

@@ -101,6 +101,14 @@ public final class ProcessCluster: RunningCluster {
         members.withLock { $0.running[node]?.kill(at: point) }
     }
 
+    /// Whether a member has died at a crash point since its last start.
+    public func hasDiedAtPoint(_ node: Int) -> Bool? {
+        members.withLock { members in
+            _ = members.running[node]?.incident(at: MonotonicClock.now())
+            return members.running[node]?.hasDiedAtPoint ?? false
+        }
+    }
+
     /// Restarts a member from its folder, at its previous addresses.
     public func restart(_ node: Int) throws(RuntimeError) {
         let (former, starts) = try members.withLock { (members) throws(RuntimeError) in

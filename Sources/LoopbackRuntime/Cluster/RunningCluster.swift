@@ -11,6 +11,8 @@ public protocol RunningCluster: AnyObject, Sendable {
     func kill(_ node: Int) throws(RuntimeError)
     /// Kills a member, as if by SIGKILL, when it next reaches a crash point; nil cancels this.
     func kill(_ node: Int, at point: String?) throws(RuntimeError)
+    /// Whether a member has died at a crash point since its last start; nil if the cluster can't tell.
+    func hasDiedAtPoint(_ node: Int) -> Bool?
     /// Restarts a killed member from its folder.
     func restart(_ node: Int) throws(RuntimeError)
     /// Changes which peers a member is cut off from. The cut outlasts a restart of the member.
@@ -29,6 +31,9 @@ extension RunningCluster {
     /// Stops all members gracefully, and kills those that take over a second. This is safe because logs tolerate a
     /// crash at any time.
     public func stop() { stop(withinNanoseconds: 1_000_000_000) }
+
+    /// By default the cluster can't tell.
+    public func hasDiedAtPoint(_ node: Int) -> Bool? { nil }
 }
 
 extension Fault {

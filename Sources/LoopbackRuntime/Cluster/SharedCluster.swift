@@ -76,6 +76,9 @@ public final class SharedCluster: RunningCluster {
         members.withLock { $0[node].host }?.crash(at: point)
     }
 
+    /// Whether a member has died at a crash point since its last start.
+    public func hasDiedAtPoint(_ node: Int) -> Bool? { ended.hasCrashed(node) }
+
     /// Restarts a member at its former addresses.
     public func restart(_ node: Int) throws(RuntimeError) {
         // A member that halted by itself still holds its folder.
@@ -145,6 +148,10 @@ private final class EndedNodes: Sendable {
     var incidents: [NodeIncident] { all.withLock { $0.filter { $0.end != nil } } }
 
     func contains(_ node: Int) -> Bool { all.withLock { $0.contains { $0.node == node && !$0.isReplaced } } }
+
+    func hasCrashed(_ node: Int) -> Bool {
+        all.withLock { $0.contains { $0.node == node && !$0.isReplaced && $0.end == nil } }
+    }
 
     func add(_ node: Int, _ reason: String?) {
         all.withLock { $0.append(NodeIncident(node: node, end: reason)) }

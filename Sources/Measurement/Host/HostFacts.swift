@@ -71,6 +71,7 @@ public struct HostFacts: Sendable, Codable, Equatable {
         case 0x5846_5342: return "xfs"
         case 0x9123_683E: return "btrfs"
         case 0x0102_1994: return "tmpfs"
+        case 0x8584_58F6: return "ramfs"
         case 0x794C_7630: return "overlay"
         case 0x6969: return "nfs"
         case 0x2FC1_2FC1: return "zfs"

@@ -23,6 +23,18 @@ public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible
             "'\(text)' names no crash point of this system: " + (known.isEmpty ? "it has none" : "there are \(known)")
     }
 
+    /// A role that no node of the system has.
+    init(unknownRole role: String, in text: String, roles: [String]) {
+        description =
+            "'\(text)' names no role of this system: it has no \(role); write a node's number"
+            + (roles.isEmpty ? "" : " or one of \(roles.joined(separator: ", "))")
+    }
+
+    /// A role that no suitable node has at the fault's time.
+    init(vacantRole role: String, in text: String, state: String) {
+        description = "'\(text)' finds no \(role) that is \(state) then"
+    }
+
     /// A fault that lacks its required time.
     public init(missingTimeIn text: String) {
         description = "'\(text)' doesn't say when: write it as '2s \(text)'"
@@ -54,18 +66,25 @@ extension Fault {
     ///
     /// - Throws: ``FaultTextError`` that names the form that is meant, or all of them.
     public init(parsing text: String) throws(FaultTextError) {
+        try self.init(parsing: text, nodeOfRole: nil)
+    }
+
+    /// Reads a fault in which a role, such as `leader`, may stand in place of a node's number.
+    ///
+    /// - Parameter nodeOfRole: called for each role, in the order of the text; nil if roles aren't allowed.
+    package init(parsing text: String, nodeOfRole: ((String) -> NodeID)?) throws(FaultTextError) {
         let words = text.split(separator: " ")
         guard let (example, name, rest) = Self.form(of: words) else {
             throw FaultTextError(text, "valid forms are " + Self.forms.map { "'\($0)'" }.joined(separator: ", "))
         }
-        let reader = FaultReader(text: text, example: example)
+        let reader = FaultReader(text: text, example: example, nodeOfRole: nodeOfRole)
         if name == "kill", rest.count == 3, rest[1] == "at" {
             self = .killAt(try reader.node(rest[0]), point: String(rest[2]))
             return
         }
         let wanted = example.split(separator: " ").count - name.split(separator: " ").count
         guard rest.count == wanted else { throw reader.wanted }
-        if let first = rest.first, first.first == "c", let fault = try Self.onClient(name, rest, reader) {
+        if let first = rest.first, reader.isClient(first), let fault = try Self.onClient(name, rest, reader) {
             self = .client(try reader.client(first), fault)
             return
         }
@@ -131,10 +150,18 @@ extension Fault {
 private struct FaultReader {
     let text: String
     let example: String
+    let nodeOfRole: ((String) -> NodeID)?
 
     var wanted: FaultTextError { FaultTextError(text, "write it as '\(example)'") }
 
+    private func isRole(_ word: Substring) -> Bool {
+        nodeOfRole != nil && word.first?.isLetter == true && word.allSatisfy { $0.isLetter || $0 == "-" }
+    }
+
+    func isClient(_ word: Substring) -> Bool { word.first == "c" && !isRole(word) }
+
     func node(_ word: Substring) throws(FaultTextError) -> NodeID {
+        if isRole(word), let nodeOfRole { return nodeOfRole(String(word)) }
         guard let number = UInt32(word) else {
             throw FaultTextError(text, "'\(word)' isn't a node's number; write it as '\(example)'")
         }
@@ -175,7 +202,7 @@ private struct FaultReader {
         var members: [NodeID] = []
         var clients: [Int] = []
         for part in sides[0].split(separator: ",", omittingEmptySubsequences: false) {
-            if part.first == "c" { clients.append(try client(part)) } else { members.append(try node(part)) }
+            if isClient(part) { clients.append(try client(part)) } else { members.append(try node(part)) }
         }
         return .partition(members, clients: clients)
     }

@@ -34,9 +34,12 @@ public protocol Service: Sendable {
     static func note(of operation: Operation) -> Note
     /// The outcome of an answered operation, if outcomes differ in cost: `committed`, `aborted`.
     static func outcome(of result: Result) -> String?
-    /// Whether the answer says that nothing was done, as when a transaction aborts. Latencies are recorded apart for
-    /// these.
+    /// Whether the answer says that nothing was done, as when a transaction aborts. Such operations don't count as
+    /// throughput, and their latencies are recorded apart.
     static func isDeclined(_ result: Result) -> Bool
+    /// The kinds that only complete an earlier operation, as a release completes a grant. They have rows of their own,
+    /// but don't add to the throughput of all kinds together.
+    static var followUpKinds: [String] { get }
 }
 
 extension Service {
@@ -47,6 +50,9 @@ extension Service {
     /// By default an answered operation was done.
     @inlinable
     public static func isDeclined(_ result: Result) -> Bool { false }
+
+    /// By default every operation stands alone.
+    public static var followUpKinds: [String] { [] }
 }
 
 extension Service where Note == Operation {

@@ -79,6 +79,12 @@ public protocol ClusterSystem: Sendable {
     /// A node's role for display, such as `coordinator` or `acceptor`; nil if all nodes have the same role.
     func role(of node: NodeID, nodes: Int) -> String?
 
+    /// All roles that a node has for the whole run, the most prominent first. Faults can name them: `kill coordinator`.
+    func roles(of node: NodeID, nodes: Int) -> [String]
+
+    /// Whether one node at a time leads (``NodeStatus/isLeader``), so that faults can name `leader` and `follower`.
+    var hasLeader: Bool { get }
+
     /// The places in the algorithm at which a fault can stop a node (``Effects/reach(_:)``).
     static var crashPoints: [CrashPoint] { get }
 
@@ -124,6 +130,10 @@ extension ClusterSystem {
     public static func seat(ofClient number: Int, nodes: Int) -> NodeID? { nil }
     /// By default all nodes have the same role.
     public func role(of node: NodeID, nodes: Int) -> String? { nil }
+    /// By default a node has only its role for display.
+    public func roles(of node: NodeID, nodes: Int) -> [String] { role(of: node, nodes: nodes).map { [$0] } ?? [] }
+    /// By default no node leads the others.
+    public var hasLeader: Bool { false }
     /// By default the algorithm has no named points.
     public static var crashPoints: [CrashPoint] { [] }
     /// By default simulations change no options.

@@ -9,23 +9,23 @@ extension Metric {
     private static let serverCosts: [Metric] = [
         .number(
             "server_cpu_us_per_op", .microseconds, .lower, .measured,
-            "Processor time of all nodes per successful operation."
+            "Processor time of all nodes per useful operation."
         ) { $0.perOperation($0.record.server.processorNanoseconds).map { $0 / 1e3 } },
         .number(
             "generator_cpu_us_per_op", .microseconds, .lower, .measured,
-            "Processor time of the load generator per successful operation."
+            "Processor time of the load generator per useful operation."
         ) { $0.perOperation($0.record.generatorCost.processorNanoseconds).map { $0 / 1e3 } },
         .number(
             "server_context_switches_per_op", .number, .lower, .measured,
-            "Context switches of all nodes, voluntary or not, per successful operation."
+            "Context switches of all nodes, voluntary or not, per useful operation."
         ) { $0.perOperation($0.record.server.contextSwitches) },
         .number(
             "server_allocations_per_op", .number, .lower, .measured,
-            "Heap allocations of all nodes per successful operation."
+            "Heap allocations of all nodes per useful operation."
         ) { $0.perOperation($0.record.server.allocations) },
         .number(
             "server_allocated_bytes_per_op", .bytes, .lower, .measured,
-            "Bytes allocated by all nodes per successful operation."
+            "Bytes allocated by all nodes per useful operation."
         ) { $0.perOperation($0.record.server.allocatedBytes) },
         .number(
             "server_peak_memory_bytes", .bytes, .lower, .measured,
@@ -35,11 +35,11 @@ extension Metric {
 
     private static let traffic: [Metric] = [
         .number(
-            "messages_per_op", .number, .lower, .counted, "Messages between nodes per successful operation."
+            "messages_per_op", .number, .lower, .counted, "Messages between nodes per useful operation."
         ) { $0.perOperation($0.record.counters.messages) },
         .number(
             "bytes_per_op", .bytes, .lower, .counted,
-            "Bytes between nodes and to and from clients per successful operation."
+            "Bytes between nodes and to and from clients per useful operation."
         ) { row in
             guard let messages = row.record.counters.messageBytes, let clients = row.record.counters.clientBytes else {
                 return nil
@@ -52,13 +52,13 @@ extension Metric {
         .number("client_bytes_per_op", .bytes, .lower, .counted, "The part of `bytes_per_op` to and from clients.") {
             $0.perOperation($0.record.counters.clientBytes)
         },
-        .number("log_writes_per_op", .number, .lower, .counted, "Writes to log files per successful operation.") {
+        .number("log_writes_per_op", .number, .lower, .counted, "Writes to log files per useful operation.") {
             $0.perOperation($0.record.counters.logWrites)
         },
-        .number("log_bytes_per_op", .bytes, .lower, .counted, "Bytes written to logs per successful operation.") {
+        .number("log_bytes_per_op", .bytes, .lower, .counted, "Bytes written to logs per useful operation.") {
             $0.perOperation($0.record.counters.logBytes)
         },
-        .number("syncs_per_op", .number, .lower, .counted, "Syncs of log files per successful operation.") {
+        .number("syncs_per_op", .number, .lower, .counted, "Syncs of log files per useful operation.") {
             $0.perOperation($0.record.counters.syncs)
         },
     ]

@@ -53,7 +53,7 @@ extension Metric {
     private static let latencyPercentiles: [Metric] = percentiles.map { percentile, name, words in
         .number(
             "latency_\(name)_ns", .nanoseconds, .lower, .measured, aliases: ["latency_\(name)", name],
-            "Latency from the intended start, \(words); a lower bound if it lies above `served_share`."
+            "Latency from the intended start, \(words); a lower bound if it falls among operations that were never served."
         ) { row in row.operation.latency(atQuantile: percentile / 100).map { Double($0.nanoseconds) } }
     }
 

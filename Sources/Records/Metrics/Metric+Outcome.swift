@@ -5,10 +5,12 @@ extension Metric {
     static let outcome: [Metric] = [
         .number(
             "throughput_per_s", .perSecond, .higher, .measured, aliases: ["throughput"],
-            "Operations that succeeded inside the window, per second."
+            "Useful operations inside the window, per second. Declined ones (aborts, refused try-acquires) don't count. "
+                + "The `all` row leaves out follow-ups, so for locks it counts grants. Costs per operation have the "
+                + "same unit."
         ) { row in
             guard row.record.windowNanoseconds > 0 else { return nil }
-            return row.successesInWindow.map { Double($0) / (Double(row.record.windowNanoseconds) / 1e9) }
+            return Double(row.operation.usefulCount) / (Double(row.record.windowNanoseconds) / 1e9)
         },
         .number("completed", .number, .higher, .measured, "Operations offered in the window that succeeded.") {
             Double($0.operation.completed)
@@ -25,11 +27,12 @@ extension Metric {
         },
         .number(
             "served_share", .share, .higher, .measured,
-            "Share of the offered operations that succeeded. The others enter the latency with at least the time "
-                + "from their intended start to the window's end. In a closed loop, so do the operations that "
-                + "blocked users would have started. A percentile above this share is a lower bound."
+            "Share of the offered operations that succeeded; in a closed loop, those that blocked users would have "
+                + "started count as offered. For a whole trial with faults: the share of the users' time (closed loop) "
+                + "or of the operations (open loop) that was served in time, however the clients wait (load.md)."
         ) { row in
-            row.operation.latency.isEmpty && row.operation.unserved == nil ? nil : row.operation.servedShare
+            if let share = row.ofTrial(AvailabilityRecord.timelyShare(of: row.record.availability)) { return share }
+            return row.operation.latency.isEmpty && row.operation.unserved == nil ? nil : row.operation.servedShare
         },
         .number("offered", .number, .neither, .measured, "Operations whose intended start lies in the window.") {
             $0.ofTrial(Double($0.record.arrivals.offered))

@@ -79,7 +79,7 @@ package struct Metric: Sendable {
 
     /// Every metric, in the order of the CSV's columns.
     package static let all: [Metric] =
-        settings + outcome + latencies + transactions + isolation + fairness + costs + judgements
+        settings + outcome + latencies + transactions + isolation + fairness + costs + judgements + [storage]
 
     /// The metric of this name or alias, of a measured row or of the simulator.
     package static func named(_ name: String) -> Metric? {
@@ -113,13 +113,11 @@ package struct MetricRow: Sendable {
         standsForTrial ? value() : nil
     }
 
-    /// Divides a trial-wide count by the number of successes in the window.
+    /// Divides a trial-wide count by the useful work in the window, which is the unit of throughput.
     func perOperation(_ count: UInt64?) -> Double? {
-        guard standsForTrial, let count, let operations = successesInWindow, operations > 0 else { return nil }
-        return Double(count) / Double(operations)
+        guard standsForTrial, let count, operation.usefulCount > 0 else { return nil }
+        return Double(count) / Double(operation.usefulCount)
     }
-
-    var successesInWindow: UInt64? { operation.completedInWindow ?? operation.completed }
 
     /// The lower bound on an operation's latency, from the paper's delays and the machine floor.
     ///

@@ -74,14 +74,14 @@ package enum MetricDocumentation {
             "The outcomes of all operations offered in the window. If they don't add up, the trial is marked."
         ),
         ("availability", "Between faults, on each side of a partition: tried, answered, refused, the longest silence."),
-        ("completedPerClient", "Operations that each client completed, by its number."),
+        ("completedPerClient", "Useful operations of each client, by its number."),
         ("consistency", "Under faults: the models that the history satisfies, and how stale its reads were."),
         ("costs", "The paper's cost of one operation of each kind: delays, messages, syncs."),
         ("counters", "Messages, bytes, log writes and syncs over the window, all nodes together."),
         ("events", "The protocol's own events and how often they occurred."),
         ("extras", "Figures that only some families have."),
         ("fairness", "Indices of how evenly `completedPerClient` is spread."),
-        ("faults", "The faults, with their times."),
+        ("faults", "The planned faults: when each happened and which role it hit, or why it didn't happen."),
         ("floor", "The machine floor measured in the same run."),
         ("generator", "Wake lateness (the generator's fault) and back-pressure wait (the system's)."),
         ("generatorCost", "The resources that the load generator used."),
@@ -102,7 +102,10 @@ package enum MetricDocumentation {
         ("started", "When it began, ISO 8601 in UTC."),
         ("steadiness", "Whether throughput was stable, with the test's numbers."),
         ("subjectVersion", "The version that an external server reports."),
-        ("timeline", "Completions, errors and latencies by interval from the window's start, all kinds together."),
+        (
+            "timeline",
+            "Useful operations, errors and latencies by interval from the window's start, all kinds together."
+        ),
         ("validity", "Whether the figures may be relied upon, and why not."),
         ("verdicts", "Each judged property: verdict, basis, and the counter-example of a violation."),
         ("warnings", "Anything else that a reader should know."),

@@ -5,7 +5,7 @@ package struct FaultRecord: Sendable, Codable, Hashable {
     package var fault: String
     /// The time of injection, relative to the window's start.
     package var afterNanoseconds: UInt64
-    /// The reason why the injection failed, if it did.
+    /// The reason why the fault didn't happen; nil if it did.
     package var failure: String?
     /// The role of the node that the fault hit, such as `leader` or `participant`; nil if it isn't known.
     package var role: String?
@@ -18,6 +18,11 @@ package struct FaultRecord: Sendable, Codable, Hashable {
         self.fault = fault
         self.afterNanoseconds = afterNanoseconds
         self.failure = failure
+    }
+
+    /// When the fault took effect, relative to the window's start; nil if it never did.
+    package var happenedAfterNanoseconds: UInt64? {
+        failure == nil && wasReached != false ? reachedAfterNanoseconds ?? afterNanoseconds : nil
     }
 }
 
@@ -48,11 +53,26 @@ package struct AvailabilityRecord: Sendable, Codable, Hashable {
     package var clients: Int
     /// Outcomes of the operations that began in the period, for each kind that occurred.
     package var kinds: [KindAvailability]
-    /// The longest time in the period without an answer to any client of the side, in nanoseconds.
+    /// The longest time in the period in which no client of the side was served, in nanoseconds. An abort is no service.
     package var longestSilenceNanoseconds: UInt64
     /// The share of the period's 20 ms slots in which a client of the side got an answer, 0...1; nil if the period is
     /// shorter than that. Unlike the share of operations it doesn't depend on how fast users try again.
     package var servedShare: Double?
+    /// What the side's users asked for in the period: nanoseconds of all users together in a closed loop, operations in
+    /// an open one.
+    package var demand: UInt64?
+    /// The part of ``demand`` that wasn't met in time, whether the clients waited, failed or tried again meanwhile.
+    package var unmetDemand: UInt64?
+
+    /// The share of the demand that was met in time, 0...1; nil if there was none or it wasn't measured.
+    package var timelyShare: Double? { Self.timelyShare(of: [self]) }
+
+    /// The share of the demand of several periods and sides that was met in time.
+    static func timelyShare(of periods: [AvailabilityRecord]) -> Double? {
+        let demand = periods.reduce(0) { $0 + Double($1.demand ?? 0) }
+        let unmet = periods.reduce(0) { $0 + Double($1.unmetDemand ?? 0) }
+        return demand > 0 ? max(0, 1 - unmet / demand) : nil
+    }
 
     package init(
         side: String, since: String, fromNanoseconds: UInt64, toNanoseconds: UInt64, clients: Int,

@@ -12,7 +12,11 @@ extension OperationRecord {
     var unservedCount: UInt64 { unserved?.totalCount ?? 0 }
 
     /// The share of the operations in ``latency`` and ``unserved`` that were served; 1 if there is none.
+    ///
+    /// For all kinds together under faults, it is the share of the demand that was met in time. That doesn't depend on
+    /// whether clients wait for the end of an outage or give up.
     package var servedShare: Double {
+        if let timelyShare { return timelyShare }
         let all = Double(latency.totalCount) + Double(unservedCount)
         return all > 0 ? Double(latency.totalCount) / all : 1
     }

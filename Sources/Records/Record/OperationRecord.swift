@@ -14,8 +14,12 @@ package struct OperationRecord: Sendable, Codable {
     package var kind: String
     /// Operations of the population that succeeded; ``latency`` has as many values.
     package var completed: UInt64
-    /// Successes that ended inside the window, used for throughput; nil if equal to ``completed``.
+    /// Successes that ended inside the window; nil if equal to ``completed``.
     package var completedInWindow: UInt64?
+    /// The part of ``completedInWindow`` that counts as throughput; see ``usefulCount``.
+    package var usefulInWindow: UInt64?
+    /// Whether the kind only completes other operations, as a release does; see ``addsToThroughput``.
+    package var isFollowUp: Bool?
     /// Operations of the population that did not succeed, by what went wrong, sorted by name.
     package var errors: [NamedCount]
     /// From the intended start to the answer, successes only.
@@ -26,11 +30,19 @@ package struct OperationRecord: Sendable, Codable {
     package var declined: LatencyHistogram?
     /// Lower bounds on the latency of operations that were never served; nil if all were served.
     ///
-    /// Each runs from the intended start to the end of the window or the time it was abandoned, whichever is later. A
-    /// closed loop also includes the operations that its blocked users would have started.
+    /// Each runs from the intended start until its user was next served, or else to the end of the window or the time
+    /// it was abandoned, whichever is later. A closed loop also includes the operations that its blocked users would
+    /// have started.
     package var unserved: LatencyHistogram?
     /// The effective sample size for percentile intervals of ``latency``, one entry a quantile.
     package var effectiveSamples: [EffectiveSample]
+    /// For all kinds together under faults: the share of the trial's demand that was met in time. Not stored.
+    var timelyShare: Double?
+
+    private enum CodingKeys: String, CodingKey {
+        case kind, completed, completedInWindow, usefulInWindow, isFollowUp, errors, latency, service, declined
+        case unserved, effectiveSamples
+    }
 
     package init(
         kind: String, completed: UInt64, completedInWindow: UInt64? = nil, errors: [NamedCount] = [],
@@ -128,13 +140,16 @@ extension TrialRecord {
         var errors: [String: UInt64] = [:]
         for error in operations.flatMap(\.errors) { errors[error.name, default: 0] &+= error.count }
         let inWindow = operations.reduce(UInt64(0)) { $0 &+ ($1.completedInWindow ?? $1.completed) }
-        return OperationRecord(
+        var all = OperationRecord(
             kind: OperationRecord.all, completed: operations.reduce(0) { $0 &+ $1.completed },
             completedInWindow: inWindow, errors: NamedCount.sorted(errors),
             latency: operations.reduce(into: LatencyHistogram()) { $0.add($1.latency) },
             service: merged(\.service), declined: merged(\.declined), unserved: merged(\.unserved),
             effectiveSamples: operations.count == 1
                 ? operations[0].effectiveSamples : timeline.map { EffectiveSample.sizes(of: $0) } ?? [])
+        all.usefulInWindow = operations.reduce(0) { $0 &+ ($1.addsToThroughput ? $1.usefulCount : 0) }
+        all.timelyShare = AvailabilityRecord.timelyShare(of: availability)
+        return all
     }
 
     /// The properties' verdicts together; unknown if none was judged.

@@ -65,6 +65,8 @@ package struct PlannedTrial: Sendable, Hashable, Codable {
     package var nodes: Int
     package var isolation = Isolation.processes
     package var durability = Durability.memory
+    /// True if external servers don't report ``durability``, or differ in it; otherwise nil.
+    package var isDurabilityUnknown: Bool?
     package var arrival = Arrival.closed(thinkNanoseconds: 0)
     /// How an open loop's rate moves over the window.
     package var shape = RateShape.steady

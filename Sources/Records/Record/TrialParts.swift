@@ -147,6 +147,10 @@ package struct Validity: Sendable, Codable, Hashable {
         case stoodStill = "stood still"
         case notSteady = "not steady"
         case noisyHost = "noisy host"
+        /// Other programs may have used the processors, but the servers' own share isn't known. Only a caveat.
+        case noiseUnchecked = "noise unchecked"
+        /// A planned fault didn't happen, so the figures aren't those of the plan.
+        case faultMissed = "fault missed"
         case debugBuild = "debug build"
         /// There are too few samples for percentiles or the steadiness test.
         case tooFewSamples = "too few samples"
@@ -178,10 +182,13 @@ package struct Validity: Sendable, Codable, Hashable {
     package var refusals: [Reason] {
         if isValid { return [] }
         let found = notes.compactMap { note in Reason.allCases.first { note.hasPrefix("\($0.rawValue):") } }
-        let others = found.filter { $0 != .tooFewSamples }
+        let others = found.filter { $0 != .tooFewSamples && $0 != .noiseUnchecked }
         if !others.isEmpty { return others }
         return [found.isEmpty ? .unbalanced : .tooFewSamples]
     }
+
+    /// Whether there is a note with this reason, be it a caveat or a refusal.
+    package func has(_ reason: Reason) -> Bool { notes.contains { $0.hasPrefix("\(reason.rawValue):") } }
 
     /// Adds a caveat that leaves the trial valid.
     package mutating func note(_ reason: Reason, _ detail: String) {

@@ -19,6 +19,10 @@ package enum TrialValidity {
         if let limit = generatorLimit(record) { record.validity.refuse(.generatorLimited, limit) }
         judgeIncidents(&record)
         if let noise = hostNoise(record) { record.validity.refuse(.noisyHost, noise) }
+        if let doubt = uncheckedNoise(record) { record.validity.note(.noiseUnchecked, doubt) }
+        for fault in record.faults where !record.isInterrupted {
+            if let failure = fault.failure { record.validity.refuse(.faultMissed, "'\(fault.fault)': \(failure)") }
+        }
         if !record.arrivals.isBalanced { record.validity.refuse(.unbalanced, record.arrivals.sentence) }
         judgeOutcome(&record)
         judgeSamples(&record)
@@ -68,6 +72,19 @@ package enum TrialValidity {
         guard waiting > pressureBound else { return nil }
         return "other programs used \(percent(others)) % of the processors' time, and tasks waited for one during "
             + "\(percent(waiting)) % of the window"
+    }
+
+    /// Says why the host may have been noisy, for servers whose processor time isn't known; nil if it was quiet even if
+    /// they used none.
+    static func uncheckedNoise(_ record: TrialRecord) -> String? {
+        guard record.plan.hasConnections, record.server.processorNanoseconds == nil, hostNoise(record) == nil else {
+            return nil
+        }
+        var idleServers = record
+        idleServers.server.processorNanoseconds = 0
+        guard hostNoise(idleServers) != nil, let share = othersShare(idleServers) else { return nil }
+        return "tasks waited for a processor, and the servers and other programs together used "
+            + "\(Int((share * 100).rounded())) % of the processors' time; the servers' own part isn't known"
     }
 
     /// The share of the processors' time that neither generator nor server used; nil if their usage is unknown.
@@ -126,7 +143,10 @@ package enum TrialValidity {
     /// Failures are expected under faults, but a trial whose system never recovers is invalid.
     private static func finalSilence(_ record: TrialRecord) -> UInt64? {
         guard let timeline = record.timeline, record.allOperations.unservedCount > 0 else { return nil }
-        let last = timeline.completedPerInterval.lastIndex { $0 > 0 }.map { UInt64($0) + 1 } ?? 0
+        let answered = (0..<timeline.count).last {
+            timeline[$0].completed > 0 || !timeline.histogram(ofInterval: $0).isEmpty
+        }
+        let last = answered.map { UInt64($0) + 1 } ?? 0
         let served = min(record.windowNanoseconds, last * timeline.intervalNanoseconds)
         let silence = record.windowNanoseconds - served
         return Double(silence) > silenceBound * Double(record.windowNanoseconds) ? silence : nil

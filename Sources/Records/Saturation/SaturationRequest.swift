@@ -56,8 +56,7 @@ extension SaturationStep {
         guard let rate = record.plan.offeredPerSecond, !record.isInterrupted, record.windowNanoseconds > 0 else {
             return nil
         }
-        let offered = Double(record.arrivals.offered)
-        let share = offered > 0 ? Double(MetricRow.whole(record).successesInWindow ?? 0) / offered : 0
+        let share = record.achievedShare
         self.init(
             offeredPerSecond: rate, achievedPerSecond: rate * share,
             meetsObjective: objective.judge(record).allSatisfy(\.hasPassed),

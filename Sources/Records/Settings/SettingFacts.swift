@@ -58,5 +58,5 @@ extension PlannedTrial {
     private static let lockKinds: Set<String> = [
         "acquire", "release", "fenced-write", "try-acquire", "acquire-shared", "renew",
     ]
-    private static let bankKinds: Set<String> = ["transfer", "audit", "open"]
+    private static let bankKinds: Set<String> = ["transfer", "local", "payout", "overdraft", "audit", "open"]
 }

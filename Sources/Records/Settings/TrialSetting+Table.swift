@@ -54,7 +54,7 @@ extension TrialSetting {
                 column: .text(
                     "durability", .setting, "`memory`, `buffered` (written, not synced) or `synced` (fdatasync)."
                 ) {
-                    $0.plan.subject == .cluster || $0.record.subjectVersion != nil ? $0.plan.durability.rawValue : nil
+                    $0.plan.subject == .cluster || $0.record.isDurabilityReported ? $0.plan.durability.rawValue : nil
                 })
         case .connect:
             SettingFacts(
@@ -272,7 +272,7 @@ extension TrialSetting {
             SettingFacts(
                 help: "The length of the measured window.", usual: "5s, or 1s in a comparison or a search",
                 example: "500ms, 10s, 2m",
-                isLoad: true,
+                isLoad: true, matters: { $0.subject != .threads || $0.requests == nil },
                 values: { [DurationText.write($0.windowNanoseconds)] },
                 // Keep all times together, window first, because baselines use this text as a key.
                 cell: { trial in
@@ -284,7 +284,8 @@ extension TrialSetting {
                 })
         case .requests:
             SettingFacts(
-                help: "End after this many operations, even inside the window.", example: "10000, 1M", number: .one,
+                help: "End once this many operations have been measured, not counting the warm-up.",
+                example: "10000, 1M", number: .one,
                 isLoad: true,
                 matters: { $0.subject != .function }, values: { $0.requests.map { ["\($0)"] } ?? [] },
                 cell: { $0.requests.map { ["\($0) requests"] } ?? [] })

@@ -37,11 +37,14 @@ extension GateReport {
     /// The maximum number of objections listed per check, to keep the summary short.
     private static var mostObjections: Int { 30 }
 
+    /// Whether the gate passed on trials that aren't valid.
+    private var isDoubtful: Bool { outcome == .passed && checks.contains { $0.invalidTrials != nil } }
+
     /// The verdict, a table of the checks, and the findings that prevent a pass.
     var document: Document {
         Document(
             title: "Gate: \(gate)",
-            blocks: [.sentences([Sentence(text: sentence, tone: outcome.tone)])]
+            blocks: [.sentences([Sentence(text: sentence, tone: isDoubtful ? .doubt : outcome.tone)])]
                 + (summary.isEmpty ? [] : [.paragraph(summary)])
                 + [
                     .table(
@@ -82,9 +85,14 @@ extension GateReport {
         // Show the shifts even for a pass, since they reveal how sensitive the check was.
         let shifts = check.findings.compactMap(\.shift)
         if !shifts.isEmpty { blocks.append(.table(ShiftPieces.table(shifts))) }
-        if !check.notes.isEmpty { blocks.append(.sentences(check.notes.map { Sentence(text: $0) })) }
+        if !check.remarks.isEmpty { blocks.append(.sentences(check.remarks.map { Sentence(text: $0) })) }
         return blocks.isEmpty ? nil : .section(check.name, blocks)
     }
+}
+
+extension CheckReport {
+    /// The notes, and which trials aren't valid.
+    var remarks: [String] { notes + (invalidTrials.map { [$0] } ?? []) }
 }
 
 extension GateOutcome {

@@ -97,8 +97,8 @@ enum TrialTimeline {
             drawing: .plot(
                 Plot(
                     x: time, panels: panels,
-                    rules: record.faults.map {
-                        Plot.Rule(value: Double($0.afterNanoseconds) / 1e9, text: $0.fault)
+                    rules: record.faults.compactMap { fault in
+                        fault.happenedAfterNanoseconds.map { Plot.Rule(value: Double($0) / 1e9, text: fault.fault) }
                     }, bands: outages(in: steps, of: record).map { Plot.Band(range: $0, text: words($0, record)) },
                     isOverTime: true
                 )),

@@ -7,12 +7,17 @@ import Analysis
 /// one is an `error`. There are no timestamps, so identical results give identical files.
 package enum JUnitReport {
     package static func text(of report: GateReport) -> String {
-        let suites = report.checks.map { (name: XMLText.escaped($0.name), findings: findings(of: $0), notes: $0.notes) }
+        let suites = report.checks.map {
+            (name: XMLText.escaped($0.name), findings: findings(of: $0), notes: $0.remarks)
+        }
+        var names: Set<String> = []
         var lines = ["<?xml version=\"1.0\" encoding=\"UTF-8\"?>"]
         lines.append("<testsuites name=\"\(XMLText.escaped(report.gate))\"\(counts(suites.flatMap(\.findings)))>")
         for suite in suites {
             lines.append("  <testsuite name=\"\(suite.name)\"\(counts(suite.findings)) skipped=\"0\">")
-            for finding in suite.findings { lines += testCase(finding, suite: suite.name) }
+            for finding in suite.findings {
+                lines += testCase(finding, named: name(of: finding, in: suite.name, &names), suite: suite.name)
+            }
             if !suite.notes.isEmpty {
                 lines.append("    <system-out>\(XMLText.escaped(suite.notes.joined(separator: "\n")))</system-out>")
             }
@@ -37,8 +42,19 @@ package enum JUnitReport {
         return " tests=\"\(findings.count)\" failures=\"\(failures)\" errors=\"\(errors)\""
     }
 
-    private static func testCase(_ finding: GateFinding, suite: String) -> [String] {
-        let name = XMLText.escaped("\(finding.subject): \(finding.condition)")
+    /// A name that no earlier case of the report has. Some CI servers show only the first of equal names.
+    private static func name(of finding: GateFinding, in suite: String, _ taken: inout Set<String>) -> String {
+        let plain = XMLText.escaped(
+            "\(finding.subject): \(finding.condition)" + (finding.operation.map { " (\($0))" } ?? ""))
+        var (name, number) = (plain, 0)
+        while !taken.insert(name).inserted {
+            number += 1
+            name = "\(plain) [\(suite)\(number > 1 ? " \(number)" : "")]"
+        }
+        return name
+    }
+
+    private static func testCase(_ finding: GateFinding, named name: String, suite: String) -> [String] {
         let opening = "    <testcase name=\"\(name)\" classname=\"\(suite)\""
         let reason = XMLText.escaped(finding.reason)
         let element: String

@@ -31,22 +31,24 @@ enum FaultSection {
     }
 
     private static let explanation =
-        "Each share is the part of the operations begun in the period that were answered. In parentheses are the "
-        + "share of 20 ms slots in which a client on that side got an answer, and the longest time without one. "
+        "Served is the share of the users' time (closed loop) or of the operations (open loop) without a failure or an "
+        + "unusually long wait, so it doesn't depend on whether clients wait or give up. A kind's share is the part of "
+        + "its operations begun in the period that were answered. Silent is the longest time in which no client on "
+        + "that side was served. "
         + "Earned is the strongest model that the history is proved to satisfy, whatever was promised: "
         + "linearizable, sequential, regular, session or eventual. A read is stale if a newer version was "
         + "acknowledged before it began. Staleness is the number of such versions, and the time since the first."
 
     private static func table(_ records: [TrialRecord]) -> Table {
-        let periods = records.map { Set($0.availability.map(\.fromNanoseconds)).count }.max() ?? 0
         let names = ["at first"] + (records.first?.plan.faults.map { "after \($0.text)" } ?? [])
-        let titles = ["system", "side"] + names.prefix(periods) + ["verdict", "earned", "stale reads"]
+        let periods = names.count
+        let titles = ["system", "side"] + names + ["verdict", "earned", "stale reads"]
         var rows: [[String]] = []
         for record in records {
             for (side, own) in record.availability.orderedGroups(by: { $0.side }) {
                 let promise = record.verdicts.map(\.property).joined(separator: ", ")
                 rows.append(
-                    [record.plan.variant, side] + (0..<periods).map { $0 < own.count ? cell(own[$0]) : "" }
+                    [record.plan.variant, side] + cells(of: own, record)
                         + ["\(record.verdict.word) (\(promise))", earned(record), staleness(record)])
             }
         }
@@ -58,14 +60,35 @@ enum FaultSection {
             rows: rows.map { $0.map { Table.Cell(text: $0) } })
     }
 
-    private static func cell(_ period: AvailabilityRecord) -> String {
+    /// One side's cells: before the first fault, and after each planned fault.
+    private static func cells(of periods: [AvailabilityRecord], _ record: TrialRecord) -> [String] {
+        var left = periods.makeIterator()
+        let first = left.next().map { cell($0, role: nil) } ?? ""
+        return [first]
+            + record.plan.faults.indices.map { place in
+                let fault = place < record.faults.count ? record.faults[place] : nil
+                // A fault that waits for a crash point begins a period even if the point is never reached.
+                let period = fault?.failure == nil || fault?.wasReached == false ? left.next() : nil
+                if let fault, fault.happenedAfterNanoseconds == nil { return "didn't happen" }
+                let role = fault?.role.flatMap { record.plan.faults[place].text.contains($0) ? nil : $0 }
+                return period.map { cell($0, role: role) } ?? ""
+            }
+    }
+
+    /// - Parameter role: the role that the fault hit, if the column's title doesn't say it.
+    private static func cell(_ period: AvailabilityRecord, role: String?) -> String {
         let kinds = period.kinds.compactMap { kind in kind.availability.map { "\(kind.kind) \(percent($0))" } }
+        var main = kinds.isEmpty ? "nothing tried" : kinds.joined(separator: ", ")
         var remarks: [String] = []
-        if let share = period.servedShare, share < 1 { remarks.append("\(percent(share)) of the time") }
+        if let share = period.timelyShare {
+            if period.kinds.contains(where: { $0.answered < $0.attempted }) { remarks.append(main) }
+            main = "\(percent(share)) served"
+        } else if let share = period.servedShare, share < 1 {
+            remarks.append("\(percent(share)) of the time")
+        }
         let silence = period.longestSilenceNanoseconds
         if silence > noteworthySilence { remarks.append("silent \(HumanUnits.duration(Double(silence)))") }
-        let tried = kinds.isEmpty ? "nothing tried" : kinds.joined(separator: ", ")
-        return remarks.isEmpty ? tried : "\(tried) (\(remarks.joined(separator: ", ")))"
+        return (role.map { "\($0): " } ?? "") + main + (remarks.isEmpty ? "" : " (\(remarks.joined(separator: ", ")))")
     }
 
     /// The strongest consistency model that the history satisfies.

@@ -12,14 +12,14 @@ struct ResultTable {
         self.rows = rows
         varying =
             [Setting.system]
-            + Setting.all.dropFirst().filter { setting in Set(rows.map { setting.cell($0.plan) }).count > 1 }
+            + Setting.all.dropFirst().filter { setting in Set(rows.map { setting.cell(of: $0.records[0]) }).count > 1 }
     }
 
     /// The settings that all rows share, in one line.
     var caption: String {
-        guard let plan = rows.first?.plan else { return "" }
+        guard let record = rows.first?.records.first else { return "" }
         let names = Set(varying.map(\.name))
-        var phrases = Setting.all.filter { !names.contains($0.name) }.compactMap { $0.phrase(plan) }
+        var phrases = Setting.all.filter { !names.contains($0.name) }.compactMap { $0.phrase(of: record) }
         let repetitions = Set(rows.map(\.repetitions.count))
         if let count = repetitions.first, repetitions.count == 1, count > 1 {
             phrases.append("median of \(count) repetitions, with the lowest and the highest")
@@ -30,7 +30,8 @@ struct ResultTable {
     /// The name of a row among those of the group: its system, and the settings that don't follow from it.
     func name(of row: ResultRow) -> String {
         let settings = varying.dropFirst().filter(tellsApart)
-        return ([row.name] + settings.compactMap { $0.phrase(row.plan) ?? $0.cell(row.plan) }).joined(separator: ", ")
+        return ([row.name] + settings.compactMap { $0.phrase(of: row.records[0]) ?? $0.cell(row.plan) }).joined(
+            separator: ", ")
     }
 
     /// Settings that were varied for every system, the system itself left out.
@@ -41,7 +42,7 @@ struct ResultTable {
     /// Groups the rows by their values of `settings`, with a title for each group.
     func parts(by settings: [Setting]) -> [(title: String, rows: [ResultRow])] {
         let groups = rows.orderedGroups { row -> String in
-            settings.compactMap { $0.phrase(row.plan) ?? $0.cell(row.plan) }.joined(separator: ", ")
+            settings.compactMap { $0.phrase(of: row.records[0]) ?? $0.cell(row.plan) }.joined(separator: ", ")
         }
         return groups.map { (title: $0.key, rows: $0.members) }
     }
@@ -49,7 +50,7 @@ struct ResultTable {
     /// Whether rows of one system differ in a setting, so that its name alone doesn't tell them apart.
     private func tellsApart(_ setting: Setting) -> Bool {
         Dictionary(grouping: rows, by: \.name).values.contains { rows in
-            Set(rows.map { setting.cell($0.plan) }).count > 1
+            Set(rows.map { setting.cell(of: $0.records[0]) }).count > 1
         }
     }
 
@@ -65,7 +66,7 @@ struct ResultTable {
             caption: caption, columns: settings + figures.map(\.0.column),
             rows: rows.indices.map { index in
                 varying.enumerated().map { place, setting in
-                    Table.Cell(text: place == 0 ? rows[index].name : setting.cell(rows[index].plan) ?? "–")
+                    Table.Cell(text: place == 0 ? rows[index].name : setting.cell(of: rows[index].records[0]) ?? "–")
                 } + figures.map { $1[index] ?? Table.Cell(text: "–") }
             }, isBehindChart: isBehindChart)
     }
@@ -104,6 +105,9 @@ struct ResultTable {
         },
         Figure(column: Table.Column(title: "valid", priority: 1)) { row in
             let objections = row.objections
+            if objections.isEmpty, row.records.contains(where: { $0.validity.has(.noiseUnchecked) }) {
+                return Table.Cell(text: Validity.Reason.noiseUnchecked.rawValue, tone: .doubt)
+            }
             return objections.isEmpty
                 ? Table.Cell(text: "yes") : Table.Cell(text: "no: \(objections.joined(separator: ", "))", tone: .doubt)
         },

@@ -13,6 +13,15 @@ struct Setting: Sendable {
     /// The numeric value, if the setting can be a chart's axis.
     let number: @Sendable (PlannedTrial) -> Double?
 
+    /// The cell and the phrase for a trial that ran otherwise than planned; nil if the plan's are true.
+    private var correction: @Sendable (TrialRecord) -> (cell: String, phrase: String)? = { _ in nil }
+
+    /// The value for a table cell, as it was in a trial that has run.
+    func cell(of record: TrialRecord) -> String? { correction(record)?.cell ?? cell(record.plan) }
+
+    /// The value as a phrase, as it was in a trial that has run.
+    func phrase(of record: TrialRecord) -> String? { correction(record)?.phrase ?? phrase(record.plan) }
+
     private init(
         _ name: String, cell: @escaping @Sendable (PlannedTrial) -> String?,
         phrase: (@Sendable (PlannedTrial) -> String?)? = nil,
@@ -30,6 +39,22 @@ struct Setting: Sendable {
     /// The system with its options.
     static let system = Setting("system", cell: \.variant)
 
+    private static let durability: Setting = {
+        var setting = Setting(
+            "durability", cell: { $0.subject == .cluster ? $0.durability.rawValue : nil },
+            phrase: { $0.subject == .cluster ? Storage($0.durability).words : nil })
+        setting.correction = { record in
+            let (storage, asked) = (record.storage, record.plan.durability)
+            if record.plan.subject == .external { return (storage.rawValue, storage.words) }
+            guard record.plan.subject == .cluster, storage != Storage(asked) else { return nil }
+            let reason =
+                record.keepsNoLog
+                ? "no log to be \(asked.rawValue)" : "\(asked.rawValue) on \(record.host?.fileSystem ?? "")"
+            return ("\(storage.rawValue) (\(reason))", "\(storage.words) (\(reason))")
+        }
+        return setting
+    }()
+
     private static let cluster = [
         Setting(
             "nodes", cell: { $0.subject == .threads || $0.subject == .external ? nil : "\($0.nodes)" },
@@ -38,16 +63,7 @@ struct Setting: Sendable {
         Setting(
             "isolation", cell: { $0.subject == .cluster ? $0.isolation.rawValue : nil },
             phrase: { $0.subject == .cluster && $0.isolation == .shared ? "all nodes in one process" : nil }),
-        Setting(
-            "durability", cell: { $0.subject == .cluster ? $0.durability.rawValue : nil },
-            phrase: { plan in
-                guard plan.subject == .cluster else { return nil }
-                switch plan.durability {
-                case .memory: return "in memory"
-                case .buffered: return "written, not synced"
-                case .synced: return "synced to disk"
-                }
-            }),
+        durability,
         Setting(
             "servers", cell: { $0.subject == .external ? $0.connect.joined(separator: " ") : nil },
             phrase: { $0.subject == .external ? "at \($0.connect.joined(separator: " "))" : nil }),

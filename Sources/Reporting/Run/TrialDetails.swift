@@ -6,7 +6,7 @@ import Verification
 /// The full details of one trial, in a collapsed section.
 enum TrialDetails {
     static func section(of record: TrialRecord) -> Block {
-        let phrases = Setting.all.compactMap { $0.phrase(record.plan) }
+        let phrases = Setting.all.compactMap { $0.phrase(of: record) }
         let repetition = record.plan.repetition > 1 ? ", repetition \(record.plan.repetition)" : ""
         return .section(
             "\(record.plan.number). \(phrases.joined(separator: ", "))\(repetition)", fold: .always,

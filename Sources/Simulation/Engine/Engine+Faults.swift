@@ -9,6 +9,7 @@ extension Engine {
         if options.network.reordering > 0 { apply(.reorder(options.network.reordering), isScheduled: true) }
         switch options.faults {
         case .none: break
+        case .script(let faults) where faults.contains(where: { $0.text != nil }): beginRoleScript(faults)
         case .script(let faults):
             for item in faults { schedule(item.fault, after: item.nanoseconds) }
         case .random(let rates, _):

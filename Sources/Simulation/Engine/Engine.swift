@@ -73,6 +73,7 @@ final class Engine {
     /// Nodes that refused to start with a damaged disk.
     @exclusivity(unchecked) var detected: [Halt] = []
     @exclusivity(unchecked) var scheduledFaults: [Fault] = []
+    @exclusivity(unchecked) var roleScript: RoleScript?
 
     @exclusivity(unchecked) var violation: InvariantViolation?
     @exclusivity(unchecked) var halts: [Halt] = []
@@ -178,6 +179,7 @@ final class Engine {
         case .clientDown: clientNoticesEnd(Int(event.payload))
         case .clientGone: nodeNoticesEnd(Int(event.payload))
         case .strike: strike(event.payload)
+        case .fault where target == Self.roleScriptTarget: applyRoleFault()
         case .fault: apply(scheduledFaults[Int(event.payload)], isScheduled: true)
         case .crash: crashNow(target, incarnation: event.payload)
         case .settle: compareReplicas()

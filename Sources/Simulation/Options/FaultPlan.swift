@@ -17,8 +17,10 @@ public enum FaultPlan: Sendable {
 public struct ScheduledFault: Sendable, Hashable {
     /// Nanoseconds after the prologue.
     public var nanoseconds: UInt64
-    /// The fault itself.
+    /// The fault itself. In a script that names roles, node 0 stands for each node that isn't known yet.
     public var fault: Fault
+    /// The fault as it was written, in a script that names roles. Its nodes are chosen when it is due.
+    package var text: String?
     /// Schedules a fault at the given time.
     public init(at nanoseconds: UInt64, _ fault: Fault) {
         self.nanoseconds = nanoseconds

@@ -13,12 +13,15 @@ public struct FaultWorld: Sendable, Hashable {
     public let durability: Durability
     /// Where in its algorithm a node can be killed.
     public let crashPoints: [CrashPoint]
+    /// The roles by which a script can name nodes.
+    @usableFromInline var roles = ClusterRoles(fixed: [], hasLeader: false)
 
     /// The faults that a system of the given size tolerates.
     @inlinable
     public init<System: ClusterSystem>(_ system: System, nodes: Int, durability: Durability) {
         self.init(
             system.faultModel(nodes: nodes), nodes: nodes, durability: durability, crashPoints: System.crashPoints)
+        roles = ClusterRoles(of: system, nodes: nodes)
     }
 
     /// The faults that a model allows.

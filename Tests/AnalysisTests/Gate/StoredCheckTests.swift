@@ -117,6 +117,7 @@ struct StoredCheckTests {
         let report = try GateFixtures.report(on: gate, results)
         #expect(report.outcome == outcome, "\(report.checks)")
         #expect(finding(report).reason.contains("woke 1200 µs late"), "the reader is told all the same")
+        if outcome == .passed { #expect(report.sentence.contains("3 of 3 trials are not valid (generator-limited)")) }
     }
 
     @Test("a stored check is violated by a broken promise, whatever its conditions say")

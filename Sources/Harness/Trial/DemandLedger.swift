@@ -1,0 +1,115 @@
+import Measurement
+
+/// Measures how much of the users' demand was met in time, in each period between faults and on each side.
+///
+/// During an outage one client waits for its answer, another fails at once and tries again, and a third is told that
+/// its transaction aborted. Counting operations would rank the three by their habits, so they are counted alike:
+///
+/// - In a closed loop a user waits from the start of an operation until it is next served. The wait is unmet demand if
+///   an operation failed in it, or if it is longer than the patience. Demand is the users' time.
+/// - In an open loop demand is operations. One is unmet if it failed or took longer than the patience, or if it was
+///   declined and its side wasn't served within the patience afterwards.
+///
+/// The patience is four times the 99th percentile of the waits before the first fault, and at least 50 ms.
+struct DemandLedger {
+    private struct Cell {
+        var demand: UInt64 = 0
+        var unmet: UInt64 = 0
+        /// Declined operations of an open loop since the side was last served.
+        var declined: UInt64 = 0
+    }
+
+    private struct Wait {
+        var since: UInt64?
+        var hasFailed = false
+    }
+
+    private static let leastPatience: UInt64 = 50_000_000
+
+    private let isClosed: Bool
+    /// The side of each user.
+    private let sides: [Int]
+    private let sideCount: Int
+    /// By user in a closed loop, and by side in an open one.
+    private var waits: [Wait]
+    private var usualWaits = LatencyHistogram()
+    /// Nil before the first fault.
+    private var patience: UInt64?
+    private var starts: [UInt64] = []
+    /// By period, then by side.
+    private var cells: [Cell] = []
+
+    init(isClosed: Bool, sideOfUser sides: [Int]) {
+        self.isClosed = isClosed
+        self.sides = sides
+        sideCount = (sides.max() ?? 0) + 1
+        waits = Array(repeating: Wait(), count: isClosed ? sides.count : sideCount)
+    }
+
+    /// Begins a period: the first one with the window, each later one with a fault.
+    mutating func beginPeriod(at time: UInt64) {
+        if starts.count == 1 { patience = max(Self.leastPatience, 4 * (usualWaits.value(atPercentile: 99) ?? 0)) }
+        starts.append(time)
+        cells += Array(repeating: Cell(), count: sideCount)
+    }
+
+    /// Records the end of an operation. One that has neither failed nor served its user was declined.
+    mutating func ended(
+        user: Int, isServed: Bool, hasFailed: Bool, intended: UInt64, at now: UInt64, windowEnd: UInt64
+    ) {
+        let party = isClosed ? user : sides[user]
+        if isClosed {
+            waits[party].since = waits[party].since ?? intended
+            if hasFailed { waits[party].hasFailed = true }
+        } else {
+            let isUnmet = hasFailed || isLate(now &- intended)
+            if isServed, patience == nil { usualWaits.record(now &- intended) }
+            if intended < windowEnd, let period = starts.lastIndex(where: { $0 <= intended }) {
+                let place = period * sideCount + party
+                cells[place].demand += 1
+                if isUnmet {
+                    cells[place].unmet += 1
+                } else if !isServed {
+                    cells[place].declined += 1
+                    waits[party].since = waits[party].since ?? intended
+                }
+            }
+        }
+        if isServed { endWait(of: party, at: now, windowEnd: windowEnd) }
+    }
+
+    /// The demand and its unmet part, by period and then by side.
+    mutating func finish(windowEnd: UInt64) -> [(demand: UInt64, unmet: UInt64)] {
+        for party in waits.indices { endWait(of: party, at: windowEnd, windowEnd: windowEnd) }
+        let users = (0..<sideCount).map { side in UInt64(sides.count { $0 == side }) }
+        return cells.indices.map { place in
+            let length = overlap(0, windowEnd, withPeriod: place / sideCount)
+            return (isClosed ? length &* users[place % sideCount] : cells[place].demand, cells[place].unmet)
+        }
+    }
+
+    private func isLate(_ wait: UInt64) -> Bool { patience.map { wait > $0 } ?? false }
+
+    private mutating func endWait(of party: Int, at now: UInt64, windowEnd: UInt64) {
+        guard let since = waits[party].since else { return }
+        let length = now &- min(now, since)
+        if patience == nil { usualWaits.record(length) }
+        let isUnmet = waits[party].hasFailed || isLate(length)
+        waits[party] = Wait()
+        guard isUnmet || !isClosed else { return }
+        for period in starts.indices {
+            let place = period * sideCount + (isClosed ? sides[party] : party)
+            if isUnmet {
+                cells[place].unmet &+=
+                    isClosed ? overlap(since, min(now, windowEnd), withPeriod: period) : cells[place].declined
+            }
+            cells[place].declined = 0
+        }
+    }
+
+    /// The length of the part of a time span that lies in a period.
+    private func overlap(_ from: UInt64, _ to: UInt64, withPeriod period: Int) -> UInt64 {
+        let end = min(to, period + 1 < starts.count ? starts[period + 1] : .max)
+        return end - min(end, max(from, starts[period]))
+    }
+}

@@ -1,0 +1,74 @@
+import ProtocolKit
+import Testing
+
+@testable import Harness
+@testable import Records
+
+/// One user, or one stream of arrivals, with an operation every millisecond and an outage from second 1 to second 2.
+@Suite("The figures of an outage")
+struct OutageTests {
+    /// What a client does during the outage.
+    enum Habit: CaseIterable {
+        case waits, failsAtOnce, timesOut, isDeclined
+    }
+
+    private static let (begin, end): (UInt64, UInt64) = (.seconds(1), .seconds(2))
+
+    private func record(_ habit: Habit, isOpen: Bool, seconds: UInt64) throws -> TrialRecord {
+        var record = try RecordExamples.record()
+        (record.plan.clients, record.windowNanoseconds) = (1, seconds * 1_000_000_000)
+        if !isOpen { record.plan.arrival = .closed(thinkNanoseconds: 0) }
+        var recorder = LoadRecorder(clients: 1, kinds: ["put"])
+        recorder.missing.users = isOpen ? 0 : 1
+        recorder.availability = AvailabilityLedger(record.plan, kinds: ["put"])
+        recorder.beginWindow(at: 0, nanoseconds: record.windowNanoseconds)
+        var operations: [(sent: UInt64, ending: Ending, received: UInt64)] = []
+        var sent: UInt64 = 0
+        while sent < record.windowNanoseconds {
+            var (ending, received) = (Ending.answered, sent + 1_000_000)
+            switch (Self.begin..<Self.end).contains(sent) ? habit : nil {
+            case .waits?: received = Self.end
+            case .failsAtOnce?: ending = .failed(.rejected)
+            case .timesOut?: (ending, received) = (.indeterminate(.timedOut), min(Self.end, sent + 250_000_000))
+            case .isDeclined?: ending = .declined
+            case nil: break
+            }
+            operations.append((sent, ending, received))
+            sent = isOpen ? sent + 1_000_000 : received
+        }
+        var isStruck = false
+        for (sent, ending, received) in operations.sorted(by: { $0.received < $1.received }) {
+            if received > Self.begin, !isStruck {
+                isStruck = true
+                recorder.availability?.strike(.kill(NodeID(0)), at: Self.begin)
+            }
+            recorder.ended(kind: 0, client: 0, ending: ending, intended: sent, sent: sent, received: received)
+        }
+        recorder.closeAccounts()
+        record.operations = recorder.operationRecords()
+        record.availability = recorder.availability?.records(windowEnd: record.windowNanoseconds) ?? []
+        return record
+    }
+
+    @Test("availability doesn't depend on how clients wait", arguments: Habit.allCases, [false, true])
+    func availability(habit: Habit, isOpen: Bool) throws {
+        let record = try record(habit, isOpen: isOpen, seconds: 4)
+        let share = try #require(Metric.named("served_share")?.number(in: .whole(record)))
+        // Arrivals in the outage's last 50 ms are served in time if they wait.
+        #expect(abs(share - 0.75) < 0.015, "\(share)")
+        #expect(record.allOperations.servedShare == share)
+        #expect(record.availability[0].timelyShare == 1)
+        #expect(abs(Double(record.availability[1].longestSilenceNanoseconds) - 1e9) < 2e6)
+    }
+
+    @Test(
+        "an unserved operation is charged until the next answer, however long the window is",
+        arguments: [Habit.failsAtOnce, .timesOut], [false, true])
+    func charge(habit: Habit, isOpen: Bool) throws {
+        for seconds in [3, 8] as [UInt64] {
+            let all = try record(habit, isOpen: isOpen, seconds: seconds).allOperations
+            let p99 = try #require(all.latency(atQuantile: 0.99))
+            #expect(p99.isLowerBound && (900_000_000...1_002_000_000).contains(p99.nanoseconds), "\(p99)")
+        }
+    }
+}
