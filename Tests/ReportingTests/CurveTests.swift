@@ -46,7 +46,7 @@ struct CurveTests {
         #expect(outcome.answer == .maximum(rate: 7_950, breach: 8_110))
         let document = Document(title: "", blocks: SaturationCurves.blocks(of: Self.search))
         let text = MarkdownRenderer().text(document)
-        #expect(text.contains("- The highest rate that meets 'p99 \\< 3ms' is 7.95 k/s (90 % interval: 7.80 k/s to "))
+        #expect(text.contains("- The highest rate that meets 'p99 \\< 3ms' is 7.95 k/s; 8.11 k/s failed. It isn't"))
         #expect(text.contains("| met: the answer |"))
         #expect(text.components(separatedBy: "failed: p99 \\< 3ms").count == 9, "\(text)")
         #expect(

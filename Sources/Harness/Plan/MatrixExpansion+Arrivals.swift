@@ -149,7 +149,11 @@ extension MatrixExpansion {
         }
         var search = SaturationRequest(objective: objective, startPerSecond: start)
         if let tolerance = matrix.findMaxTolerance { search.tolerance = tolerance.value }
-        if let steps = matrix.mostSearchSteps { search.mostSteps = steps }
+        if let steps = matrix.mostSearchSteps {
+            search.mostSteps = steps
+        } else {
+            search.searches = SaturationRequest.usualSearches
+        }
         trial.search = search
     }
 }

@@ -15,7 +15,9 @@ package struct SaturationOutcome: Sendable {
     package let steps: [Step]
     /// The answer, which is provisional if the search was interrupted.
     package let answer: SaturationAnswer
-    /// The 90 % interval of the highest rate, in operations per second; nil if no trial could be judged.
+    /// The rate that each finished search found, in operations per second.
+    package let rates: [Double]
+    /// The range in which another answer falls nine times out of ten; nil unless several searches have each found one.
     package let bounds: ClosedRange<Double>?
     /// Whether the search was interrupted before it finished.
     package let isBrokenOff: Bool
@@ -46,13 +48,11 @@ package struct SaturationOutcome: Sendable {
                     history.contains { $0.offeredPerSecond == step.offeredPerSecond && search.passes($0) }
                 } ?? false)
         }
-        bounds = search.bounds(after: history)
+        let repeated = RepeatedSearch(search, times: request.searches ?? 1, after: history)
         self.request = request
         self.search = search
-        switch search.next(after: history) {
-        case .answer(let answer): (self.answer, isBrokenOff) = (answer, false)
-        case .measure: (answer, isBrokenOff) = (search.soFar(history), true)
-        }
+        (answer, rates, bounds) = (repeated.answer, repeated.rates, repeated.bounds)
+        isBrokenOff = repeated.nextRate != nil
     }
 
     /// Whether a trial by itself met the objective.

@@ -8,12 +8,17 @@ package struct SaturationRequest: Sendable, Hashable, Codable {
     /// The default window, which is short because a search runs many trials and repeats rates.
     package static let usualWindowNanoseconds: UInt64 = 1_000_000_000
     package static let usualWarmUpNanoseconds: UInt64 = 300_000_000
+    /// The default number of searches: the fewest whose spread gives a usable interval.
+    package static let usualSearches = 3
 
     package var objective: SaturationObjective
     package var startPerSecond: Double
     /// How far apart the bounds of the answer may be, as a share of the rate.
     package var tolerance = 0.1
+    /// The most trials of one search.
     package var mostSteps = 30
+    /// How often the search is made; once if nil.
+    package var searches: Int?
 
     package init(objective: SaturationObjective, startPerSecond: Double) {
         self.objective = objective
@@ -39,7 +44,9 @@ package struct SaturationRequest: Sendable, Hashable, Codable {
     ///   - trial: the trial that it began with.
     package func next(after records: [TrialRecord], of trial: PlannedTrial) -> PlannedTrial? {
         let steps = records.compactMap { SaturationStep($0, objective) }
-        guard case .measure(let rate) = search(of: trial).next(after: steps) else { return nil }
+        guard let rate = RepeatedSearch(search(of: trial), times: searches ?? 1, after: steps).nextRate else {
+            return nil
+        }
         var next = trial.offering(perSecond: rate)
         // Vary the seed, so that a retry is an independent sample.
         next.seed = trial.seed &+ UInt64(records.count)

@@ -9,16 +9,13 @@ package enum SaturationCurves {
     package static func sentence(of outcome: SaturationOutcome) -> String {
         let objective = "\(outcome.request.objective)"
         let ending = outcome.isBrokenOff ? " The search was interrupted." : ""
-        let bounds = outcome.bounds.map {
-            " (90 % interval: \(HumanUnits.rate($0.lowerBound)) to \(HumanUnits.rate($0.upperBound)))"
-        }
         switch outcome.answer {
         case .maximum(let rate, let breach):
-            return "The highest rate that meets '\(objective)' is \(HumanUnits.rate(rate))\(bounds ?? ""); "
-                + "\(HumanUnits.rate(breach)) failed.\(ending)"
+            return "The highest rate that meets '\(objective)' is \(HumanUnits.rate(rate)); "
+                + "\(HumanUnits.rate(breach)) failed. \(repeatability(of: outcome))\(ending)"
         case .atLeast(let rate, .steps) where !outcome.isBrokenOff:
-            return "The highest rate that met '\(objective)' is \(HumanUnits.rate(rate))\(bounds ?? ""). "
-                + "The search ran out of steps before the answer was stable."
+            return "The highest rate that met '\(objective)' is \(HumanUnits.rate(rate)), but the search ran out of "
+                + "steps before the answer was stable. \(repeatability(of: outcome))"
         case .atLeast(let rate, let reason):
             let why = outcome.isBrokenOff ? "" : ", and \(reason.rawValue)"
             return "The highest rate that meets '\(objective)' is at least \(HumanUnits.rate(rate))\(why).\(ending)"
@@ -29,6 +26,15 @@ package enum SaturationCurves {
                 ? "No rate that meets '\(objective)' was found.\(ending)"
                 : "No rate that meets '\(objective)' was found: \(reason.rawValue)."
         }
+    }
+
+    /// Says how far another search may differ.
+    private static func repeatability(of outcome: SaturationOutcome) -> String {
+        guard let bounds = outcome.bounds else { return "It isn't known how far another search would differ." }
+        return
+            "That is the median of \(outcome.rates.count) searches (\(outcome.rates.map(HumanUnits.rate).listed())); "
+            + "another should find \(HumanUnits.rate(bounds.lowerBound)) to \(HumanUnits.rate(bounds.upperBound)) "
+            + "(prediction interval)."
     }
 
     /// The trial that a search began with, without its rate.
