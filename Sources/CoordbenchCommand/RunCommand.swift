@@ -24,6 +24,9 @@ struct RunCommand: ParsableCommand {
             Without --rate the load is a closed loop, which measures capacity but not the latency that users would \
             see. With --rate it is an open loop, and latency is measured from each operation's scheduled start.
 
+            Several systems under one closed loop are measured in turns, in up to 8 blocks with new processes each. \
+            Only then does the report name a winner, and only if its 99 % interval shows a lead of more than 2 %.
+
             Ctrl-C ends the current trial and saves the results so far; --resume continues from there. \
             COORDBENCH_QUICK=1 shortens every trial to 0.3 s, which is a smoke test and not a measurement.
             """)
@@ -63,6 +66,9 @@ struct RunCommand: ParsableCommand {
     @Flag(help: "Print the plan and its estimated duration without running it. Supports --format json.")
     var dryRun = false
 
+    @Flag(help: "Measure each trial in one piece, one after the other. The report then names no winner.")
+    var noTurns = false
+
     @Flag(help: "Allow a debug build. Every row is marked as not valid.")
     var allowDebug = false
 
@@ -95,12 +101,16 @@ struct RunCommand: ParsableCommand {
         let request = try RunRequest(arguments: systems, flags: load.fields)
         let quick = Terminal.wantsQuickLook ? QuickLimits() : nil
         // Validate the request before contacting any server.
-        var plan = try request.plan(catalogue: .offered, quick: quick)
+        func planned(on servers: KnownServers) throws -> Plan {
+            var plan = try request.plan(catalogue: .offered, quick: quick, servers: servers)
+            if noTurns || quick != nil { plan.interleavings = [] }
+            return plan
+        }
+        var plan = try planned(on: .none)
         for limit in try plan.judgingLimits(catalogue: .offered) { Terminal.note("note: \(limit)") }
         if dryRun { return try Terminal.write(format == .json ? JSONText.of(plan) : plan.text) }
         try DebugBuild.refuse(unless: allowDebug)
-        let servers = try KnownServers(of: request.scenarios, passwords: load.passwords)
-        plan = try request.plan(catalogue: .offered, quick: quick, servers: servers)
+        plan = try planned(on: try KnownServers(of: request.scenarios, passwords: load.passwords))
         if let earlier { try InterruptedRun.check(earlier, against: plan) }
 
         let place = try RunPlace.make(.run, title: plan.title, output: output)

@@ -39,7 +39,10 @@ final class LiveRun: PlanProgress {
         self.timer = timer
     }
 
-    func began(_ planned: PlannedTrial, of plan: Plan) {
+    func began(_ planned: PlannedTrial, of plan: Plan) { began(together: [planned], of: plan) }
+
+    func began(together trials: [PlannedTrial], of plan: Plan) {
+        let planned = trials[0]
         let left = plan.trials.dropFirst(planned.number - 1).reduce(0) { $0 + $1.estimatedNanoseconds }
         // The number of trials in a search is not known in advance.
         let isCounted = !plan.trials.contains { $0.search != nil }
@@ -47,6 +50,7 @@ final class LiveRun: PlanProgress {
             state.trialBegan = MonotonicClock.now()
             state.left = isCounted ? left : nil
             state.moment = LiveMoment(trial: planned, trials: isCounted ? plan.trials.count : nil)
+            state.moment?.rivals = trials.count - 1
         }
         queue.sync(execute: look())
     }

@@ -37,6 +37,7 @@ enum LiveText {
         } else {
             parts.append(Part(text: "\(seconds(moment.elapsedNanoseconds)) s", rank: 3))
         }
+        if moment.rivals > 0 { parts.append(Part(text: "in turns with \(moment.rivals) more", rank: 2)) }
         if let left = moment.leftNanoseconds {
             parts.append(Part(text: "\(Quantity.describe(nanoseconds: rounded(left))) left", rank: 5))
         }

@@ -17,6 +17,8 @@ struct LiveMoment: Sendable {
     var trial: PlannedTrial
     /// The total number of trials, or nil if unknown, as in a search.
     var trials: Int?
+    /// The number of later trials that take turns with the current one.
+    var rivals = 0
     /// The trial's progress, or nil if it reports none.
     var progress: TrialProgress?
     /// The time since the trial began.

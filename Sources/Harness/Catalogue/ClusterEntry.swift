@@ -109,11 +109,6 @@ public struct ClusterEntry: Sendable {
         try ClusterTrial.run(self, plan, environment)
     }
 
-    /// Starts a trial of this system that is measured in turns.
-    func hold(_ plan: PlannedTrial, _ environment: TrialEnvironment) throws -> any HeldTrial {
-        try ClusterTrial(self, plan, environment)
-    }
-
     /// Runs a whole cluster until a stop is requested.
     ///
     /// - Parameters:

@@ -1,4 +1,5 @@
 import Dispatch
+import Foundation
 import ProtocolKit
 import Records
 import Synchronization
@@ -10,6 +11,8 @@ package struct TurnTaking: Sendable {
     package struct Member: Sendable {
         package var plan: PlannedTrial
         package var environment: TrialEnvironment
+        /// The figures of the trial's earlier blocks, which this one continues.
+        var recorder: LoadRecorder?
 
         package init(plan: PlannedTrial, environment: TrialEnvironment) {
             self.plan = plan
@@ -35,7 +38,7 @@ package struct TurnTaking: Sendable {
 
     /// The ramp-up before a turn's window is the turn's length divided by this, at most ``longestRunUp``. It lets the
     /// load reach its full rate.
-    private static let runUpShare: UInt64 = 5
+    static let runUpShare: UInt64 = 5
     private static let longestRunUp: UInt64 = 20_000_000
 
     package init(catalogue: SystemCatalogue, turnNanoseconds: UInt64 = Self.usualTurnNanoseconds, seed: UInt64) {
@@ -68,10 +71,17 @@ package struct TurnTaking: Sendable {
     }
 
     func rounds(_ members: [Member], _ interruption: Interruption) throws(Failure) -> [TrialRecord?] {
+        try measure(members, interruption).map { $0?.record }
+    }
+
+    /// Runs the trials, and returns each record with the recorder that a later block can continue.
+    func measure(
+        _ members: [Member], _ interruption: Interruption
+    ) throws(Failure) -> [(record: TrialRecord, recorder: LoadRecorder)?] {
         guard let first = members.first else { return [] }
         let turns = turns(of: first.plan)
         guard !interruption.isRequested else { return members.map { _ in nil } }
-        let held: [any HeldTrial]
+        let held: [ClusterTrial]
         do throws(Failure) {
             held = try atOnce(members.count) { place in try hold(members[place], turns: turns) }
         } catch {
@@ -93,7 +103,7 @@ package struct TurnTaking: Sendable {
         for round in 0..<turns {
             for place in order.order(ofBlock: round) {
                 let plan = members[place].plan
-                let window = plan.windowNanoseconds / UInt64(turns)
+                let window = plan.windowNanoseconds.part(round, of: turns)
                 let turn = LoadTurn(
                     warmUpNanoseconds: Self.runUp(window), windowNanoseconds: window,
                     seed: plan.seed &+ UInt64(round + 1) &* 0x9E37_79B9_7F4A_7C15)
@@ -103,7 +113,7 @@ package struct TurnTaking: Sendable {
             guard !interruption.isRequested else { break }
         }
         let areMeasured = haveMeasured
-        return atOnce(members.count) { areMeasured[$0] ? held[$0].finish() : nil }
+        return atOnce(members.count) { areMeasured[$0] ? (held[$0].finish(), held[$0].recorder) : nil }
     }
 
     private static func runUp(_ window: UInt64) -> UInt64 { min(window / runUpShare, longestRunUp) }
@@ -116,13 +126,15 @@ package struct TurnTaking: Sendable {
         }
     }
 
-    private func hold(_ member: Member, turns: Int) throws -> any HeldTrial {
+    private func hold(_ member: Member, turns: Int) throws -> ClusterTrial {
         var plan = member.plan
         plan.pairing?.turns = turns
         guard let client = try catalogue.entry(named: plan.systemName).client else {
             throw CatalogueError.cannotRun(plan.systemName)
         }
-        return try client.hold(plan, member.environment)
+        let trial = try ClusterTrial(client, plan, member.environment)
+        if let recorder = member.recorder { trial.recorder = recorder }
+        return trial
     }
 
     private static func at<Result>(_ place: Int, _ work: () throws -> Result) throws(Failure) -> Result {
@@ -134,21 +146,46 @@ package struct TurnTaking: Sendable {
     }
 }
 
-/// Runs `work` concurrently for each index below `count`.
-private func atOnce<Result: Sendable>(_ count: Int, _ work: @Sendable (Int) -> Result) -> [Result] {
-    let results = Mutex<[Result?]>(Array(repeating: nil, count: count))
-    DispatchQueue.concurrentPerform(iterations: count) { place in
-        let result = work(place)
-        results.withLock { $0[place] = result }
+extension UInt64 {
+    /// One of `count` nearly equal parts that add up to this number.
+    func part(_ place: Int, of count: Int) -> UInt64 {
+        self / UInt64(count) + (UInt64(place) < self % UInt64(count) ? 1 : 0)
     }
-    return results.withLock { $0.compactMap { $0 } }
+}
+
+extension ClusterTrial {
+    /// The figures so far. The load must be at rest.
+    fileprivate var recorder: LoadRecorder {
+        get { session.loop.queue.sync { session.recorder } }
+        set { session.loop.queue.sync { session.recorder = newValue } }
+    }
+}
+
+/// Runs `work` for each index below `count`, each on a thread of its own, because most of the work is waiting.
+private func atOnce<Result: Sendable>(_ count: Int, _ work: @escaping @Sendable (Int) -> Result) -> [Result] {
+    let results = Results<Result>(count: count)
+    let group = DispatchGroup()
+    for place in 0..<count {
+        group.enter()
+        Thread.detachNewThread {
+            let result = work(place)
+            results.values.withLock { $0[place] = result }
+            group.leave()
+        }
+    }
+    group.wait()
+    return results.values.withLock { values in
+        // A thread may outlive this call, and must not be the last owner of a result.
+        defer { values = [] }
+        return values.compactMap { $0 }
+    }
 }
 
 /// Runs throwing `work` concurrently for each index below `count`.
 ///
 /// - Throws: the failure with the lowest index; the results of the others are dropped.
 private func atOnce<Result: Sendable>(
-    _ count: Int, _ work: @Sendable (Int) throws -> Result
+    _ count: Int, _ work: @escaping @Sendable (Int) throws -> Result
 ) throws(TurnTaking.Failure) -> [Result] {
     let all: [Swift.Result<Result, any Error>] = atOnce(count) { place in Swift.Result { try work(place) } }
     var results: [Result] = []
@@ -159,4 +196,10 @@ private func atOnce<Result: Sendable>(
         }
     }
     return results
+}
+
+private final class Results<Result: Sendable>: Sendable {
+    let values: Mutex<[Result?]>
+
+    init(count: Int) { values = Mutex(Array(repeating: nil, count: count)) }
 }

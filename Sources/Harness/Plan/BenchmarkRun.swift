@@ -64,7 +64,7 @@ package struct BenchmarkRun {
         environment.note = note
         environment.passwords = passwords
         environment.live = live
-        let trials = PlanRun<TrialRecord>(
+        var trials = PlanRun<TrialRecord>(
             perform: { trial in
                 try done.first { $0.plan == trial } ?? catalogue.perform(trial, in: environment)
             },
@@ -72,6 +72,13 @@ package struct BenchmarkRun {
                 if !done.contains(where: { $0.plan == record.plan }) { try results.append(record) }
             },
             follow: { trial, records in trial.search?.next(after: records, of: trial) })
+        trials.together = { all, blocks in
+            // Trials are saved in order, so those that are done come first.
+            let kept = all.compactMap { trial in done.first { $0.plan == trial } }
+            let rest = Array(all.dropFirst(kept.count))
+            let outcome = InterleavedTrials(rest, blocks: blocks, catalogue: catalogue, environment: environment).run()
+            return (kept + outcome.records, outcome.failure)
+        }
         let outcome = try trials.run(plan, interruption: interruption, progress: progress)
         let isCut = outcome.isInterrupted || outcome.failure != nil
         if plan.trials.contains(where: { $0.search != nil }) {

@@ -14,7 +14,9 @@ extension Plan {
             ]
         }
         let count = "\(trials.count) \(trials.count == 1 ? "trial" : "trials")"
+        let together = interleavings.map { "\($0.places.lowerBound + 1) to \($0.places.upperBound)" }
+        let turns = together.isEmpty ? "" : "measured in turns: \(together.joined(separator: ", "))\n"
         return (summary.isEmpty ? "" : summary + "\n\n") + TextTable(header: header, rows: rows).text
-            + "\n\(count), about \(Quantity.describe(nanoseconds: estimatedNanoseconds))"
+            + "\n\(turns)\(count), about \(Quantity.describe(nanoseconds: estimatedNanoseconds))"
     }
 }

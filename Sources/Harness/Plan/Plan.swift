@@ -9,13 +9,15 @@ import Records
 /// 2. Within a repetition, the matrices come in the scenario's order.
 /// 3. Within a matrix, the settings vary like an odometer, in the order of ``TrialSetting``, clients and in-flight
 ///    last; the last varies fastest.
-/// 4. The systems are innermost: those to be compared under one setting run consecutively. In every second repetition
-///    they come in reverse order (A B, B A), so that a steady drift favours none.
+/// 4. The systems are innermost. Those to be compared under one setting are interleaved (``Interleaving``) if their
+///    load allows it. In every second repetition they come in reverse order (A B, B A).
 package struct Plan: Sendable, Codable {
     package var name: String
     package var summary: String
     /// The trials in the order in which they are run.
-    package var trials: [PlannedTrial]
+    package var trials: [PlannedTrial] = []
+    /// The trials that are measured together. The others run one after the other.
+    package var interleavings: [Interleaving] = []
 
     /// The maximum number of trials that a plan may have.
     package static let mostTrials = 10_000
@@ -47,7 +49,7 @@ package struct Plan: Sendable, Codable {
         try Self.refuseIdleFlags(of: scenarios, for: blocks.flatMap { $0.cells.joined() })
         name = scenarios.map(\.name).joined(separator: ", ")
         summary = scenarios.map(\.summary).filter { !$0.isEmpty }.joined(separator: " ")
-        trials = Self.ordered(blocks)
+        order(blocks)
     }
 
     /// Refuses flags that have no effect on any of the trials.
@@ -67,22 +69,30 @@ package struct Plan: Sendable, Codable {
             "\(idle.value.rawValue) has no effect on \(systems.joined(separator: ", ")); leave it out", at: idle.place)
     }
 
-    private static func ordered(_ blocks: [(cells: [[PlannedTrial]], repetitions: Int)]) -> [PlannedTrial] {
-        var trials: [PlannedTrial] = []
-        for repetition in 1...max(1, blocks.map(\.repetitions).max() ?? 1) {
-            for block in blocks where repetition <= block.repetitions {
-                for cell in block.cells {
-                    for var trial in repetition.isMultiple(of: 2) ? cell.reversed() : cell {
-                        trial.number = trials.count + 1
-                        trial.repetition = repetition
-                        trial.seed &+= UInt64(repetition - 1)
-                        trial.workload.seed = trial.seed
-                        trials.append(trial)
+    private mutating func order(_ matrices: [(cells: [[PlannedTrial]], repetitions: Int)]) {
+        for repetition in 1...max(1, matrices.map(\.repetitions).max() ?? 1) {
+            for matrix in matrices where repetition <= matrix.repetitions {
+                for cell in matrix.cells {
+                    let ordered = repetition.isMultiple(of: 2) ? cell.reversed() : cell
+                    for (_, rivals) in ordered.orderedGroups(by: { "\($0.family) \($0.subject)" }) {
+                        append(rivals, repetition: repetition, of: matrix.repetitions)
                     }
                 }
             }
         }
-        return trials
+    }
+
+    private mutating func append(_ rivals: [PlannedTrial], repetition: Int, of repetitions: Int) {
+        if let interleaving = Interleaving(rivals, at: trials.count, repetitions: repetitions) {
+            interleavings.append(interleaving)
+        }
+        for var trial in rivals {
+            trial.number = trials.count + 1
+            trial.repetition = repetition
+            trial.seed &+= UInt64(repetition - 1)
+            trial.workload.seed = trial.seed
+            trials.append(trial)
+        }
     }
 
     /// The subject of the run in a few words: the scenario's name, or the systems that the command line names.
@@ -98,6 +108,7 @@ package struct Plan: Sendable, Codable {
     /// draining and judging.
     package var estimatedNanoseconds: UInt64 {
         trials.reduce(Self.floorAllowance) { $0 + $1.estimatedNanoseconds }
+            + interleavings.reduce(0) { $0 + $1.extraNanoseconds(in: self) }
     }
 
     /// An allowance for measuring the machine's floor, once.
@@ -106,7 +117,7 @@ package struct Plan: Sendable, Codable {
 
 extension PlannedTrial {
     /// The typical number of trials in a search.
-    private static var usualSearchSteps: Int { 18 }
+    private static var usualSearchSteps: Int { 16 }
 
     /// About how long the trial takes, in nanoseconds.
     package var estimatedNanoseconds: UInt64 {
@@ -116,7 +127,7 @@ extension PlannedTrial {
             case (.cluster, .shared), (.external, _): 600_000_000
             case (.threads, _), (.function, _): 200_000_000
             }
-        let trials: UInt64 = search.map { UInt64(min($0.mostSteps, Self.usualSearchSteps)) } ?? 1
+        let trials: UInt64 = search.map { UInt64(min($0.mostSteps, Self.usualSearchSteps) * ($0.searches ?? 1)) } ?? 1
         return trials * (warmUpNanoseconds + windowNanoseconds + aside)
     }
 }

@@ -13,6 +13,15 @@ package struct PlanRun<Result: Sendable> {
         package var failure: (trial: PlannedTrial, error: any Error)?
     }
 
+    /// Runs interleaved trials in a number of blocks. It returns the results in order, without the last ones if those
+    /// measured nothing.
+    package typealias Together = (
+        _ trials: [PlannedTrial], _ blocks: Int
+    ) -> (results: [Result], failure: (trial: PlannedTrial, error: any Error)?)
+
+    /// Runs the plan's interleavings; if nil, all trials run one after the other.
+    package var together: Together?
+
     private let perform: (PlannedTrial) throws -> Result?
     private let save: (Result) throws -> Void
     private let follow: (PlannedTrial, [Result]) -> PlannedTrial?
@@ -42,30 +51,66 @@ package struct PlanRun<Result: Sendable> {
         var outcome = Outcome(results: [], isInterrupted: false, failure: nil)
         progress.began(plan)
         defer { progress.ended() }
-        plan: for planned in plan.trials {
-            var own: [Result] = []
-            var upNext: PlannedTrial? = planned
-            while var trial = upNext {
-                if interruption.isRequested { break plan }
-                trial.number = outcome.results.count + 1
-                progress.began(trial, of: plan)
-                let result: Result
-                do {
-                    guard let ended = try perform(trial) else { break plan }
-                    result = ended
-                } catch {
-                    outcome.failure = (trial, error)
-                    break plan
-                }
-                outcome.results.append(result)
-                own.append(result)
-                try save(result)
-                progress.ended(trial, result)
-                upNext = follow(planned, own)
+        let interleavings = Dictionary(plan.interleavings.map { ($0.places.lowerBound, $0) }) { first, _ in first }
+        var place = 0
+        while place < plan.trials.count, !interruption.isRequested {
+            if let together, let interleaving = interleavings[place] {
+                guard try run(interleaving, of: plan, together, progress, &outcome) else { break }
+                place = interleaving.places.upperBound
+            } else {
+                guard try run(plan.trials[place], of: plan, interruption, progress, &outcome) else { break }
+                place += 1
             }
         }
         outcome.isInterrupted = interruption.isRequested
         return outcome
+    }
+
+    /// Runs a trial and those that follow from it, and returns whether the plan goes on.
+    private func run(
+        _ planned: PlannedTrial, of plan: Plan, _ interruption: Interruption, _ progress: some PlanProgress<Result>,
+        _ outcome: inout Outcome
+    ) throws -> Bool {
+        var own: [Result] = []
+        var upNext: PlannedTrial? = planned
+        while var trial = upNext {
+            if interruption.isRequested { return false }
+            trial.number = outcome.results.count + 1
+            progress.began(trial, of: plan)
+            let result: Result
+            do {
+                guard let ended = try perform(trial) else { return false }
+                result = ended
+            } catch {
+                outcome.failure = (trial, error)
+                return false
+            }
+            outcome.results.append(result)
+            own.append(result)
+            try save(result)
+            progress.ended(trial, result)
+            upNext = follow(planned, own)
+        }
+        return true
+    }
+
+    /// Runs interleaved trials, and returns whether the plan goes on.
+    private func run(
+        _ interleaving: Interleaving, of plan: Plan, _ together: Together, _ progress: some PlanProgress<Result>,
+        _ outcome: inout Outcome
+    ) throws -> Bool {
+        var trials = Array(plan.trials[interleaving.places])
+        for place in trials.indices { trials[place].number = outcome.results.count + place + 1 }
+        progress.began(together: trials, of: plan)
+        let (results, failure) = together(trials, interleaving.blocks)
+        for (trial, result) in zip(trials, results) {
+            if trial.number != trials[0].number { progress.began(trial, of: plan) }
+            outcome.results.append(result)
+            try save(result)
+            progress.ended(trial, result)
+        }
+        outcome.failure = failure
+        return failure == nil && results.count == trials.count
     }
 }
 
@@ -74,6 +119,12 @@ package protocol PlanProgress<Result> {
     associatedtype Result: Sendable
     func began(_ plan: Plan)
     func began(_ trial: PlannedTrial, of plan: Plan)
+    /// Called in place of the first trial's beginning, when interleaved trials begin.
+    func began(together trials: [PlannedTrial], of plan: Plan)
     func ended(_ trial: PlannedTrial, _ result: Result)
     func ended()
+}
+
+extension PlanProgress {
+    package func began(together trials: [PlannedTrial], of plan: Plan) { began(trials[0], of: plan) }
 }

@@ -43,9 +43,7 @@ package struct TrialEnvironment: Sendable {
             windowNanoseconds: plan.windowNanoseconds)
         record.host = host
         record.floor = floor
-        if !host.isOptimizedBuild {
-            record.validity.refuse(.debugBuild, "build with -c release for figures")
-        }
+        TrialValidity.judgeBuild(&record)
         return record
     }
 }

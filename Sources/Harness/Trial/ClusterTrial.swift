@@ -227,10 +227,11 @@ final class ClusterTrial {
     }
 }
 
-// One thread at a time uses it, as the protocol requires.
+// One thread at a time uses it.
 extension ClusterTrial: @unchecked Sendable {}
 
-extension ClusterTrial: HeldTrial {
+extension ClusterTrial {
+    /// Ends the cluster and removes its files; nothing else may be called afterwards.
     func stop() {
         guard !isStopped else { return }
         isStopped = true
@@ -273,6 +274,7 @@ extension ClusterTrial: HeldTrial {
         return session.loop.ask { [session] in session.recorder.windowNanoseconds } > 0
     }
 
+    /// Reads the final state and judges; nothing more can be measured.
     func finish() -> TrialRecord {
         session.finish()
         _ = phases.wait(for: .ended, inTurn: turns)

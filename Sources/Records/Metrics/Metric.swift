@@ -114,7 +114,7 @@ package struct MetricRow: Sendable {
     }
 
     /// Divides a trial-wide count by the useful work in the window, which is the unit of throughput.
-    func perOperation(_ count: UInt64?) -> Double? {
+    package func perOperation(_ count: UInt64?) -> Double? {
         guard standsForTrial, let count, operation.usefulCount > 0 else { return nil }
         return Double(count) / Double(operation.usefulCount)
     }

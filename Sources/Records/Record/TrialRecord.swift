@@ -25,6 +25,8 @@ package struct TrialRecord: Sendable, Codable {
     package var costs: [OperationCost] = []
     /// The actual length of the measured window.
     package var windowNanoseconds: UInt64
+    /// The blocks that the window consists of; nil if the trial ran by itself.
+    package var blocks: BlockRecord?
     /// The outcomes of all operations that were offered in the window.
     package var arrivals = ArrivalAccount()
     /// One entry for each kind of operation of the load, in the service's order.

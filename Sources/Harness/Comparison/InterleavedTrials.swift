@@ -1,0 +1,135 @@
+import Glibc
+import ProtocolKit
+import Records
+
+/// Measures the trials of an ``Interleaving``, block by block, and makes one record of each.
+///
+/// Every block starts all trials anew, so the blocks show what differs from one start of the processes to the next.
+/// Within a block, trials with servers take short turns, and the others run one after the other in random order.
+struct InterleavedTrials {
+    private let trials: [PlannedTrial]
+    private let blocks: Int
+    private let catalogue: SystemCatalogue
+    private let environment: TrialEnvironment
+
+    /// The most nodes that run at the same time. With more, a block's clusters run one after the other.
+    private static let mostNodes = 64
+    /// A turn is at least this many times the 99.9th percentile of latency, so that its end cuts no long wait short.
+    private static let latenciesPerTurn: UInt64 = 5
+
+    /// A trial's part of a block, and the recorder that its next block continues.
+    private typealias Part = (record: TrialRecord, recorder: LoadRecorder?)
+
+    init(_ trials: [PlannedTrial], blocks: Int, catalogue: SystemCatalogue, environment: TrialEnvironment) {
+        self.trials = trials
+        self.blocks = blocks
+        self.catalogue = catalogue
+        self.environment = environment
+    }
+
+    /// Runs the trials on the calling thread. Up to a quarter as many blocks again replace disturbed ones.
+    ///
+    /// - Returns: the records in order, without the last ones if those measured nothing, and the trial that couldn't be
+    ///   run, if any. After a failure or a request to stop, the records are marked as interrupted.
+    func run() -> (records: [TrialRecord], failure: (trial: PlannedTrial, error: any Error)?) {
+        guard let first = trials.first else { return ([], nil) }
+        var sums = trials.map { TrialBlocks(TurnTaking.canTake($0) ? .allBlocks : .ownBlock) }
+        var recorders: [LoadRecorder?] = trials.map { _ in nil }
+        var (kept, discarded) = (0, 0)
+        var failure: (trial: PlannedTrial, error: any Error)?
+        var isCutShort = false
+        while kept < blocks, !isCutShort {
+            let parts: [Part?]
+            do {
+                parts = try block(kept, recorders, slowest: sums.map(\.slowNanoseconds).max() ?? 0)
+            } catch {
+                (failure, isCutShort) = ((trials[error.place], error.error), true)
+                break
+            }
+            isCutShort = environment.interruption.isRequested
+            if !isCutShort, discarded < max(1, blocks / 4), Self.isWorthRepeating(parts.map { $0?.record }, sums) {
+                discarded += 1
+                continue
+            }
+            for (place, part) in parts.enumerated() {
+                guard let part else { continue }
+                sums[place].add(part.record)
+                recorders[place] = part.recorder
+            }
+            kept += 1
+        }
+        let records = zip(trials, sums).compactMap { trial, sum in
+            sum.record(of: trial, firstTrial: first.number, discarded: discarded, isInterrupted: isCutShort)
+        }
+        return (records, failure)
+    }
+
+    /// Whether the machine disturbed a block, and the block shows no failure that discarding it would hide.
+    static func isWorthRepeating(_ parts: [TrialRecord?], _ sums: [TrialBlocks]) -> Bool {
+        let measured = zip(parts, sums).compactMap { part, sum in part.map { (part: $0, sum: sum) } }
+        return measured.contains { $0.sum.isDisturbed($0.part) } && !measured.contains { $0.sum.showsFailure($0.part) }
+    }
+
+    /// - Parameter slowest: the highest 99.9th percentile of latency in the earlier blocks.
+    private func block(
+        _ number: Int, _ recorders: [LoadRecorder?], slowest: UInt64
+    ) throws(TurnTaking.Failure) -> [Part?] {
+        let members = trials.indices.map { member($0, inBlock: number, recorders[$0]) }
+        let shortest = trials.map(\.shortestTurnNanoseconds) + [Self.latenciesPerTurn * slowest]
+        let turns = TurnTaking(
+            catalogue: catalogue, turnNanoseconds: max(TurnTaking.usualTurnNanoseconds, shortest.max() ?? 0),
+            seed: trials[0].seed &+ UInt64(number))
+        if TurnTaking.canTake(trials[0]), fitTogether() {
+            return try turns.measure(members, environment.interruption).map { $0.map { ($0.record, $0.recorder) } }
+        }
+        var parts: [Part?] = trials.map { _ in nil }
+        for place in BlockOrder(of: trials.count, seed: trials[0].seed).order(ofBlock: number) {
+            do {
+                parts[place] = try alone(members[place], turns)
+            } catch {
+                throw TurnTaking.Failure(place: place, error: (error as? TurnTaking.Failure)?.error ?? error)
+            }
+        }
+        return parts
+    }
+
+    private func alone(_ member: TurnTaking.Member, _ turns: TurnTaking) throws -> Part? {
+        guard TurnTaking.canTake(member.plan) else {
+            return try catalogue.perform(member.plan, in: member.environment).map { ($0, nil) }
+        }
+        var whole = turns
+        whole.turnNanoseconds = member.plan.windowNanoseconds
+        return try whole.measure([member], environment.interruption)[0].map { ($0.record, $0.recorder) }
+    }
+
+    /// A trial with its share of the window and of the warm-up.
+    private func member(_ place: Int, inBlock number: Int, _ recorder: LoadRecorder?) -> TurnTaking.Member {
+        var member = TurnTaking.Member(plan: trials[place], environment: environment)
+        member.recorder = recorder
+        member.plan.windowNanoseconds = trials[place].windowNanoseconds.part(number, of: blocks)
+        // A server that runs elsewhere stays up, so it needs its whole warm-up before the first block.
+        if member.plan.subject != .external || number > 0 { member.plan.warmUpNanoseconds /= UInt64(blocks) }
+        // A placement's balance belongs to its seed.
+        if member.plan.subject != .function {
+            member.plan.seed &+= UInt64(number) &* 0xD1B5_4A32_D192_ED03
+            member.plan.workload.seed = member.plan.seed
+        }
+        if place > 0 { member.environment.live = nil }
+        member.environment.mostRecords = environment.mostRecords ?? HistoryBound.room(for: member.plan) / trials.count
+        return member
+    }
+
+    /// Whether all clusters can run at once. Raises this process's limit of open files if they need that.
+    private func fitTogether() -> Bool {
+        let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
+        var limit = rlimit()
+        guard trials.reduce(0, { $0 + $1.nodes }) <= Self.mostNodes, getrlimit(resource, &limit) == 0 else {
+            return false
+        }
+        // Nodes in this process have the other end of each connection, and their links and logs.
+        let files = rlim_t(trials.reduce(64) { $0 + $1.nodes * (2 * $1.clients + 2 * $1.nodes + 16) })
+        guard files > limit.rlim_cur else { return true }
+        limit.rlim_cur = files
+        return setrlimit(resource, &limit) == 0
+    }
+}

@@ -1,0 +1,54 @@
+import ProtocolKit
+import Records
+
+/// Consecutive trials of a plan that differ in their system only, and are measured in shared blocks so that a report
+/// can rank them.
+package struct Interleaving: Sendable, Codable, Hashable {
+    /// The positions of the trials in the plan, from 0.
+    package var places: Range<Int>
+    /// The number of blocks into which each trial's window is divided.
+    package var blocks: Int
+
+    /// The number of blocks over all repetitions: enough to show a difference of 20 % on a noisy machine.
+    static let usualBlocks = 8
+    /// With fewer blocks an interval is too wide to show anything.
+    private static let fewestBlocks = 4
+
+    /// Nil if the trials must be measured one after the other.
+    ///
+    /// Only closed loops can be interleaved. An open loop's queue would empty between turns, which hides overload and
+    /// stalls.
+    init?(_ trials: [PlannedTrial], at first: Int, repetitions: Int) {
+        guard trials.count > 1, trials.allSatisfy({ $0.canRest && $0.isClosedLoop }) else { return nil }
+        let possible = trials.map { Int(clamping: $0.windowNanoseconds / $0.shortestBlockNanoseconds) }.min() ?? 0
+        blocks = min(possible, (Self.usualBlocks + repetitions - 1) / repetitions)
+        guard blocks * repetitions >= Self.fewestBlocks else { return nil }
+        places = first..<first + trials.count
+    }
+
+    /// About how much longer the trials take than one after the other, in nanoseconds.
+    func extraNanoseconds(in plan: Plan) -> UInt64 {
+        plan.trials[places].reduce(0) { sum, trial in
+            guard TurnTaking.canTake(trial) else { return sum + UInt64(blocks - 1) * .milliseconds(30) }
+            return sum + trial.windowNanoseconds / TurnTaking.runUpShare + UInt64(blocks - 1) * .milliseconds(100)
+        }
+    }
+}
+
+extension PlannedTrial {
+    fileprivate var isClosedLoop: Bool { if case .closed = arrival { true } else { false } }
+
+    /// The shortest time for which the load must run without a break, in nanoseconds: ten rounds of the slowest user's
+    /// pause and its wait for the holds of the others.
+    var shortestTurnNanoseconds: UInt64 {
+        let rivals = 1 + Double(clients * inFlight) / Double(max(1, workload.keyCount))
+        let round = (0..<clients).map { client in
+            Double(think(ofClient: client).meanNanoseconds) + rivals * Double(load(ofClient: client).holdNanoseconds)
+        }
+        return UInt64(min(1e18, 10 * (round.max() ?? 0)))
+    }
+
+    fileprivate var shortestBlockNanoseconds: UInt64 {
+        subject == .function ? .milliseconds(25) : max(.milliseconds(100), shortestTurnNanoseconds)
+    }
+}

@@ -1,0 +1,93 @@
+import Foundation
+import Measurement
+import ProtocolKit
+import Systems
+import Testing
+import Verification
+
+@testable import Harness
+@testable import Records
+
+@Suite("Trials that a run interleaves", .serialized)
+struct InterleavingTests {
+    @Test(
+        "systems under one closed loop share blocks, as far as the window has room for them",
+        arguments: [
+            ("clients: 4", [8]), ("clients: [1, 2]", [8, 8]), ("repetitions: 3", [3, 3, 3]), ("duration: 500ms", [5]),
+            ("duration: 300ms", []), ("think: 1s", []), ("rate: 1000", []), ("requests: 100", []),
+            ("faults: [1s kill 0]", []),
+        ])
+    func planned(settings: String, blocks: [Int]) throws {
+        let plan = try ScenarioFixtures.plan(of: "[raft, unreplicated]", settings)
+        #expect(plan.interleavings.map(\.blocks) == blocks)
+        #expect(plan.interleavings.map(\.places) == blocks.indices.map { 2 * $0..<2 * $0 + 2 })
+        #expect(try ScenarioFixtures.plan(of: "raft", settings).interleavings.isEmpty)
+    }
+
+    @Test(
+        "each trial gets one record of its whole window, with a throughput for each block",
+        arguments: ["[unreplicated, raft], isolation: shared, clients: 2", "[mcs, ttas], clients: 2"])
+    func measured(systems: String) async throws {
+        let text = "trials: [{systems: \(systems), duration: 400ms, warm-up: 40ms}]"
+        let trials = try Plan([try ScenarioFile.parse(text, path: "s.yaml")], catalogue: .all).trials
+        let (records, left) = try await inTrialEnvironment { environment in
+            let outcome = InterleavedTrials(trials, blocks: 2, catalogue: .all, environment: environment).run()
+            if let failure = outcome.failure { throw failure.error }
+            return (outcome.records, try FileManager.default.contentsOfDirectory(atPath: environment.dataFolder))
+        }
+        #expect(records.map(\.plan) == trials && left.isEmpty)
+        for record in records {
+            let blocks = try #require(record.blocks)
+            #expect(blocks.firstTrial == 1 && blocks.throughputs.count == 2 && blocks.throughputs.allSatisfy { $0 > 0 })
+            #expect(record.windowNanoseconds >= 400_000_000 && record.arrivals.isBalanced && !record.isInterrupted)
+            let whole = try #require(Metric.named("throughput_per_s")?.number(in: .whole(record)))
+            #expect(blocks.throughputs.min() ?? 0 <= whole + 1 && whole - 1 <= blocks.throughputs.max() ?? 0)
+            #expect(
+                record.verdicts.allSatisfy { $0.basis.hasPrefix("judged in 2 of 2 blocks") && !$0.verdict.isViolated })
+        }
+    }
+
+    /// A one-second block of a thread lock.
+    private static func block(_ completed: [UInt64], _ verdict: Verdict = .correct) throws -> TrialRecord {
+        var record = TrialRecord(
+            plan: try ScenarioFixtures.plan(of: "mcs", "clients: 2").trials[0], programVersion: "0", started: .now(),
+            windowNanoseconds: 1_000_000_000)
+        let count = completed.reduce(0, +)
+        record.operations = [OperationRecord(kind: "acquire", completed: count, latency: LatencyHistogram())]
+        record.arrivals = ArrivalAccount(offered: count, completed: count)
+        record.setCompletedPerClient(completed)
+        record.setExtra("overtakes", 3)
+        record.setExtra("longest_wait_ns", Double(count))
+        record.verdicts = [JudgedProperty(property: "mutual-exclusion", verdict: verdict, basis: "\(count) holds")]
+        return record
+    }
+
+    @Test("joining blocks keeps the worst verdict, and doesn't average unfairness away")
+    func joined() throws {
+        let broken = Verdict.violated(Counterexample(summary: "both inside"))
+        let parts = try [Self.block([1_000, 0]), Self.block([0, 2_000], broken), Self.block([1_000, 0])]
+        var blocks = TrialBlocks(.ownBlock)
+        for part in parts { blocks.add(part) }
+        let record = try #require(blocks.record(of: parts[0].plan, firstTrial: 1, discarded: 0, isInterrupted: false))
+        #expect(record.blocks?.throughputs == [1_000, 2_000, 1_000] && record.windowNanoseconds == 3_000_000_000)
+        #expect(record.verdict == broken && record.verdicts[0].basis == "judged in 3 of 3 blocks; block 2: 2000 holds")
+        #expect(record.completedPerClient == [2_000, 2_000] && record.fairness?.jainIndex == 0.5)
+        #expect(record.extra("overtakes") == 9 && record.extra("longest_wait_ns") == 2_000)
+    }
+
+    @Test("a disturbed block is repeated, unless that would hide a failure")
+    func disturbed() throws {
+        let sums = [TrialBlocks(.ownBlock), TrialBlocks(.ownBlock)]
+        let quiet = try Self.block([10, 10])
+        var stopped = quiet
+        stopped.generator.stoppedNanoseconds = 100_000_000
+        var (failing, lost) = (quiet, quiet)
+        failing.arrivals.offered += 1
+        lost.incidents = [IncidentRecord(node: 0, end: "it crashed")]
+        #expect(!InterleavedTrials.isWorthRepeating([quiet, quiet], sums))
+        #expect(InterleavedTrials.isWorthRepeating([stopped, quiet], sums))
+        for bad in [failing, lost, try Self.block([10, 10], .violated(Counterexample(summary: "both inside")))] {
+            #expect(!InterleavedTrials.isWorthRepeating([stopped, bad], sums))
+        }
+    }
+}
