@@ -40,7 +40,7 @@ trials:
   # which participants were blocked, and for how long. Documentation/commit.md explains it.
   - group: the coordinator is killed
     systems: &protocols ["2pc[vote-timeout=200]", "3pc[vote-timeout=200]", "paxos-commit[vote-timeout=200]"]
-    faults: [300ms kill 0 at prepare-sent, 1800ms restart 0]
+    faults: [300ms kill coordinator at prepare-sent, 1800ms restart]
     durability: synced
     clients: 16
     warm-up: 300ms
@@ -49,7 +49,7 @@ trials:
 
   - group: the coordinator is killed
     systems: *protocols
-    faults: [300ms kill 0 at votes-in, 1800ms restart 0]
+    faults: [300ms kill coordinator at votes-in, 1800ms restart]
     durability: synced
     clients: 16
     warm-up: 300ms
@@ -58,7 +58,7 @@ trials:
 
   - group: the coordinator is killed
     systems: "2pc[vote-timeout=200,last-agent=on]"
-    faults: [300ms kill 0 at delegated, 1800ms restart 0]
+    faults: [300ms kill coordinator at delegated, 1800ms restart]
     durability: synced
     clients: 16
     warm-up: 300ms
@@ -67,7 +67,7 @@ trials:
 
   - group: the coordinator is killed
     systems: "3pc[vote-timeout=200]"
-    faults: [300ms kill 0 at pre-committed, 1800ms restart 0]
+    faults: [300ms kill coordinator at pre-committed, 1800ms restart]
     durability: synced
     clients: 16
     warm-up: 300ms
@@ -76,7 +76,7 @@ trials:
 
   - group: the coordinator is killed
     systems: *protocols
-    faults: [300ms kill 0 at decided, 1800ms restart 0]
+    faults: [300ms kill coordinator at decided, 1800ms restart]
     durability: synced
     clients: 16
     warm-up: 300ms
@@ -85,7 +85,7 @@ trials:
 
   - group: the coordinator is killed
     systems: *protocols
-    faults: [300ms kill 0 at outcome-sent, 1800ms restart 0]
+    faults: [300ms kill coordinator at outcome-sent, 1800ms restart]
     durability: synced
     clients: 16
     warm-up: 300ms

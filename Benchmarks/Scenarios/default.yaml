@@ -93,7 +93,7 @@ trials:
   # Which protocol blocks when its coordinator dies. Scenarios/commit.yaml has all steps of each.
   - group: the coordinator is killed
     systems: ["2pc[vote-timeout=200]", "3pc[vote-timeout=200]", "paxos-commit[vote-timeout=200]"]
-    faults: [300ms kill 0 at votes-in, 1800ms restart 0]
+    faults: [300ms kill coordinator at votes-in, 1800ms restart]
     durability: synced
     clients: 16
     warm-up: 300ms

@@ -89,17 +89,17 @@ struct ReadingTests {
                 longestSilenceNanoseconds: second, servedShare: 0)
         ]
         let text = Report.summary(of: Self.results([record]), in: TextStyle(width: 200))
-        #expect(text.contains("no client was served for at least 4.00 s"), "\(text)")
+        #expect(text.contains("time without service was at least 4.00 s"), "\(text)")
         #expect(text.contains("no service for 4.00 s"), "\(text)")
     }
 
     @Test("the report describes a fault's impact on clients")
     func faults() throws {
-        let sentences = FaultAnswers.sentences(for: [Fixtures.partitioned])
         #expect(
-            sentences == [
-                "raft, after the leader and a client were cut off from the rest: the side with most nodes was served throughout,"
-                    + " the other wasn't served for 1.00 s; 1,001 operations failed; a promise was broken."
+            [Fixtures.partitioned].sentences == [
+                "After node 2 and a client were cut off from the rest, with raft (violated, generator-limited), the longest "
+                    + "time without service was 12.0 ms; on the side with fewer nodes it was 1.00 s; the number of failed "
+                    + "operations was 1,001. The verdict is violated (linearizable)."
             ])
     }
 
@@ -113,7 +113,7 @@ struct ReadingTests {
 
     @Test("the report begins with the violations")
     func violations() {
-        let sentences = Answers.sentences(for: Fixtures.results)
+        let sentences = Answers(Fixtures.results).summary
         #expect(sentences.first?.tone == .bad)
         #expect(sentences.first?.text.contains("no order explains key k7") == true)
     }

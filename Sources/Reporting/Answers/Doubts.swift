@@ -14,20 +14,19 @@ enum Doubts {
     private static func doubt(_ text: String) -> Sentence { Sentence(topic: "In doubt", text: text, tone: .doubt) }
 
     private static func unsound(_ records: [TrialRecord]) -> [Sentence] {
-        // These must not hide a graver reason.
-        let ofMachine: [Validity.Reason] = [.noisyHost, .notSteady]
+        // Noise must not hide a graver reason.
         let reasons = records.map(\.validity.refusals).compactMap { all in
-            all.first { !ofMachine.contains($0) } ?? all.first
+            all.first { !$0.isOfMachine } ?? all.first
         }
         guard !reasons.isEmpty else { return [] }
         let counts = Validity.Reason.allCases.map { reason in (reason, reasons.count { $0 == reason }) }
             .filter { $0.1 > 0 }.sorted { $0.1 > $1.1 }
         let words = counts.map { "\($0.rawValue)\(reasons.count == 1 ? "" : " \($1)")" }.joined(separator: ", ")
-        let isOfMachine = reasons.allSatisfy(ofMachine.contains)
+        let isOfMachine = reasons.allSatisfy(\.isOfMachine)
         return [
             doubt(
                 "The figures of \(of(reasons.count, records.count)) can't be relied upon: \(words)."
-                    + (isOfMachine ? " Compare them with others of this run, not with those of another day." : ""))
+                    + (isOfMachine ? " Don't compare them with those of another run." : ""))
         ]
     }
 
@@ -40,13 +39,12 @@ enum Doubts {
 
     /// Warns that a single repetition doesn't show run-to-run variation.
     private static func single(_ records: [TrialRecord]) -> [Sentence] {
-        guard records.count > 1, records.allSatisfy({ $0.plan.repetition == 1 && $0.plan.search == nil }) else {
-            return []
-        }
+        let alone = records.count { $0.blocks == nil }
+        guard alone > 1, records.allSatisfy({ $0.plan.repetition == 1 && $0.plan.search == nil }) else { return [] }
+        let subject =
+            alone == records.count ? "Each trial ran once, so its" : "\(alone) trials ran once and alone, so their"
         return [
-            Sentence(
-                topic: "In doubt",
-                text: "Each trial ran once, so run-to-run variation is unknown; use --repetitions 5 to measure it.")
+            Sentence(topic: "In doubt", text: "\(subject) run-to-run variation is unknown; --repetitions 5 shows it.")
         ]
     }
 

@@ -19,7 +19,8 @@ enum LatencyCurves {
             .filter { $0.plan.search == nil && isDrawn($0) && $0.allOperations.completed > 0 }
         guard members.contains(where: isOpen) else { return nil }
         let table = ResultTable(rows)
-        let names = Dictionary(rows.map { ($0.plan.number, table.name(of: $0)) }) { first, _ in first }
+        let named = rows.map { ($0.plan.number, ([table.name(of: $0)] + $0.doubts.prefix(1)).joined(separator: ", ")) }
+        let names = Dictionary(named) { first, _ in first }
         return chart(
             Array(members.prefix(mostTrials)), names: names, file: "\(ResultsFolder.curves)/latency-\(index + 1).svg")
     }

@@ -93,7 +93,7 @@ enum TrialTimeline {
         var time = Axis.fromZero(of: [end]) { "\(MetricText.number(($0 * 100).rounded() / 100)) s" }
         time.scale = .linear(0...end)
         return Chart(
-            title: title,
+            title: ([title] + ResultRow(repetitions: [.whole(record)]).doubts).joined(separator: ", "),
             drawing: .plot(
                 Plot(
                     x: time, panels: panels,

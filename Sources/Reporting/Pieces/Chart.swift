@@ -26,6 +26,8 @@ struct RowChart: Sendable {
         var high: Double?
         var text = ""
         var tone = Tone.plain
+        /// Whether a bar has the winner's colour.
+        var isWinner = false
     }
 
     /// One metric, plotted for every row.

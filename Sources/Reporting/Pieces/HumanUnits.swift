@@ -24,6 +24,14 @@ package enum HumanUnits {
         number == number.rounded() && abs(number) < 1e15 ? count(Int64(number)) : significant(number)
     }
 
+    /// A share of 1 as `0.99 %`, `4.1 %` or `38 %`. Only the ends of the scale are shown as 0 % and 100 %.
+    static func percent(_ share: Double) -> String {
+        if share > 0, share < 0.000_05 { return "< 0.01 %" }
+        if share < 1, share > 0.999_95 { return "> 99.99 %" }
+        let decimals = share == 0 || share == 1 ? 0 : share < 0.01 || share > 0.99 ? 2 : share < 0.1 ? 1 : 0
+        return "\(fixed(share * 100, decimals)) %"
+    }
+
     /// A whole number with commas: `1,204,331`.
     package static func count(_ number: some BinaryInteger) -> String {
         var text = ""

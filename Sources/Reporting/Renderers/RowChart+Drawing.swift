@@ -24,7 +24,6 @@ extension RowChart {
             drawing.mark(tick.text, place, bottom + 15, "t")
             free = place + 0.16
         }
-        let best = track.style == .bars ? track.marks.compactMap { $0.first?.value }.max() : nil
         for (row, name) in names.enumerated() where row < track.marks.count {
             let y = Self.top + Double(row) * rowHeight
             let marks = track.marks[row]
@@ -34,7 +33,7 @@ extension RowChart {
             drawing.text(shown, 1, y + 13, "e" + Self.style(marks.first?.tone ?? .plain))
             for (place, mark) in marks.enumerated() {
                 let middle = y + Self.nameHeight + (Double(place) + 0.4) * Self.markHeight
-                draw(mark, track, middle, isFirst: place == 0, isBest: mark.value == best, in: &drawing)
+                draw(mark, track, middle, isFirst: place == 0, in: &drawing)
             }
             drawing.add("</g>")
         }
@@ -42,13 +41,14 @@ extension RowChart {
     }
 
     private func draw(
-        _ mark: Mark, _ track: Track, _ y: Double, isFirst: Bool, isBest: Bool, in drawing: inout Canvas
+        _ mark: Mark, _ track: Track, _ y: Double, isFirst: Bool, in drawing: inout Canvas
     ) {
         let place = track.axis.place(mark.value)
         let tone = Self.style(mark.tone)
         switch track.style {
         case .bars:
-            drawing.box(0, y - 5, max(place, 0.002), height: 10, (isBest ? "bar best" : "bar") + tone, " rx=\"2\"")
+            drawing.box(
+                0, y - 5, max(place, 0.002), height: 10, (mark.isWinner ? "bar best" : "bar") + tone, " rx=\"2\"")
             guard let low = mark.low, let high = mark.high, high > low else { return }
             drawing.line(track.axis.place(low), y, track.axis.place(high), y, "w")
         case .ranges:

@@ -8,7 +8,7 @@ enum FaultSection {
 
     static func blocks(of records: [TrialRecord]) -> [Block] {
         // Coordinators that were killed at a point have a table of their own.
-        let struck = records.filter { !$0.plan.faults.isEmpty && CoordinatorCrash.point(of: $0) == nil }
+        let struck = records.filter { !$0.plan.faults.isEmpty && !$0.plan.hasCrashPoint }
         let schedules = struck.map(\.plan.faults).uniqued()
         let sections = schedules.map { schedule in
             let members = struck.filter { $0.plan.faults == schedule }
@@ -77,14 +77,15 @@ enum FaultSection {
 
     /// - Parameter role: the role that the fault hit, if the column's title doesn't say it.
     private static func cell(_ period: AvailabilityRecord, role: String?) -> String {
-        let kinds = period.kinds.compactMap { kind in kind.availability.map { "\(kind.kind) \(percent($0))" } }
+        let kinds = period.kinds.compactMap { kind in kind.availability.map { "\(kind.kind) \(HumanUnits.percent($0))" }
+        }
         var main = kinds.isEmpty ? "nothing tried" : kinds.joined(separator: ", ")
         var remarks: [String] = []
         if let share = period.timelyShare {
             if period.kinds.contains(where: { $0.answered < $0.attempted }) { remarks.append(main) }
-            main = "\(percent(share)) served"
+            main = "\(HumanUnits.percent(share)) served"
         } else if let share = period.servedShare, share < 1 {
-            remarks.append("\(percent(share)) of the time")
+            remarks.append("\(HumanUnits.percent(share)) of the time")
         }
         let silence = period.longestSilenceNanoseconds
         if silence > noteworthySilence { remarks.append("silent \(HumanUnits.duration(Double(silence)))") }
@@ -102,20 +103,12 @@ enum FaultSection {
     private static func staleness(_ record: TrialRecord) -> String {
         guard let report = record.consistency?.staleness, report.reads > 0 else { return "" }
         guard report.staleReads > 0 else { return "none" }
-        return "\(percent(report.staleShare)), up to \(HumanUnits.count(Int(report.versions.max))) version"
+        return "\(HumanUnits.percent(report.staleShare)), up to \(HumanUnits.count(Int(report.versions.max))) version"
             + (report.versions.max == 1 ? "" : "s") + " or " + HumanUnits.duration(Double(report.nanoseconds.max))
     }
 
     /// The shortest silence worth reporting; shorter ones occur under any load.
     static let noteworthySilence: UInt64 = 50_000_000
-
-    private static func percent(_ share: Double) -> String {
-        if share == 0 || share == 1 { return "\(Int(share * 100)) %" }
-        if share < 0.000_05 { return "< 0.01 %" }
-        if share > 0.999_95 { return "> 99.99 %" }
-        // Don't let rounding produce 0 % or 100 %.
-        return "\(HumanUnits.fixed(share * 100, share > 0.99 || share < 0.01 ? 2 : 0)) %"
-    }
 
     private static func failures(_ records: [TrialRecord]) -> [Block] {
         let failed = records.flatMap { record in

@@ -10,23 +10,11 @@ struct ResultCharts {
     /// A line needs a few points.
     private static let fewestPoints = 3
 
-    /// Whether every row is invalid, as on a busy machine, so that colouring them would convey nothing.
-    private let isAllDoubtful: Bool
+    init(_ table: ResultTable) { self.table = table }
 
-    init(_ table: ResultTable) {
-        self.table = table
-        isAllDoubtful = table.rows.allSatisfy { !$0.objections.isEmpty }
-    }
-
-    private func tone(of row: ResultRow) -> Tone {
-        row.verdict.isCorrect && isAllDoubtful ? .plain : row.tone
-    }
-
-    /// Why a mark is coloured.
-    private func remark(on row: ResultRow) -> String {
-        if row.verdict.isViolated { return ", violated" }
-        if !row.verdict.isCorrect { return ", unproved" }
-        return isAllDoubtful ? "" : row.objections.first.map { ", \($0)" } ?? ""
+    /// A mark's text, with the reason why it is coloured.
+    private func text(_ figures: String, on row: ResultRow) -> String {
+        ([figures] + row.doubts.prefix(1)).joined(separator: ", ")
     }
 
     /// The charts; none for a single row.
@@ -47,67 +35,72 @@ struct ResultCharts {
     // MARK: Side by side
 
     private func sideBySide(_ rows: [ResultRow], title: String) -> Chart? {
-        let isTimed = rows.allSatisfy { $0.plan.offeredPerSecond != nil }
+        let contest = Contest(rows: rows)
         let isPlaced = rows.allSatisfy { $0.plan.subject == .function }
-        let order: (name: String, isHigherBetter: Bool) =
-            isPlaced ? ("lookup_ns", false) : isTimed ? ("latency_p99_ns", false) : ("throughput_per_s", true)
-        let sorted = rows.filter { $0.spread(order.name) != nil }.sorted {
-            let (a, b) = ($0.spread(order.name)?.middle ?? 0, $1.spread(order.name)?.middle ?? 0)
-            return order.isHigherBetter ? a > b : a < b
-        }.prefix(Self.mostRows)
-        guard sorted.count > 1 else { return nil }
-        let shown = Array(sorted)
+        let order = contest.isOpenLoop ? Figure.p99 : contest.speed
+        let direction = isPlaced || contest.isOpenLoop ? 1.0 : -1
+        let shown = rows.compactMap { row in order.reading(of: row).map { (row, direction * $0.middle) } }
+            .sorted { $0.1 < $1.1 }.prefix(Self.mostRows).map(\.0)
+        guard shown.count > 1 else { return nil }
+        let winner = contest.isOpenLoop ? nil : Ranking(rows).winner
         var tracks: [RowChart.Track?] = []
         if isPlaced {
             tracks = [
-                bars("time of a lookup", "lookup_ns", shown),
-                bars("keys on the fullest node, over the mean", "balance_max_over_mean", shown),
-                bars("keys that move when a node joins", "keys_moved_fraction", shown),
+                bars("time of a lookup", .lookup, shown, winner: winner),
+                bars("keys on the fullest node, over the mean", .fullest, shown),
+                bars("keys that move when a node joins", .keysMoved, shown),
             ]
         } else {
-            if !isTimed { tracks.append(bars("operations a second", "throughput_per_s", shown)) }
+            if !contest.isOpenLoop { tracks.append(bars(Self.unit(of: rows), .throughput, shown, winner: winner)) }
             tracks.append(latencies(shown))
             if shown.allSatisfy({ $0.plan.clients * $0.plan.inFlight == 1 }) {
-                tracks.append(bars("median latency over this machine's lower bound", "floor_multiple_p50", shown))
+                tracks.append(bars("median latency over this machine's lower bound", .floorMultiple, shown))
             }
             if shown.contains(where: { $0.plan.family == .locks && $0.plan.clients > 1 }) {
-                tracks.append(bars("fairness: 1 is even (Jain's index)", "fairness_jain", shown))
+                tracks.append(bars("fairness: 1 is even (Jain's index)", .fairness, shown))
             }
         }
         let names = shown.map { ResultTable(shown).name(of: $0) }
         return Chart(
-            title: title.isEmpty ? "Side by side" : title.prefix(1).uppercased() + title.dropFirst(),
-            remark: isTimed ? "The lowest 99th percentile first." : "",
+            title: title.isEmpty ? "Side by side" : title.capitalisedSentence,
+            remark: contest.isOpenLoop ? "The lowest 99th percentile first." : "",
             drawing: .rows(RowChart(names: names, tracks: tracks.compactMap { $0 })))
     }
 
-    private func bars(_ title: String, _ name: String, _ rows: [ResultRow]) -> RowChart.Track? {
-        guard let metric = Metric.named(name) else { return nil }
-        let spreads = rows.map { $0.spread(name) }
-        guard spreads.contains(where: { $0 != nil }) else { return nil }
-        let marks = zip(rows, spreads).map { row, spread -> [RowChart.Mark] in
-            guard let spread else { return [] }
-            let text = (row.isLowerBound(name) ? "≥ " : "") + HumanUnits.text(spread.middle, of: metric)
+    private static func unit(of rows: [ResultRow]) -> String {
+        let isOfLocks = rows.allSatisfy { $0.plan.workload.mix.kinds.contains { $0.contains("acquire") } }
+        return isOfLocks ? "grants a second" : "useful operations a second"
+    }
+
+    /// - Parameter winner: the row that a ranking has shown to be best in this figure.
+    private func bars(
+        _ title: String, _ figure: Figure, _ rows: [ResultRow], winner: ResultRow? = nil
+    ) -> RowChart.Track? {
+        let readings = rows.map(figure.reading)
+        guard readings.contains(where: { $0 != nil }) else { return nil }
+        let marks = zip(rows, readings).map { row, reading -> [RowChart.Mark] in
+            guard let reading else { return [] }
             return [
                 RowChart.Mark(
-                    value: spread.middle, low: spread.low, high: spread.high, text: text + remark(on: row),
-                    tone: tone(of: row))
+                    value: reading.middle, low: reading.low, high: reading.high, text: text(reading.text, on: row),
+                    tone: row.tone, isWinner: row.plan == winner?.plan)
             ]
         }
-        var axis = Axis.fromZero(of: spreads.compactMap { $0?.high }) { HumanUnits.text($0, of: metric) }
+        var axis = Axis.fromZero(of: readings.compactMap { $0?.high }, text: figure.format)
         axis.ticks = []
         return RowChart.Track(title: title, style: .bars, axis: axis, marks: marks)
     }
 
     private func latencies(_ rows: [ResultRow]) -> RowChart.Track {
         let marks = rows.map { row -> [RowChart.Mark] in
-            guard let median = row.spread("latency_p50_ns")?.middle, let high = row.spread("latency_p99_ns")?.middle
+            guard let median = Figure.p50.reading(of: row), let high = Figure.p99.reading(of: row),
+                median.certainty != .tooFewSamples
             else { return [] }
-            let bound = row.isLowerBound("latency_p99_ns") ? "≥ " : ""
             return [
                 RowChart.Mark(
-                    value: median, low: median, high: high,
-                    text: "\(HumanUnits.duration(median)) – \(bound)\(HumanUnits.duration(high))", tone: tone(of: row))
+                    value: median.middle, low: median.middle,
+                    high: high.certainty == .tooFewSamples ? nil : high.middle,
+                    text: text("\(median.text) – \(high.text)", on: row), tone: row.tone)
             ]
         }
         return RowChart.Track(
@@ -125,25 +118,27 @@ struct ResultCharts {
         let isOffered = axis.name == "offered"
         return table.parts(by: others).prefix(Self.mostCharts).map { part in
             let names = part.rows.map(\.name).uniqued()
-            func panel(_ title: String, _ metricName: String, isPower: Bool) -> Plot.Panel? {
-                guard let metric = Metric.named(metricName) else { return nil }
+            func panel(_ title: String, _ figure: Figure, isPower: Bool) -> Plot.Panel? {
                 let lines = names.enumerated().map { colour, name in
                     let points = part.rows.filter { $0.name == name }.compactMap { row -> Plot.Point? in
-                        guard let x = axis.number(row.plan), let y = row.spread(metricName)?.middle else { return nil }
-                        return Plot.Point(x: x, y: y, mark: tone(of: row) == .plain ? .full : .hollow)
+                        guard let x = axis.number(row.plan), let y = figure.reading(of: row),
+                            y.certainty != .tooFewSamples
+                        else { return nil }
+                        let isSure = row.tone == .plain && y.certainty == .measured
+                        return Plot.Point(x: x, y: y.middle, mark: isSure ? .full : .hollow)
                     }
                     return Plot.Line(name: name, colour: colour, points: points.sorted { $0.x < $1.x })
                 }
                 let values = lines.flatMap { $0.points.map(\.y) }
                 guard !values.isEmpty else { return nil }
-                let text: @Sendable (Double) -> String = { HumanUnits.text($0, of: metric) }
+                let text = figure.format
                 return Plot.Panel(
                     title: title, axis: isPower ? .powers(of: values, text: text) : .fromZero(of: values, text: text),
                     lines: lines, height: 170)
             }
             let panels = [
-                isOffered ? nil : panel("operations a second", "throughput_per_s", isPower: isWide(part.rows)),
-                panel("99th percentile of latency", "latency_p99_ns", isPower: true),
+                isOffered ? nil : panel(Self.unit(of: part.rows), .throughput, isPower: isWide(part.rows)),
+                panel("99th percentile of latency", .p99, isPower: true),
             ]
             let values = Set(part.rows.compactMap { axis.number($0.plan) }).sorted()
             let ticks = values.map { value in
@@ -156,7 +151,7 @@ struct ResultCharts {
                 title: part.title.isEmpty
                     ? "Over \(axis.title)"
                     : "\(part.title.prefix(1).uppercased())\(part.title.dropFirst()), over \(axis.title)",
-                remark: "A hollow point isn't proved correct or isn't valid.",
+                remark: "A hollow point isn't proved correct, isn't valid or is a lower bound.",
                 drawing: .plot(
                     Plot(x: Axis(label: axis.title, scale: scale, ticks: ticks), panels: panels.compactMap { $0 })))
         }
@@ -164,7 +159,7 @@ struct ResultCharts {
 
     /// Whether the throughputs span enough to need a logarithmic scale.
     private func isWide(_ rows: [ResultRow]) -> Bool {
-        let rates = rows.compactMap { $0.spread("throughput_per_s")?.middle }.filter { $0 > 0 }
+        let rates = rows.compactMap { Figure.throughput.reading(of: $0)?.middle }.filter { $0 > 0 }
         return (rates.max() ?? 1) > 20 * (rates.min() ?? 1)
     }
 }

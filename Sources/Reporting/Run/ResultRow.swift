@@ -1,18 +1,9 @@
 import Analysis
 import Records
-import Statistics
 import Verification
 
 /// The repetitions of one trial: a row of a report.
 struct ResultRow: Sendable {
-    /// A figure over the repetitions.
-    struct Spread: Sendable {
-        /// The median.
-        var middle: Double
-        var low: Double
-        var high: Double
-    }
-
     /// Each repetition, all kinds of operation together.
     let repetitions: [MetricRow]
 
@@ -30,27 +21,35 @@ struct ResultRow: Sendable {
     /// The version that an external server reported, or else the variant.
     var name: String { repetitions[0].record.subjectVersion ?? plan.variant }
 
-    /// The opening of a sentence, made of the row's group and table part if they have names.
-    func place(_ part: String) -> String {
-        let words = [plan.group, part].filter { !$0.isEmpty }.joined(separator: ", ")
-        return words.isEmpty ? "" : "\(words.capitalisedSentence): "
-    }
-
-    /// A metric over the repetitions that have it; nil if none has.
-    func spread(_ name: String) -> Spread? {
-        guard let metric = Metric.named(name) else { return nil }
-        let numbers = repetitions.compactMap(metric.number)
-        guard let middle = median(numbers), let low = numbers.min(), let high = numbers.max() else { return nil }
-        return Spread(middle: middle, low: low, high: high)
-    }
-
-    /// Whether a metric is a lower bound in any repetition, because operations were never served.
-    func isLowerBound(_ name: String) -> Bool {
-        Metric.named(name).map { metric in repetitions.contains(where: metric.isLowerBound) } ?? false
-    }
-
     /// The worst verdict.
     var verdict: Verdict { Verdict.combined(records.map(\.verdict)) }
+
+    /// The properties that have the row's verdict: all that were tested if it is correct, else those that spoil it.
+    var properties: String {
+        let word = verdict.word
+        return records.flatMap(\.verdicts).filter { $0.verdict.word == word }.map(\.property).uniqued()
+            .joined(separator: ", ")
+    }
+
+    var verdictCell: Table.Cell {
+        Table.Cell(
+            text: verdict.word, detail: properties, tone: verdict.isCorrect ? .good : verdict.isViolated ? .bad : .doubt
+        )
+    }
+
+    /// The share of operations that were served in the worst repetition, if it is below 99 %: `40 % served`.
+    var servedWords: String? {
+        let served = repetitions.map(\.operation.servedShare).min() ?? 1
+        return served < 0.99 ? "\(Int(served * 100)) % served" : nil
+    }
+
+    /// The verdict unless it is correct, and the gravest reason why the row isn't valid.
+    var doubts: [String] {
+        let refusals = records.flatMap(\.validity.refusals)
+        let gravest = refusals.first { !$0.isOfMachine } ?? refusals.first
+        return (verdict.isViolated ? ["violated"] : verdict.isUnknown ? ["unproved"] : [])
+            + (gravest.map { [$0.rawValue] } ?? [])
+    }
 
     /// The distinct reasons why repetitions are invalid, if any.
     var objections: [String] { records.flatMap(\.validity.refusals).map(\.rawValue).uniqued() }
@@ -60,6 +59,11 @@ struct ResultRow: Sendable {
         if verdict.isViolated { return .bad }
         return verdict.isCorrect && objections.isEmpty ? .plain : .doubt
     }
+}
+
+extension Validity.Reason {
+    /// Whether the reason is noise or drift, which trials that take turns share.
+    var isOfMachine: Bool { self == .noisyHost || self == .notSteady }
 }
 
 extension String {

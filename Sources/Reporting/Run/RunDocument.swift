@@ -12,10 +12,11 @@ enum RunDocument {
 
     static func document(of results: LoadedResults) -> Document {
         let records = results.records
+        let answers = Answers(results)
         return Document(
             title: title(of: records), facts: facts(of: results),
-            blocks: [.sentences(Answers.sentences(for: results))] + broken(records)
-                + tables(records.filter { $0.plan.search == nil })
+            blocks: [.sentences(answers.summary)] + broken(records) + tables(answers) { $0.plan.search == nil }
+                + FaultEffects.blocks(of: records, after: Answers.mostFaults)
                 + FaultSection.blocks(of: records) + LockFailureTable.blocks(of: results.run.lockFailures ?? [])
                 + SaturationCurves.blocks(of: records) + audits(results.run.audits)
                 + [.section("How to read this", fold: .always, [.sentences(howToRead)])] + machine(results)
@@ -24,9 +25,11 @@ enum RunDocument {
 
     /// The terminal summary at the end of a run: the findings and the tables.
     static func summary(of results: LoadedResults) -> Document {
-        Document(
+        let answers = Answers(results)
+        return Document(
             title: "", facts: facts(of: results),
-            blocks: [.sentences(Answers.sentences(for: results))] + tables(results.records)
+            blocks: [.sentences(answers.summary)] + tables(answers) { _ in true }
+                + FaultEffects.blocks(of: results.records, after: Answers.mostFaults)
                 + FaultSection.blocks(of: results.records)
                 + LockFailureTable.blocks(of: results.run.lockFailures ?? []))
     }
@@ -39,7 +42,7 @@ enum RunDocument {
         case 0: return "Nothing was measured"
         case 1...4: return systems.listed()
         default:
-            let topics = Answers.byTopic(records).map(\.topic.name.localizedLowercase)
+            let topics = Topic.sorting(records).map(\.topic.name.localizedLowercase)
             return "\(systems.count) systems" + (topics.count > 3 ? " side by side" : ": \(topics.listed())")
         }
     }
@@ -77,11 +80,11 @@ enum RunDocument {
     }
 
     /// A section for each topic: for each group its charts and the table.
-    private static func tables(_ records: [TrialRecord]) -> [Block] {
+    private static func tables(_ answers: Answers, showing isShown: (TrialRecord) -> Bool) -> [Block] {
         var index = 0
-        let topics = Answers.byTopic(records)
-        return topics.map { topic, records in
-            let rows = ResultRow.all(of: records)
+        return answers.topics.compactMap { topic, records, all in
+            let rows = ResultRow.all(of: records.filter(isShown))
+            guard !rows.isEmpty else { return nil }
             let groups = rows.map(\.plan.group).uniqued()
             let sections = groups.flatMap { group -> [Block] in
                 let members = rows.filter { $0.plan.group == group }
@@ -91,14 +94,15 @@ enum RunDocument {
                 index += 1
                 let blocks =
                     charts.map(Block.chart) + (curve.map { [.chart($0)] } ?? [])
-                    + [.table(table.table(isBehindChart: !charts.isEmpty))]
+                    + [.table(table.table(with: topic.figures, isBehindChart: !charts.isEmpty))]
                 let repeatsTopic = groups.count == 1 && group.lowercased() == topic.name.lowercased()
                 return group.isEmpty || repeatsTopic ? blocks : [.section(group, blocks)]
             }
-            let sentences = Answers.sentences(of: topic, records, among: topics.count)
+            let sentences = answers.details(among: all)
             return .section(
                 topic.name, fold: .inMarkdown,
-                (sentences.isEmpty ? [] : [.sentences(sentences)]) + topic.overview(records) + sections)
+                (sentences.isEmpty ? [] : [.sentences(sentences)]) + topic.overview(Contest.all(of: records).byWeight)
+                    + sections)
         }
     }
 
@@ -166,6 +170,12 @@ enum RunDocument {
                 "It counts from the moment an operation was due by the schedule, so a stall shows in every operation "
                 + "that it delayed. In a closed loop nothing is due before the last answer: its latencies say "
                 + "how fast a saturated system answers, not what users would see."),
+        Sentence(
+            topic: "Fastest",
+            text:
+                "A winner is named only among systems that were measured in turns under one load, in several blocks with new"
+                + " processes each. It leads every other system by more than 2 %, with 99 % confidence for all pairs together."
+                + " What else sets the systems apart, or puts a row in doubt, stands in parentheses after its name."),
         Sentence(
             topic: "In parentheses",
             text:

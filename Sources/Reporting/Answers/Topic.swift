@@ -1,0 +1,125 @@
+import ProtocolKit
+import Records
+
+/// A section of the report: which trials it has, and which claims and figures answer its readers' questions.
+struct Topic: Sendable {
+    var name: String
+    /// Whether a trial belongs to the topic; a trial belongs to the first that takes it.
+    var takes: @Sendable (PlannedTrial) -> Bool
+    /// The topic's claims about its contests, which come by weight. The most important claim comes first.
+    var claims: @Sendable ([Contest]) -> [Claim]
+    /// The figures that the claims cite, beyond ``Figure/usual``. The topic's tables show them.
+    var figures: [Figure] = []
+    /// The blocks shown before the topic's groups of trials.
+    var overview: @Sendable ([Contest]) -> [Block] = { _ in [] }
+
+    /// The topics in the report's order. A new family adds its own here.
+    static let all: [Topic] = [.replication, .threadLocks, .distributedLocks, .placement, .commit]
+
+    /// The records by topic; topics without any are left out.
+    static func sorting(_ records: [TrialRecord]) -> [(topic: Topic, records: [TrialRecord])] {
+        all.indices.compactMap { index in
+            let own = records.filter { record in all.firstIndex { $0.takes(record.plan) } == index }
+            return own.isEmpty ? nil : (all[index], own)
+        }
+    }
+
+    /// The claims that the records back, in words.
+    func sentences(for records: [TrialRecord]) -> [String] {
+        claims(Contest.all(of: records).byWeight).compactMap(\.sentence).uniqued()
+    }
+}
+
+extension Topic {
+    static let replication = Topic(name: "Replication", takes: { $0.family == .consensus }) { contests in
+        let replicates = Condition("replicate") { $0.plan.nodes > 1 }
+        // A single server is the upper bound of the others, so they are also ranked without it.
+        let claims = contests.map { contest -> [Claim] in
+            let count = contest.rows(meeting: replicates).count
+            let hasBound = (2..<max(2, contest.rows.count)).contains(count) && !contest.isOpenLoop
+            return hasBound && contest.hasSeveralSystems
+                ? [.ranking(contest, among: replicates), .ranking(contest)] : [.ranking(contest)]
+        }
+        return (claims.first ?? []) + claims.dropFirst().compactMap(\.first)
+    }
+
+    static let threadLocks = Topic(
+        name: "Locks among threads", takes: { $0.subject == .threads },
+        claims: { contests in
+            let ordered = Condition.all(
+                .proved("first-come-first-served", "served the audited requests in the order of arrival"),
+                .zero(.overtakes))
+            return contests.leading { contest in
+                contest.hasSeveralSystems ? [.figures([.leastShare], contest), .kept(ordered, contest)] : []
+            }
+        }, figures: [.leastShare], overview: crowding)
+
+    /// A warning if threads had to share processors.
+    private static func crowding(_ contests: [Contest]) -> [Block] {
+        let crowded = contests.flatMap(\.rows).flatMap(\.records).filter { record in
+            record.host.map { record.plan.clients > $0.processorCount } ?? false
+        }
+        guard let processors = crowded.first?.host?.processorCount else { return [] }
+        let counts = Set(crowded.map(\.plan.clients)).sorted().map { "\($0)" }
+        return [
+            .paragraph(
+                "\(counts.listed()) threads are more than the \(processors) processors of this machine. These figures show "
+                    + "how well a lock tolerates preemption of its holder or the next waiter; they differ with more "
+                    + "processors.")
+        ]
+    }
+
+    static let distributedLocks = Topic(
+        name: "Distributed locks", takes: { $0.family == .locks },
+        claims: { contests in
+            // An overlap is excused only if the check of exclusion has excused it.
+            let late = Condition.all(.proved("mutual-exclusion"), .positive(.overlaps))
+            let fenced = Condition.all(.proved("fencing"), .positive(.staleWritesRefused), .zero(.staleWritesAccepted))
+            let unfenced = Condition("gave no fencing tokens, so nothing stops the writes of such a user") { row in
+                late.holds(row) && !row.records.contains { $0.verdicts.contains { $0.property == "fencing" } }
+            }
+            return contests.leading { $0.hasSeveralSystems ? [.figures([.handOver, .messages], $0)] : [] }
+                + contests.flatMap { contest -> [Claim] in
+                    [
+                        .figures([.overlaps], contest, among: late),
+                        .figures([.staleWritesRefused], contest, among: fenced),
+                        .figures([.staleWritesAccepted], contest, among: .positive(.staleWritesAccepted)),
+                        .kept(unfenced, contest),
+                    ]
+                }
+        }, figures: [.handOver, .overlaps, .staleWritesRefused, .staleWritesAccepted, .requests])
+
+    private static let transferLatencies = [
+        Figure.medianLatency(of: "transfer", "a transfer between two participants"),
+        .medianLatency(of: "local", "a transaction at one participant"),
+    ]
+
+    static let commit = Topic(
+        name: "Atomic commit", takes: { $0.family == .commit },
+        claims: { contests in
+            // Without contention, latency shows the protocol's own cost.
+            let lightest = contests.min {
+                (-$0.rows.count, $0.rows[0].plan.clients) < (-$1.rows.count, $1.rows[0].plan.clients)
+            }
+            let dirty = contests.first { !$0.rows(meeting: .positive(.dirtyAudits)).isEmpty }
+            let costs: [Claim] = lightest.map { [.figures(transferLatencies, $0), .figures([.lockTime], $0)] } ?? []
+            let anomalies: [Claim] =
+                dirty.map { [.figures([.dirtyAudits, .halfDone], $0, among: .positive(.dirtyAudits))] } ?? []
+            return contests.prefix(1).map { .ranking($0) } + anomalies + costs
+                + contests.map { .figures([.parked], $0, among: .positive(.parked)) }
+                + contests.dropFirst().map { .ranking($0) }
+        }, figures: transferLatencies + [.dirtyAudits, .halfDone, .parked])
+}
+
+extension Contest {
+    var hasSeveralSystems: Bool { Set(rows.map(\.name)).count > 1 }
+}
+
+extension [Contest] {
+    /// The ranking of each contest, with further claims about each group's first contest after those of the groups.
+    fileprivate func leading(_ details: (Contest) -> [Claim]) -> [Claim] {
+        let groups = Set(map { $0.rows[0].plan.group }).count
+        return prefix(groups).map { .ranking($0) } + prefix(groups).flatMap(details)
+            + dropFirst(groups).map { .ranking($0) }
+    }
+}

@@ -1,0 +1,101 @@
+import Records
+
+/// The rows that a sentence speaks of together: systems under one load, or one system under several.
+struct Contest {
+    /// The group and the settings that tell the contest from the others; may be empty.
+    let place: String
+    let rows: [ResultRow]
+    private let table: ResultTable
+
+    init(place: String = "", rows: [ResultRow]) {
+        self.place = place
+        self.rows = rows
+        table = ResultTable(rows)
+    }
+
+    /// The contests of the trials without faults, in the order of the plan.
+    static func all(of records: [TrialRecord]) -> [Contest] {
+        let rows = ResultRow.all(of: records.filter { $0.plan.search == nil && $0.plan.faults.isEmpty })
+        return rows.orderedGroups { $0.plan.group }.flatMap { group, rows in
+            let table = ResultTable(rows)
+            return table.parts(by: table.independent).map { part in
+                Contest(place: [group, part.title].filter { !$0.isEmpty }.joined(separator: ", "), rows: part.rows)
+            }
+        }
+    }
+
+    /// The trials with faults, grouped by their schedule and by what its first fault hit.
+    static func struck(in records: [TrialRecord]) -> [Contest] {
+        let rows = ResultRow.all(of: records.filter { $0.plan.search == nil && !$0.plan.faults.isEmpty })
+        return rows.orderedGroups { "\($0.plan.group) \($0.plan.family) \($0.plan.faults) \($0.firstFault ?? "")" }
+            .map { Contest(rows: $0.members) }
+    }
+
+    func rows(meeting condition: Condition?) -> [ResultRow] { rows.filter { condition?.holds($0) ?? true } }
+
+    /// Whether operations come at a given rate, so that only latency can differ.
+    var isOpenLoop: Bool { rows.allSatisfy { $0.plan.offeredPerSecond != nil } }
+
+    /// The figure that says how fast a row is.
+    var speed: Figure { rows.allSatisfy { $0.plan.subject == .function } ? .lookup : .throughput }
+
+    // MARK: Words
+
+    /// Makes a sentence of a text about this contest.
+    func sentence(_ text: String, startsWithName: Bool = false) -> String {
+        guard place.isEmpty else { return "\(place.capitalisedSentence): \(text)." }
+        return (startsWithName ? text : text.capitalisedSentence) + "."
+    }
+
+    /// A row's name, with whatever sets it apart from the other rows or puts its figures in doubt.
+    func label(of row: ResultRow, withPromise: Bool = false) -> String {
+        let remarks = differences(of: row) + (withPromise ? ownPromises(of: row) : []) + doubts(about: row)
+        return remarks.isEmpty ? row.name : "\(row.name) (\(remarks.uniqued().joined(separator: ", ")))"
+    }
+
+    /// The most rows that a list names.
+    private static let mostNames = 6
+
+    /// The labels of some rows as a list.
+    func names(of rows: [ResultRow]) -> String {
+        let more = rows.count - Self.mostNames
+        return (rows.prefix(Self.mostNames).map { label(of: $0) } + (more > 0 ? ["\(more) more"] : [])).listed()
+    }
+
+    /// The reasons not to take a row's figures at face value.
+    func doubts(about row: ResultRow) -> [String] { row.doubts + (row.servedWords.map { [$0] } ?? []) }
+
+    /// The settings that were varied, and the number of nodes and the storage if they differ.
+    private func differences(of row: ResultRow) -> [String] {
+        let traits: [(ResultRow) -> String?] = [
+            { $0.plan.subject != .cluster ? nil : $0.plan.nodes == 1 ? "1 node" : "\($0.plan.nodes) nodes" },
+            { $0.plan.subject == .cluster || $0.plan.subject == .external ? $0.records[0].storage.words : nil },
+        ]
+        return table.settings(tellingApart: row)
+            + traits.filter { trait in Set(rows.compactMap(trait)).count > 1 }.compactMap { $0(row) }
+    }
+
+    /// The parts of a row's promise that another row doesn't make.
+    private func ownPromises(of row: ResultRow) -> [String] {
+        func parts(_ row: ResultRow) -> [String] {
+            row.records[0].promise?.split(separator: ", ").map(String.init) ?? []
+        }
+        return parts(row).filter { part in !rows.allSatisfy { parts($0).contains(part) } }
+    }
+}
+
+extension [Contest] {
+    /// The contests with the most telling one first: the heaviest load of each group, larger contests first, and then
+    /// the others in the order of the plan.
+    var byWeight: [Contest] {
+        func load(_ place: Int) -> (Int, Double) {
+            let plan = self[place].rows[0].plan
+            let users = plan.subject == .function ? plan.nodes : plan.clients * plan.inFlight
+            return (plan.durability == .synced ? 1 : 0, plan.offeredPerSecond ?? Double(users))
+        }
+        let heaviest = [Int](indices).orderedGroups { self[$0].rows[0].plan.group }
+            .compactMap { $0.members.max { load($0) < load($1) } }
+            .sorted { (self[$0].rows.count, load($0).0, load($0).1) > (self[$1].rows.count, load($1).0, load($1).1) }
+        return (heaviest + indices.filter { !heaviest.contains($0) }).map { self[$0] }
+    }
+}

@@ -1,0 +1,57 @@
+import ProtocolKit
+import Records
+
+/// The figures of a trial's first fault. All are nil if that fault didn't happen.
+extension Figure {
+    /// The columns of the table of faults.
+    static let ofFaults = [
+        outage, minorityOutage, failedOperations, absence, blockedParts, blockedTime, blockedAfterReturn,
+        blockedAccounts, blockedLocksMet,
+    ]
+
+    static let outage = Figure(
+        "no service for", "the longest time without service", priority: 1, format: HumanUnits.duration
+    ) { FirstFault($0.record)?.outage?.nanoseconds }
+    .with { $0.isLowerBound = { FirstFault($0.record)?.outage?.isUnended == true } }
+
+    static let minorityOutage = Figure(
+        "on the small side", "on the side with fewer nodes it", priority: 2, format: HumanUnits.duration
+    ) { FirstFault($0.record)?.minorityOutageNanoseconds }
+
+    static let failedOperations = Figure(
+        "failed", "the number of failed operations", priority: 3, format: HumanUnits.number
+    ) { FirstFault($0.record)?.failedOperations }.with { $0.hidesZero = true }
+
+    static let absence = Figure("node away for", "its downtime", priority: 4, format: HumanUnits.duration) {
+        FirstFault($0.record)?.absenceNanoseconds
+    }
+
+    static let blockedParts = count(
+        .participantBlocked, "blocked votes", "the number of yes votes whose outcome was overdue", priority: 4)
+    static let blockedAccounts = count(
+        .accountBlocked, "accounts locked", "the number of accounts that they kept locked", priority: 6)
+    static let blockedLocksMet = count(
+        .blockedLockMet, "locks met by others", "the number of conflicts with their locks", priority: 7)
+
+    static let blockedTime = meanWait(
+        .blockedMilliseconds, "blocked for", "a blocked participant's mean wait for the outcome", priority: 2
+    ).with { $0.isLowerBound = { FirstFault($0.record)?.absenceNanoseconds == nil } }
+    static let blockedAfterReturn = meanWait(
+        .blockedAfterReturnMilliseconds, "after its return", "the part of that after the coordinator's return",
+        priority: 7)
+
+    private static func count(_ event: ProtocolEvent, _ title: String, _ noun: String, priority: Int) -> Figure {
+        Figure(title, noun, priority: priority, format: HumanUnits.number) { row in
+            FirstFault(row.record).map { _ in Double(row.record.count(of: event)) }
+        }.with { $0.hidesZero = true }
+    }
+
+    /// A total in milliseconds, per blocked vote.
+    private static func meanWait(_ event: ProtocolEvent, _ title: String, _ noun: String, priority: Int) -> Figure {
+        Figure(title, noun, priority: priority, format: { $0 < 1e6 ? "< 1 ms" : HumanUnits.duration($0) }) { row in
+            let blocked = row.record.count(of: .participantBlocked)
+            guard blocked > 0, FirstFault(row.record) != nil else { return nil }
+            return 1e6 * Double(row.record.count(of: event)) / Double(blocked)
+        }
+    }
+}

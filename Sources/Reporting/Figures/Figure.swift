@@ -1,0 +1,118 @@
+import Records
+import Statistics
+
+/// A quantity that a report shows for a row. Tables, charts and sentences all take it from ``reading(of:)``, so they
+/// can't disagree about its value, its unit or whether it is only a bound.
+struct Figure: Sendable {
+    /// The column's title.
+    let title: String
+    /// The subject of a sentence: `the throughput`.
+    let noun: String
+    /// The order in which a narrow terminal drops the column, highest first.
+    var priority: Int
+    /// Whether a table leaves the column out if it is zero in all rows.
+    var hidesZero = false
+    /// The quantile of a latency percentile, which needs enough samples.
+    var quantile: Double?
+    var isLowerBound: @Sendable (MetricRow) -> Bool = { _ in false }
+    let format: @Sendable (Double) -> String
+    private let number: @Sendable (MetricRow) -> Double?
+
+    init(
+        _ title: String, _ noun: String, priority: Int, format: @escaping @Sendable (Double) -> String,
+        number: @escaping @Sendable (MetricRow) -> Double?
+    ) {
+        self.title = title
+        self.noun = noun
+        self.priority = priority
+        self.format = format
+        self.number = number
+    }
+
+    /// A metric of the registry, in its own unit unless `format` is given.
+    init(
+        _ title: String, _ noun: String, priority: Int, metric name: String,
+        format: (@Sendable (Double) -> String)? = nil
+    ) {
+        guard let metric = Metric.named(name) else { preconditionFailure("no metric \(name)") }
+        self.init(title, noun, priority: priority, format: format ?? { HumanUnits.text($0, of: metric) }) {
+            metric.number(in: $0)
+        }
+        isLowerBound = { metric.isLowerBound(in: $0) }
+    }
+
+    /// A copy with other properties.
+    func with(_ change: (inout Figure) -> Void) -> Figure {
+        var figure = self
+        change(&figure)
+        return figure
+    }
+
+    /// A figure over a row's repetitions.
+    struct Reading: Sendable {
+        enum Certainty: Sendable {
+            case measured
+            /// The true value is this or more, for example because operations were never served.
+            case lowerBound
+            /// The sample is too small for the percentile.
+            case tooFewSamples
+        }
+
+        /// The median.
+        var middle: Double
+        var low: Double
+        var high: Double
+        var certainty: Certainty
+        /// The median with its unit.
+        var number: String
+
+        /// The text of a table cell or a chart's label.
+        var text: String {
+            switch certainty {
+            case .measured: number
+            case .lowerBound: "≥ \(number)"
+            case .tooFewSamples: "n/a"
+            }
+        }
+    }
+
+    /// Nil if no repetition has the figure.
+    func reading(of row: ResultRow) -> Reading? {
+        let numbers = row.repetitions.compactMap(number)
+        guard let middle = median(numbers), let low = numbers.min(), let high = numbers.max() else { return nil }
+        let certainty: Reading.Certainty =
+            if row.repetitions.contains(where: isLowerBound) {
+                .lowerBound
+            } else if row.repetitions.allSatisfy(hasTooFewSamples) {
+                .tooFewSamples
+            } else {
+                .measured
+            }
+        return Reading(middle: middle, low: low, high: high, certainty: certainty, number: format(middle))
+    }
+
+    private func hasTooFewSamples(_ row: MetricRow) -> Bool {
+        guard let quantile, case .tooFew = row.operation.interval(ofQuantile: quantile) else { return false }
+        return true
+    }
+
+    /// Whether a table of these rows has the figure's column.
+    func isShown(for rows: [ResultRow]) -> Bool {
+        rows.contains { row in reading(of: row).map { !hidesZero || $0.high > 0 } ?? false }
+    }
+
+    var column: Table.Column { Table.Column(title: title, isNumber: true, priority: priority) }
+
+    /// The row's cell, with the range of its repetitions or a percentile's interval.
+    func cell(of row: ResultRow) -> Table.Cell {
+        guard let reading = reading(of: row) else { return Table.Cell(text: "–") }
+        if let quantile, row.repetitions.count == 1 || reading.certainty == .tooFewSamples,
+            var cell = PercentileText.cell(row.repetitions[0].operation, quantile: quantile)
+        {
+            cell.text = reading.text
+            return cell
+        }
+        let range = "\(format(reading.low)) – \(format(reading.high))"
+        return Table.Cell(text: reading.text, detail: row.repetitions.count > 1 ? range : "")
+    }
+}

@@ -1,0 +1,110 @@
+import Measurement
+import ProtocolKit
+import Records
+
+/// The first fault of a trial, and what followed until the next one. It exists only if the fault happened.
+struct FirstFault {
+    private let record: TrialRecord
+    private let fault: FaultRecord
+
+    init?(_ record: TrialRecord) {
+        guard let first = record.faults.first, first.failure == nil else { return nil }
+        if first.crashPoint != nil {
+            // Records that don't say show it by the restart, which fails while the node still runs.
+            guard first.wasReached ?? (Self.restart(in: record) != nil) else { return nil }
+        }
+        self.record = record
+        fault = first
+    }
+
+    private static func restart(in record: TrialRecord) -> FaultRecord? {
+        record.faults.dropFirst().first.flatMap { $0.fault.hasPrefix("restart") && $0.failure == nil ? $0 : nil }
+    }
+
+    /// The availability on each side in the period that the fault began.
+    private var period: [AvailabilityRecord] {
+        // The clock is read twice, so the two times may differ a little.
+        func distance(_ start: UInt64) -> UInt64 {
+            max(start, fault.afterNanoseconds) - min(start, fault.afterNanoseconds)
+        }
+        let struck = record.availability.filter { !$0.since.isEmpty }
+        let start = struck.map(\.fromNanoseconds).min { distance($0) < distance($1) }
+        return struck.filter { $0.fromNanoseconds == start }
+    }
+
+    /// The longest time without an answer, on the side with most nodes, and whether it lasted to the window's end.
+    var outage: (nanoseconds: Double, isUnended: Bool)? {
+        guard let main = period.first(where: { $0.side != "minority" }) ?? period.first else { return nil }
+        // The next fault ends the period but not the outage: a server may wait for a while after its restart.
+        let steps = TrialTimeline.steps(of: record, most: Timeline.largestIntervalCount)
+        let windowEnd = steps.last?.range.upperBound ?? 0
+        let end = min(windowEnd, Double(main.toNanoseconds) / 1e9)
+        let outage = TrialTimeline.outages(in: steps, of: record).first {
+            $0.lowerBound + Double(FaultSection.noteworthySilence) / 1e9 < end && end <= $0.upperBound
+        }
+        let length = outage.map { ($0.upperBound - $0.lowerBound) * 1e9 } ?? 0
+        return (max(Double(main.longestSilenceNanoseconds), length), outage?.upperBound == windowEnd)
+    }
+
+    /// The longest time without an answer on the minority side of a partition, if both sides have clients.
+    var minorityOutageNanoseconds: Double? {
+        guard period.count > 1 else { return nil }
+        return period.first { $0.side == "minority" }.map { Double($0.longestSilenceNanoseconds) }
+    }
+
+    /// The operations that began in the period and got no answer.
+    var failedOperations: Double? {
+        period.isEmpty ? nil : period.flatMap(\.kinds).reduce(0) { $0 + Double($1.refused) + Double($1.indeterminate) }
+    }
+
+    /// The time from the node's death to its restart; nil if the next fault isn't one.
+    var absenceNanoseconds: Double? {
+        Self.restart(in: record).map {
+            max(0, Double($0.afterNanoseconds) - Double(fault.reachedAfterNanoseconds ?? fault.afterNanoseconds))
+        }
+    }
+
+    /// The fault in the past tense, with the role that it really hit: `the leader was killed`.
+    var words: String {
+        let words = fault.fault.split(separator: " ").map(String.init)
+        guard words.count > 1 else { return "'\(fault.fault)'" }
+        switch words[0] {
+        case "kill": return "\(subject(words[1])) was killed" + (fault.crashPoint.map { " at '\($0)'" } ?? "")
+        case "pause" where words.count == 2: return "\(subject(words[1])) was paused"
+        case "wipe" where words.count == 2: return "\(subject(words[1])) lost its disk"
+        case "partition" where words[1].hasSuffix("|rest"): return "\(cutOff(words[1])) cut off from the rest"
+        default: return "'\(fault.fault)'" + (fault.role.map { " (\($0))" } ?? "")
+        }
+    }
+
+    private func subject(_ node: String) -> String {
+        guard let role = fault.role else { return "node \(node)" }
+        if ["leader", "coordinator", "primary"].contains(role) { return "the \(role)" }
+        return "\("aeiou".contains(role.prefix(1)) ? "an" : "a") \(role)"
+    }
+
+    private func cutOff(_ text: String) -> String {
+        let named = text.prefix { $0 != "|" }.split(separator: ",").map(String.init)
+        let clients = named.count { $0.hasPrefix("c") }
+        let nodes = named.filter { !$0.hasPrefix("c") }
+        let all =
+            (nodes.count == 1 ? [subject(nodes[0])] : nodes.map { "node \($0)" })
+            + (clients == 0 ? [] : [clients == 1 ? "a client" : "\(clients) clients"])
+        return all.listed() + (all.count == 1 && clients < 2 ? " was" : " were")
+    }
+}
+
+extension PlannedTrial {
+    /// Whether a node is to be killed at a named point of its algorithm.
+    var hasCrashPoint: Bool {
+        faults.contains { if case .killAt? = try? $0.fault(leader: NodeID(0)) { true } else { false } }
+    }
+}
+
+extension FaultRecord {
+    /// The point of `kill N at POINT`; nil for other faults.
+    fileprivate var crashPoint: String? {
+        guard case .killAt(_, let point)? = try? Fault(parsing: fault) else { return nil }
+        return point
+    }
+}
