@@ -27,11 +27,9 @@ enum Claim {
 
     private static func ranking(in contest: Contest, _ condition: Condition?) -> String? {
         let rows = contest.rows(meeting: condition)
-        guard let first = rows.first, condition == nil || rows.count < contest.rows.count || rows.count > 1 else {
-            return nil
-        }
+        guard let first = rows.first else { return nil }
         let speed = contest.speed
-        if let condition, rows.count == 1, let reading = speed.reading(of: first) {
+        if let condition, rows.count == 1, contest.rows.count > 1, let reading = speed.reading(of: first) {
             return contest.sentence(
                 "of the systems that \(condition.words), only \(contest.label(of: first)) was measured: "
                     + "\(speed.noun) was \(reading.words)")
@@ -71,19 +69,26 @@ enum Claim {
 
     /// The figures of the rows, as clauses.
     private static func listing(_ figures: [Figure], of rows: [ResultRow], in contest: Contest) -> String? {
-        let clauses = figures.filter { $0.isShown(for: rows) }.compactMap { clause($0, of: rows, in: contest) }
+        var mentioned: Set<PlannedTrial> = []
+        let clauses = figures.filter { $0.isShown(for: rows) }.compactMap { figure in
+            clause(figure, of: rows, in: contest) { row in
+                mentioned.insert(row.plan).inserted ? contest.label(of: row) : contest.shortName(of: row)
+            }
+        }
         guard !clauses.isEmpty else { return nil }
         return (rows.count == 1 ? "with \(contest.label(of: rows[0])), " : "") + clauses.joined(separator: "; ")
     }
 
-    private static func clause(_ figure: Figure, of rows: [ResultRow], in contest: Contest) -> String? {
+    private static func clause(
+        _ figure: Figure, of rows: [ResultRow], in contest: Contest, name: (ResultRow) -> String
+    ) -> String? {
         let known = rows.compactMap { row in figure.reading(of: row).map { (row: row, reading: $0) } }
             .sorted { $0.reading.middle < $1.reading.middle }
         func those(_ certainty: Figure.Reading.Certainty) -> [(row: ResultRow, reading: Figure.Reading)] {
             known.filter { $0.reading.certainty == certainty }
         }
         func words(_ entry: (row: ResultRow, reading: Figure.Reading)) -> String {
-            "\(entry.reading.words) with \(contest.label(of: entry.row))"
+            "\(entry.reading.words) with \(name(entry.row))"
         }
         let (measured, bounded, unknown) = (those(.measured), those(.lowerBound), those(.tooFewSamples))
         guard let first = (measured + bounded).first else {
@@ -91,15 +96,18 @@ enum Claim {
         }
         if rows.count == 1 { return "\(figure.noun) was \(first.reading.words)" }
         if known.count == rows.count, known.allSatisfy({ $0.reading.text == first.reading.text }),
-            rows.allSatisfy({ contest.doubts(about: $0).isEmpty })
+            rows.allSatisfy({ contest.ownDoubts(about: $0).isEmpty })
         {
             return "\(figure.noun) was \(first.reading.words) with \(rows.count == 2 ? "both" : "all \(rows.count)")"
         }
-        var parts = (measured + bounded).map(words)
-        if parts.count > mostListed {
+        var parts: [String]
+        if measured.count + bounded.count <= mostListed {
+            parts = (measured + bounded).map(words)
+        } else {
             // A lower bound says nothing about a row's place among the others, so it stays out of the range.
-            parts = measured.map(words)
-            if parts.count > 2 { parts = ["from \(parts[0]) to \(parts[parts.count - 1])"] }
+            parts =
+                measured.count > 2
+                ? ["from \(words(measured[0])) to \(words(measured[measured.count - 1]))"] : measured.map(words)
             if let least = bounded.first {
                 parts.append("\(least.reading.words) with \(contest.names(of: bounded.map(\.row)))")
             }

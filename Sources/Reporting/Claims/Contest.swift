@@ -41,16 +41,24 @@ struct Contest {
 
     // MARK: Words
 
-    /// Makes a sentence of a text about this contest.
+    /// Makes a sentence of a text about this contest, with the doubts that all its rows share.
     func sentence(_ text: String, startsWithName: Bool = false) -> String {
-        guard place.isEmpty else { return "\(place.capitalisedSentence): \(text)." }
-        return (startsWithName ? text : text.capitalisedSentence) + "."
+        let shared = sharedDoubts.joined(separator: ", ")
+        let ending = shared.isEmpty ? "." : " (\(rows.count == 2 ? "both" : "all") rows: \(shared))."
+        guard place.isEmpty else { return "\(place.capitalisedSentence): \(text)\(ending)" }
+        return (startsWithName ? text : text.capitalisedSentence) + ending
     }
 
     /// A row's name, with whatever sets it apart from the other rows or puts its figures in doubt.
     func label(of row: ResultRow, withPromise: Bool = false) -> String {
-        let remarks = differences(of: row) + (withPromise ? ownPromises(of: row) : []) + doubts(about: row)
-        return remarks.isEmpty ? row.name : "\(row.name) (\(remarks.uniqued().joined(separator: ", ")))"
+        name(row, differences(of: row) + (withPromise ? ownPromises(of: row) : []) + ownDoubts(about: row))
+    }
+
+    /// The least that tells a row from the others, for a table or a second mention.
+    func shortName(of row: ResultRow) -> String { name(row, table.settings(tellingApart: row)) }
+
+    private func name(_ row: ResultRow, _ remarks: [String]) -> String {
+        remarks.isEmpty ? row.name : "\(row.name) (\(remarks.uniqued().joined(separator: ", ")))"
     }
 
     /// The most rows that a list names.
@@ -62,8 +70,17 @@ struct Contest {
         return (rows.prefix(Self.mostNames).map { label(of: $0) } + (more > 0 ? ["\(more) more"] : [])).listed()
     }
 
-    /// The reasons not to take a row's figures at face value.
-    func doubts(about row: ResultRow) -> [String] { row.doubts + (row.servedWords.map { [$0] } ?? []) }
+    private var sharedDoubts: [String] {
+        rows.count > 1 ? rows[0].doubts.filter { doubt in rows.allSatisfy { $0.doubts.contains(doubt) } } : []
+    }
+
+    /// The reasons not to take a row's figures at face value, other than those that all rows share.
+    ///
+    /// Under faults, unserved operations are the finding and no doubt.
+    func ownDoubts(about row: ResultRow) -> [String] {
+        let served = row.plan.faults.isEmpty ? row.servedWords : nil
+        return row.doubts.filter { !sharedDoubts.contains($0) } + (served.map { [$0] } ?? [])
+    }
 
     /// The settings that were varied, and the number of nodes and the storage if they differ.
     private func differences(of row: ResultRow) -> [String] {

@@ -17,11 +17,11 @@ enum FaultEffects {
     /// - Parameter told: the number of sentences that the summary has.
     static func blocks(of records: [TrialRecord], after told: Int) -> [Block] {
         let contests = Contest.struck(in: records)
-        let rows = contests.flatMap { contest in contest.rows.map { (name: contest.label(of: $0), row: $0) } }
+        let rows = contests.flatMap { contest in contest.rows.map { (name: contest.shortName(of: $0), row: $0) } }
         guard !rows.isEmpty else { return [] }
         let figures = Figure.ofFaults.filter { $0.isShown(for: rows.map(\.row)) }
         let table = Table(
-            columns: [Table.Column(title: "system"), Table.Column(title: "what happened", priority: 1)]
+            columns: [Table.Column(title: "system"), Table.Column(title: "what happened", priority: 3)]
                 + figures.map(\.column) + [Table.Column(title: "verdict")],
             rows: rows.map { name, row in
                 let event =

@@ -59,8 +59,8 @@ struct FaultClaimTests {
         }
         #expect(
             trials.sentences == [
-                "After the leader was killed, the longest time without service was from 100 ms with s1 (unproved) to 500 ms "
-                    + "with s5 (unproved). All verdicts are unknown."
+                "After the leader was killed, the longest time without service was from 100 ms with s1 to 500 ms "
+                    + "with s5 (all rows: unproved). All verdicts are unknown."
             ])
     }
 
