@@ -13,7 +13,7 @@ struct SchemaTests {
         name: everything
         defaults: {duration: 200ms, warm-up: 0s}
         trials:
-          - {systems: [mcs, ring]}
+          - {systems: [mcs, ring, jump]}
           - {systems: [2pc, saga, maekawa], clients: 4}
           - {systems: lock-server, population: [1 mix acquire hold 1ms, 2 mix try-acquire think exponential:1ms]}
           - {systems: raft, clients: 2, timeout: 300ms, faults: ['50ms partition leader,c0|rest', 150ms heal]}
