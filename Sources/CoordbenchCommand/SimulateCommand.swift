@@ -85,6 +85,7 @@ struct SimulateCommand: ParsableCommand {
                 system, options: failing, failure: failure, isCancelled: { interruption.isRequested })
         }
         progress.clear()
+        for warning in request.missedFaults(in: summary) { Terminal.note(warning) }
         withExtendedLifetime(watch) {}
         let report = SimulateReport(
             request: request, summary: summary, shrunk: shrunk, isInterrupted: interruption.isRequested)

@@ -79,8 +79,8 @@ struct SimulateRequest {
         try checkScript()
         if case .script(let script) = setting.options.faults {
             for item in script { try item.fault.check(against: entry.simulated.crashPoints) }
-            let nodes = flags.nodes ?? entry.descriptor.defaultNodes
-            try FaultScript.check(script, against: try entry.faultRoles(variant.options, nodes))
+            let roles = try entry.faultRoles(setting.options.variant, setting.options.nodes)
+            try FaultScript.check(script, against: roles)
         }
     }
 

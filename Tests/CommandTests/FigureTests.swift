@@ -53,6 +53,15 @@ struct FigureTests {
         #expect(record.faults[1].failure != nil)
     }
 
+    @Test(
+        "a simulation warns of scripted faults that didn't happen, and only of those",
+        arguments: [("@1ms kill coordinator at votes-in", false), ("@1ms kill participant at decided", true)])
+    func simulated(script: String, isMissed: Bool) async throws {
+        let result = try await Command.run(["simulate", "2pc", "--seeds", "1..2", "--fault", script])
+        #expect(result.errors.contains("0 of the script's 2 kills at") == isMissed, "\(result.testDescription)")
+        #expect(result.errors.contains("of the script's") == isMissed, "\(result.testDescription)")
+    }
+
     @Test("a lock that keeps no log isn't captioned as synced")
     func caption() async throws {
         let (result, records) = try await run("redis-lock --durability synced --warm-up 0 --duration 200ms")

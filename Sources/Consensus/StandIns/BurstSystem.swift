@@ -24,6 +24,8 @@ struct BurstSystem<Base: ClusterSystem>: ClusterSystem {
     }
     func costs(nodes: Int) -> [OperationCost] { [] }
     func faultModel(nodes: Int) -> FaultModel { base.faultModel(nodes: nodes) }
+    func roles(of node: NodeID, nodes: Int) -> [String] { base.roles(of: node, nodes: nodes) }
+    var hasLeader: Bool { base.hasLeader }
     static func rareOptions(seed: UInt64) -> VariantOptions { Base.rareOptions(seed: seed) }
     static func replicaState(of node: Base.Node) -> ReplicaState? { Base.replicaState(of: node) }
     static var invariants: [InvariantCheck<Base.Node>] { Base.invariants }

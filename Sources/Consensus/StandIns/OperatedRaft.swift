@@ -31,6 +31,7 @@ struct OperatedRaft: ClusterSystem {
         return OperatorClient(user: user, members: members, interval: number == 0 ? interval : 0)
     }
     func costs(nodes: Int) -> [OperationCost] { base.costs(nodes: nodes) }
+    var hasLeader: Bool { true }
     /// A change leaves three voters at least.
     func faultModel(nodes: Int) -> FaultModel {
         var model = base.faultModel(nodes: nodes)
