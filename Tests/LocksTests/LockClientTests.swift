@@ -60,6 +60,8 @@ struct LockClientTests {
 
     @Test("only one acquisition is outstanding at a time, and releases bypass queued acquisitions")
     func oneWait() {
+        _ = bench.step(.invoke(OperationID(3), .acquire(lock: 2, owner: 3, leaseMilliseconds: 50)))
+        _ = bench.step(.response(Bench.grant(9), to: bench.lastRequest, from: NodeID(0)))
         #expect(Bench.requests(bench.step(.invoke(OperationID(1), Bench.acquire(1)))).count == 1)
         #expect(Bench.requests(bench.step(.invoke(OperationID(2), Bench.acquire(2)))).isEmpty)
         let acquisition = bench.lastRequest
@@ -101,6 +103,18 @@ struct LockClientTests {
         let effects = bench.step(.invoke(OperationID(2), .release(lock: 1, owner: 1, token: 7)))
         #expect(Bench.completions(effects).first?.definiteError == .disconnected, "the token is lost")
         #expect(Bench.requests(bench.step(.invoke(OperationID(3), Bench.acquire(1)))).count == 1)
+    }
+
+    @Test("a token is usable if the present connection granted it, whatever its number")
+    func presentConnection() {
+        let foreign = bench.step(.invoke(OperationID(1), .release(lock: 1, owner: 1, token: 7)))
+        #expect(Bench.completions(foreign).first?.definiteError == .disconnected, "a former process got the grant")
+        for token: UInt64 in [7, 3] {
+            _ = bench.step(.disconnected(NodeID(0)))
+            _ = bench.step(.invoke(OperationID(token), Bench.acquire(1)))
+            _ = bench.step(.response(Bench.grant(token), to: bench.lastRequest, from: NodeID(0)))
+        }
+        #expect(Bench.requests(bench.step(.invoke(OperationID(9), .release(lock: 1, owner: 1, token: 3)))).count == 1)
     }
 }
 

@@ -50,6 +50,8 @@ struct RedlockClaim: Sendable {
     var agreed = NodeSet()
     var lost = NodeSet()
     var refused = NodeSet()
+    /// The servers that have answered with an error, permanent or not.
+    var erred = NodeSet()
 
     /// Whether a round of requests is outstanding.
     var isAsking: Bool { stage == .acquiring || stage == .extending || stage == .releasing }
@@ -60,6 +62,6 @@ struct RedlockClaim: Sendable {
         round &+= 1
         began = now
         self.due = due
-        (heard, agreed, lost, refused) = (NodeSet(), NodeSet(), NodeSet(), NodeSet())
+        (heard, agreed, lost, refused, erred) = (NodeSet(), NodeSet(), NodeSet(), NodeSet(), NodeSet())
     }
 }

@@ -194,6 +194,7 @@ public struct RedlockClient: ProtocolClient, Sendable {
         else { return }
         claims[place].heard.insert(server)
         if response.agrees { claims[place].agreed.insert(server) }
+        if response.isError { claims[place].erred.insert(server) }
         if response.refusesForGood { claims[place].refused.insert(server) }
         settle(place, now, &effects)
     }
@@ -231,12 +232,16 @@ public struct RedlockClient: ProtocolClient, Sendable {
             claims[place].due = .max
             if isAgreed, now < end { planExtension(place, validUntil: end, &effects) }
         case .releasing:
-            // Only a majority's answers show whether the lock was still held.
+            // Only a majority's answers show whether the lock was still held, and an error isn't such an answer.
             let majority = servers.count / 2 + 1
-            if isAgreed || claim.heard.count >= majority {
+            let served = claim.heard.count - claim.erred.count
+            if isAgreed || served >= majority {
                 self.end(place, .answered(.released(isAgreed)), &effects)
-            } else if claim.heard.count + open < majority {
-                self.end(place, .indeterminate(isOver ? .timedOut : .disconnected), &effects)
+            } else if claim.erred.count == servers.count {
+                self.end(place, .failed(.rejected), &effects)
+            } else if served + open < majority {
+                let error: OperationError = !claim.erred.isEmpty ? .rejected : isOver ? .timedOut : .disconnected
+                self.end(place, .indeterminate(error), &effects)
             }
         case .free, .pausing, .holding: break
         }
@@ -329,6 +334,14 @@ extension RedisLockResponse {
         case .done: true
         case .number(let count): count > 0
         case .absent, .value, .failure, .refused: false
+        }
+    }
+
+    /// Whether a server has answered with an error.
+    fileprivate var isError: Bool {
+        switch self {
+        case .failure, .refused: true
+        case .done, .number, .absent, .value: false
         }
     }
 

@@ -9,7 +9,8 @@ import ProtocolKit
 ///   for it.
 /// - After a `LOCK` that has timed out the client sends a `CANCEL`, so that a late grant doesn't block the lock until
 ///   its lease ends.
-/// - If locks are lost with their connection, releases and writes with tokens from a closed connection fail at once.
+/// - If locks are lost with their connection, releases and writes with tokens that the present connection didn't
+///   grant fail at once. So an answer to a release shows that the connection lasted for the whole hold.
 /// - A request that may have taken effect is never resent.
 public struct LockClient<Node: ProtocolNode>: RetryingClient
 where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.Response == LockResponse {
@@ -23,9 +24,8 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
     /// The slots of all acquisitions, in order. Only the first has been sent.
     private var acquisitions: [Int] = []
     private let losesLocksWithConnection: Bool
-    private var largestToken = UInt64(0)
-    /// Tokens up to here were lost with their connection.
-    private var lostTokens = UInt64(0)
+    /// The number of unreleased grants of the present connection under each token, if locks are lost with it.
+    private var heldTokens: [UInt64: Int] = [:]
 
     /// A client of `members` that asks `preferred` first and times operations out after `timeoutNanoseconds`.
     public init(
@@ -39,7 +39,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
     public func content(for operation: LockOperation) throws(OperationError) -> LockRequest {
         switch operation {
         case .release(_, _, let token), .fencedWrite(_, _, let token), .renew(_, _, let token, _):
-            guard token > lostTokens else { throw .disconnected }
+            guard !losesLocksWithConnection || heldTokens[token] != nil else { throw .disconnected }
         case .acquire, .acquireShared, .tryAcquire: break
         }
         return LockRequest(operation)
@@ -61,7 +61,8 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
     ) {
         if case .refused(let refusal) = response { return refused(refusal, slot, by: server, now, &effects) }
         let result = requests[slot].result(of: response)
-        if case .granted(let grant)? = result { largestToken = max(largestToken, grant.token) }
+        if losesLocksWithConnection, case .granted(let grant)? = result { heldTokens[grant.token, default: 0] += 1 }
+        forgetToken(releasedIn: slot)
         requests.end(slot, result.map { .answered($0) } ?? .indeterminate(.malformedAnswer), &effects)
         if acquisitions.first == slot {
             acquisitions.removeFirst()
@@ -86,12 +87,18 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
             if !acquisitions.isEmpty { requests.setRetry(now, &effects) }
         case .renew, .release, .cancel, .fencedWrite: break
         }
+        forgetToken(releasedIn: slot)
         requests.fail(slot, error, &effects)
+    }
+
+    private mutating func forgetToken(releasedIn slot: Int) {
+        guard case .release(_, _, let token) = requests[slot], let count = heldTokens[token] else { return }
+        heldTokens[token] = count > 1 ? count - 1 : nil
     }
 
     /// Switches to the next server; locks may be lost with the connection.
     public mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now) {
-        if error == .disconnected, losesLocksWithConnection { lostTokens = largestToken }
+        if error == .disconnected || error == .unreachable { heldTokens.removeAll(keepingCapacity: true) }
         requests.turnAway(from: server)
     }
 }

@@ -6,7 +6,9 @@ import Verification
 /// A hold counts only while the client could be sure of it: from when the grant arrives until the release is sent or
 /// the lease expires, whichever is first. The client computes the expiry as the request's send time, plus the wait at
 /// the server, plus the lease, minus 0.1 % for clock drift. If a lock may be lost with its connection, a hold counts
-/// only if the server confirms that the client still held the lock at the release.
+/// only if its release was answered on that connection, whatever the answer.
+///
+/// A property is `correct` only if the history could have refuted it (``LockFindings``).
 ///
 /// A paused user may continue after that time and overlap with the next holder, which no lease-based lock can prevent.
 /// Such overlaps aren't violations. ``figures`` reports them, and how the guarded resource treated the late writes.
@@ -15,22 +17,7 @@ import Verification
 /// latest arrival of each lock constrain later grants, and the highest token that the resource has accepted constrains
 /// later writes.
 public struct LockJudge: HistoryJudge {
-    /// A hold, which summarises two or more operations in 64 bytes.
-    private struct Hold: Sendable {
-        var requested: UInt64
-        var granted: UInt64
-        /// When the client could no longer rely on the hold: its lease's end, or its release if that was earlier.
-        var released: UInt64
-        /// When the user released the lock.
-        var ended = UInt64(0)
-        var token: UInt64
-        var arrival: UInt64
-        var lock: UInt32
-        var user: UInt32
-        var isShared: Bool
-        /// Whether the lock was still the client's at its release, by the server's answer.
-        var wasKept = false
-    }
+    private typealias Hold = LockHoldRecord
 
     /// A decision of the resource, in 32 bytes.
     private struct Write: Sendable {
@@ -47,6 +34,9 @@ public struct LockJudge: HistoryJudge {
     /// Holds of which the client could never be sure, because the grant arrived after the lease's end.
     private var lateHolds: [Hold] = []
     private var writes = RunList<Write>()
+    private var refusals = RunList<LockRefusalRecord>()
+    /// The shortest time in which a lock was granted or released, in nanoseconds.
+    private var roundTrip = UInt64.max
     /// The findings about the holds and writes that were dropped.
     private var settled = LockFindings()
     /// How many of the kept holds and writes are counted in `settled`.
@@ -73,16 +63,22 @@ public struct LockJudge: HistoryJudge {
         switch (operation, completion) {
         case (.acquire(let lock, let owner, let lease), .answered(.granted(let grant))),
             (.tryAcquire(let lock, let owner, let lease), .answered(.granted(let grant))):
-            begin(lock, owner, lease, grant, isShared: false, sent, received)
+            begin(lock, owner, lease, grant, isShared: false, client, sent, received)
         case (.acquireShared(let lock, let owner, let lease), .answered(.granted(let grant))):
-            begin(lock, owner, lease, grant, isShared: true, sent, received)
+            begin(lock, owner, lease, grant, isShared: true, client, sent, received)
+        case (.tryAcquire(let lock, _, _), .answered(.withdrawn)):
+            refusals.append(LockRefusalRecord(received: received, lock: lock))
         case (.renew(_, let owner, let token, let lease), .answered(.renewed(true))):
             guard let hold = open[owner], hold.token == token else { return }
             open[owner]?.released = max(hold.released, sent + Self.sureNanoseconds(lease))
         case (.release(let lock, let owner, let token), _):
             guard var hold = open.removeValue(forKey: owner), hold.lock == lock, hold.token == token else { return }
             (hold.released, hold.ended) = (min(sent, hold.released), sent)
-            if case .answered(.released(true)) = completion { hold.wasKept = true }
+            if case .answered(.released(true)) = completion {
+                hold.wasKept = true
+                roundTrip = min(roundTrip, received - min(received, sent))
+            }
+            hold.isCertain = promise.exclusion != .whileConnected || Self.showsConnection(completion)
             if hold.released >= hold.granted { holds.append(hold) } else { lateHolds.append(hold) }
         case (.fencedWrite(let lock, let owner, let token), .answered(.written(let wasAccepted, let decision))):
             writes.append(
@@ -91,24 +87,39 @@ public struct LockJudge: HistoryJudge {
         }
     }
 
+    /// Whether the server has answered a release. The client sends it only on the connection of the grant, so that
+    /// connection has lasted for the whole hold.
+    private static func showsConnection(_ completion: Completion<LockResult>) -> Bool {
+        switch completion {
+        case .answered: true
+        case .failed(let error), .indeterminate(let error):
+            switch error {
+            case .rejected, .overloaded, .sessionExpired, .malformedAnswer: true
+            case .timedOut, .disconnected, .unreachable, .noLeader: false
+            }
+        }
+    }
+
     /// How long a client can be sure of a lease, given that its clock may run slower than the server's.
     private static func sureNanoseconds(_ leaseMilliseconds: UInt32) -> UInt64 { UInt64(leaseMilliseconds) * 999_000 }
 
     private mutating func begin(
-        _ lock: UInt32, _ owner: UInt32, _ lease: UInt32, _ grant: LockGrant, isShared: Bool, _ sent: UInt64,
-        _ received: UInt64
+        _ lock: UInt32, _ owner: UInt32, _ lease: UInt32, _ grant: LockGrant, isShared: Bool, _ client: Int,
+        _ sent: UInt64, _ received: UInt64
     ) {
-        let leaseEnd =
-            promise.exclusion == .always
-            ? .max : sent + grant.waitedMicroseconds * 1_000 + Self.sureNanoseconds(lease)
-        longestWait = max(longestWait, received - min(received, sent))
+        let elapsed = received - min(received, sent)
+        // The wait comes from the server, so it may be any number.
+        let waited = min(grant.waitedMicroseconds, elapsed / 1_000) * 1_000
+        let leaseEnd = promise.exclusion == .always ? .max : sent + waited + Self.sureNanoseconds(lease)
+        longestWait = max(longestWait, elapsed)
+        roundTrip = min(roundTrip, elapsed)
         open[owner] = Hold(
             requested: sent, granted: received, released: leaseEnd, token: grant.token, arrival: grant.arrival,
-            lock: lock, user: owner, isShared: isShared)
+            lock: lock, user: owner, client: UInt32(truncatingIfNeeded: client), isShared: isShared)
     }
 
     /// The number of holds and writes kept in memory.
-    public var heldCount: Int { holds.count + lateHolds.count + writes.count }
+    public var heldCount: Int { holds.count + lateHolds.count + writes.count + refusals.count }
 
     /// Returns true: the history can always be checked in pieces.
     public static func canSettle(options: WorkloadOptions, promise: LockPromise) -> Bool { true }
@@ -120,6 +131,7 @@ public struct LockJudge: HistoryJudge {
         handOvers = allHandOvers
         overlaps = allOverlaps
         lateHolds = []
+        refusals = RunList()
         var highest: [UInt32: Hold] = [:]
         var latest: [UInt32: Hold] = [:]
         for hold in holds {
@@ -208,8 +220,18 @@ public struct LockJudge: HistoryJudge {
         var findings = settled
         findings.holds += holds.count - settledHere.holds
         findings.writes += writes.count - settledHere.writes
+        let timeline = LockTimeline(holds.dropFirst(settledHere.holds))
+        findings.lastingHolds += timeline.lastingHolds
+        findings.collisions += timeline.collisions(roundTrip: roundTrip, refusals: refusals)
+        findings.choices += timeline.choices
+        findings.repeatedArrivals += timeline.repeatedArrivals
         var judges = [exclusion]
-        if promise.isFenced { judges.append(fencing) }
+        if promise.isFenced {
+            let (compared, regression) = timeline.compareTokens()
+            findings.comparedTokens += compared
+            if let regression { findings.fencing = findings.fencing.combined(with: .violated(regression)) }
+            judges.append(fencing)
+        }
         if promise.order != .any { judges.append(order) }
         // Each checker gets an equal share of the time that is left.
         for (number, judge) in judges.enumerated() {
@@ -218,9 +240,9 @@ public struct LockJudge: HistoryJudge {
         return findings
     }
 
-    /// Whether a hold lasted as long as the client could be sure of it. Otherwise the lock may have been lost with its
-    /// connection at an unknown time.
-    private func isCertain(_ hold: Hold) -> Bool { hold.wasKept || promise.exclusion != .whileConnected }
+    private var certainHolds: RunList<Hold> {
+        promise.exclusion == .whileConnected ? RunList(holds.lazy.filter(\.isCertain)) : holds
+    }
 
     /// Converts holds for the checker. With `isLosable` it ignores overlaps, which `mutual-exclusion` checks
     /// separately.
@@ -232,7 +254,7 @@ public struct LockJudge: HistoryJudge {
             LockHold(
                 lock: numbers[hold.lock] ?? 0, client: UInt16(truncatingIfNeeded: hold.user),
                 requestedNanoseconds: hold.requested, grantedNanoseconds: hold.granted,
-                releasedNanoseconds: hold.released, ending: isLosable || !isCertain(hold) ? .lost : .released,
+                releasedNanoseconds: hold.released, ending: isLosable ? .lost : .released,
                 fencingToken: tokens ? hold.token : 0, arrival: arrivals?[place] ?? 0, isShared: hold.isShared)
         }
     }
@@ -241,10 +263,8 @@ public struct LockJudge: HistoryJudge {
         _ numbers: [UInt32: UInt16], _ deadline: ContinuousClock.Instant, _ findings: inout LockFindings
     ) {
         let found = MutualExclusionChecker.check(
-            records(of: holds, numbers, tokens: false, arrivals: nil, isLosable: false), claims: .losableHolds,
-            deadline: deadline)
-        findings.exclusion.add(found.verdict, isVacuous: found.isVacuous)
-        findings.contended += found.contended
+            records(of: certainHolds, numbers, tokens: false, arrivals: nil, isLosable: false), deadline: deadline)
+        findings.exclusion.add(found)
     }
 
     private func fencing(
@@ -253,10 +273,10 @@ public struct LockJudge: HistoryJudge {
         let tokens = MutualExclusionChecker.check(
             records(of: holds, numbers, tokens: true, arrivals: nil, isLosable: true),
             claims: [.fencing, .losableHolds], deadline: deadline)
-        findings.fencing.add(tokens.verdict, isVacuous: tokens.isVacuous)
+        findings.fencing.add(tokens)
         let resource = resource(numbers)
         // Without stale writes the verdict on the tokens stands.
-        if resource.verdict.isViolated { findings.fencing.add(resource.verdict, isVacuous: false) }
+        if resource.verdict.isViolated { findings.fencing = findings.fencing.combined(with: resource.verdict) }
         findings.staleRefused += resource.staleRefused
         findings.staleAccepted += resource.staleAccepted
     }
@@ -274,7 +294,7 @@ public struct LockJudge: HistoryJudge {
     private func order(
         _ numbers: [UInt32: UInt16], _ deadline: ContinuousClock.Instant, _ findings: inout LockFindings
     ) {
-        let certain = promise.exclusion == .whileConnected ? RunList(holds.lazy.filter(isCertain)) : holds
+        let certain = certainHolds
         // The server's numbers are large and have gaps; only their order counts.
         var arrivals = [UInt32](repeating: 0, count: certain.count)
         for (rank, place) in certain.indices.sorted(by: { certain[$0].arrival < certain[$1].arrival }).enumerated() {
@@ -283,7 +303,14 @@ public struct LockJudge: HistoryJudge {
         let found = MutualExclusionChecker.check(
             records(of: certain, numbers, tokens: false, arrivals: arrivals, isLosable: true),
             claims: [.fifo, .losableHolds], deadline: deadline)
-        findings.order.add(found.verdict, isVacuous: found.isVacuous)
+        findings.order.add(found)
         findings.overtakes += found.overtakes ?? 0
+    }
+}
+
+extension Verdict {
+    /// Adds what a checker found in a piece. The evidence is counted separately, over all pieces.
+    fileprivate mutating func add(_ found: MutualExclusionChecker.Findings) {
+        if !found.isVacuous { self = combined(with: found.verdict) }
     }
 }

@@ -28,6 +28,8 @@ final class RedlockBench {
     private(set) var requests: [(client: Int, server: Int, request: RedisLockRequest)] = []
     /// Servers that get no requests and send no answers.
     var silent: Set<Int> = []
+    /// Servers that refuse every request.
+    var forbidding: Set<Int> = []
     /// The delay of an answer, in nanoseconds.
     var latency = UInt64(0)
 
@@ -128,7 +130,9 @@ final class RedlockBench {
             case .request(let request, let id, let node):
                 let server = Int(node.rawValue)
                 requests.append((client, server, request))
-                guard !silent.contains(server), let answer = ask(server, request) else { continue }
+                guard !silent.contains(server),
+                    let answer = forbidding.contains(server) ? .failure("NOPERM no permissions") : ask(server, request)
+                else { continue }
                 // As on a wire, where an error is read as a refusal.
                 let read: RedisLockResponse =
                     if case .failure(let line) = answer { .refused(Refusal(errorLine: Bytes(line))) } else { answer }

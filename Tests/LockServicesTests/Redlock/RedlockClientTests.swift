@@ -108,6 +108,15 @@ struct RedlockClientTests {
         #expect(bench.wasHeld(bench.release(0)) == false)
     }
 
+    @Test("a release that a majority refuses is an error", arguments: [2, 3, 5])
+    func refusedRelease(servers: Int) throws {
+        _ = bench.acquire(0, leaseMilliseconds: 10_000)
+        bench.forbidding = Set(0..<servers)
+        let operation = bench.release(0)
+        let completion = try #require(bench.completions[operation])
+        #expect(completion.definiteError ?? completion.indefiniteError == (servers > 2 ? .rejected : nil))
+    }
+
     @Test("a release that no majority answers is indeterminate")
     func unknownRelease() throws {
         _ = bench.acquire(0, leaseMilliseconds: 10_000)
