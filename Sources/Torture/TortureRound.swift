@@ -4,7 +4,6 @@ import Measurement
 import ProtocolKit
 import Records
 import Synchronization
-import Verification
 import Workload
 
 /// Runs one cluster under faults and random commands, then heals it, checks it, restarts it cleanly and checks it
@@ -57,15 +56,10 @@ struct TortureRound {
         FileTree.remove(folder)
         try AtomicFile.makeFolder(folder)
         do {
-            switch entry.service.name {
-            case "lock":
-                let board = LockBoard()
-                let isFenced = entry.service.kinds.contains("fenced-write")
-                try run { LockPlayer(number: $0, board: board, isFenced: isFenced, random: $1) }
-            case "bank": try run { BankPlayer(number: $0, random: $1) }
-            default:
-                let (kinds, reads) = (entry.service.kinds, try reads)
-                try run { KeyValuePlayer(number: UInt8($0), kinds: kinds, reads: reads, random: $1) }
+            if let troupe = try entry.troupe(variant.options) {
+                try run(troupe)
+            } else {
+                log.find("no player knows the operations of \(variant.system)")
             }
         } catch let error as RuntimeError {
             log.find("\(error)")
@@ -80,16 +74,6 @@ struct TortureRound {
         return Outcome(
             title: title, tally: content.tally, findings: content.findings,
             folder: content.findings.isEmpty ? nil : folder)
-    }
-
-    private var reads: KeyValuePlayer.Reads {
-        get throws {
-            switch try entry.promise(variant.options) as? ConsistencyModel {
-            case .linearizable: .exact
-            case .sequential: .exactAfterWrite
-            default: .anyWritten
-            }
-        }
     }
 
     private var canReplace: Bool {
@@ -111,10 +95,10 @@ struct TortureRound {
 
     private var messages: String { "\(folder)/messages.txt" }
 
-    private mutating func run<Subject: Player>(_ makePlayer: (Int, SeededGenerator) -> Subject) throws {
+    private mutating func run(_ troupe: some Troupe) throws {
         log.count(.round)
         var conversations = (1...Self.players).map {
-            Conversation(makePlayer($0, random.split(UInt64($0))), log: log, node: $0 % nodes)
+            Conversation(troupe.player($0, random: random.split(UInt64($0))), log: log, node: $0 % nodes)
         }
         let cluster = try TorturedCluster(launch, messages: messages)
         defer { cluster.nodes.stop() }
