@@ -60,6 +60,17 @@ struct ThreadTrialTests {
         #expect(refusal?.contains(hint) == true, "\(refusal ?? "accepted")")
     }
 
+    @Test("no property is correct with one thread, and exclusion isn't correct without a writer")
+    func withoutEvidence() throws {
+        let load = ThreadLockLoad(threads: 1, window: .acquisitions(100), auditedAcquisitions: 10)
+        var (result, _) = try ThreadLockTrial.run(lock: "ticket", load: load) { _ in ThreadLockRun.HistogramSink() }
+        #expect(ThreadLockRun.verdicts(on: result).allSatisfy { $0.verdict.isUnknown })
+        result.threads[0].contendedAcquisitions = 50
+        #expect(ThreadLockRun.verdicts(on: result)[0].verdict.isCorrect)
+        (result.exclusion.acquisitions, result.exclusion.sharedCounter) = (0, 0)
+        #expect(ThreadLockRun.verdicts(on: result)[0].verdict.reason?.contains("--mix") == true)
+    }
+
     @Test("counterexamples name the overlapping threads and a violated reader bound")
     func counterexamples() throws {
         var load = ThreadLockLoad(threads: 4, window: .acquisitions(400), auditedAcquisitions: 100)

@@ -4,7 +4,8 @@ import ThreadLocks
 import Verification
 
 extension ThreadLockRun {
-    /// The verdicts on the evidence. A lock that no thread had to wait for proves nothing about exclusion or order.
+    /// The verdicts on the evidence. A lock that no thread had to wait for proves nothing about exclusion, progress or
+    /// order.
     static func verdicts(on result: ThreadLockResult) -> [JudgedProperty] {
         let exclusion = result.exclusion
         let reads = result.threads.reduce(0) { $0 + $1.reads }
@@ -13,12 +14,7 @@ extension ThreadLockRun {
             + " acquisitions contended in the window" + (reads > 0 ? ", \(reads) of them reads" : "")
         var properties = [
             JudgedProperty(property: "mutual-exclusion", verdict: self.exclusion(result), basis: basis),
-            JudgedProperty(
-                property: "deadlock-freedom",
-                verdict: result.isStalled
-                    ? .violated(Counterexample(summary: "acquisitions stopped: the lock lost a waiting thread"))
-                    : .correct,
-                basis: basis),
+            JudgedProperty(property: "deadlock-freedom", verdict: progress(result), basis: basis),
         ]
         if result.claimsFirstComeFirstServed { properties.append(order(result.order)) }
         if let bound = result.promisedWritersBeforeReader, let readers = result.readers {
@@ -27,11 +23,23 @@ extension ThreadLockRun {
         return properties
     }
 
+    private static func progress(_ result: ThreadLockResult) -> Verdict {
+        if result.isStalled {
+            return .violated(Counterexample(summary: "acquisitions stopped: the lock lost a waiting thread"))
+        }
+        return result.contendedAcquisitions > 0
+            ? .correct : .unknown(reason: "no acquisition was contended: no thread waited; use more --clients")
+    }
+
     private static func exclusion(_ result: ThreadLockResult) -> Verdict {
         let exclusion = result.exclusion
         if exclusion.isUpheld {
+            guard exclusion.acquisitions > 0 else {
+                return .unknown(reason: "no thread wrote, and reads can't show an overlap; add acquire to --mix")
+            }
             return result.contendedAcquisitions > 0
-                ? .correct : .unknown(reason: "no acquisition was contended: there was nothing to exclude")
+                ? .correct
+                : .unknown(reason: "no acquisition was contended: there was nothing to exclude; use more --clients")
         }
         let threads =
             exclusion.overlap.map { "threads \(min($0.thread, $0.other)) and \(max($0.thread, $0.other))" }
