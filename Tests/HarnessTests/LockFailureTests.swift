@@ -19,7 +19,7 @@ struct LockFailureTests {
         #expect(found.count == LockFailureRecord.Case.allCases.count { !$0.hasPartition })
         for (failure, record) in found {
             #expect((record.brokenRuns > 0) == (failure == .lostData), "\(record)")
-            #expect(record.runs == 5 && record.longestWaitNanoseconds != nil)
+            #expect(record.runs == 5 && record.undecidedRuns == 0 && record.longestWaitNanoseconds != nil)
         }
         let paused = try #require(found[.pausedHolder])
         #expect(
@@ -36,6 +36,13 @@ struct LockFailureTests {
         let found = try records(variant).values.filter(\.failure.hasPartition)
         #expect(found.count { $0.longestWaitNanoseconds != nil } == 2)
         #expect(Set(found.filter { $0.brokenRuns > 0 }.map(\.failure)) == broken)
+    }
+
+    @Test("a lock that survives a loss of data only with one value of an option names that value")
+    func conditions() throws {
+        let lost = try #require(try records("redis-lock")[.lostData])
+        #expect(lost.brokenRuns == 0 && lost.undecidedRuns ?? lost.runs < lost.runs, "\(lost)")
+        #expect(lost.keptWith == ["restart=delay"] && lost.brokenWith?.contains("restart=forget") == true, "\(lost)")
     }
 
     @Test("failure cases apply only to lock services in which clients take part")

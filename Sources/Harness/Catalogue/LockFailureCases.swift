@@ -17,13 +17,45 @@ enum LockFailureCases {
         var records: [LockFailureRecord] = []
         for failure in LockFailureRecord.Case.allCases where entry.descriptor.defaultNodes > 1 || !failure.hasPartition
         {
-            var record = LockFailureRecord(variant: variant.description, failure: failure)
-            for seed in seeds {
-                record.add(try Simulation(entry.simulated, options: options(entry, variant, failure, seed)).run())
-            }
+            var record = try record(of: entry, variant, failure)
+            if failure.losesData, record.brokenRuns == 0 { try addConditions(to: &record, entry, variant) }
             records.append(record)
         }
         return records
+    }
+
+    private static func record(
+        of entry: ClusterEntry, _ variant: Variant, _ failure: LockFailureRecord.Case
+    ) throws(OptionError) -> LockFailureRecord {
+        var record = LockFailureRecord(variant: variant.description, failure: failure)
+        for seed in seeds {
+            record.add(try Simulation(entry.simulated, options: options(entry, variant, failure, seed)).run())
+        }
+        return record
+    }
+
+    /// Tries the case with each other value of the system's choices, and records the options that exclusion depends on.
+    private static func addConditions(
+        to record: inout LockFailureRecord, _ entry: ClusterEntry, _ variant: Variant
+    ) throws(OptionError) {
+        for option in entry.descriptor.options {
+            guard case .choice(let values) = option.kind else { continue }
+            let own = variant.options[option.name] ?? option.defaultValue
+            var breaking: [String] = []
+            for value in values where value != own {
+                var other = variant
+                other.options.values.removeAll { $0.name == option.name }
+                other.options.values.append((option.name, value))
+                // The value may conflict with the variant's other options.
+                guard (try? entry.checkOptions(other.options, nil)) != nil else { continue }
+                if try self.record(of: entry, other, record.failure).brokenRuns > 0 {
+                    breaking.append("\(option.name)=\(value)")
+                }
+            }
+            guard !breaking.isEmpty else { continue }
+            record.keptWith = (record.keptWith ?? []) + ["\(option.name)=\(own)"]
+            record.brokenWith = (record.brokenWith ?? []) + breaking
+        }
     }
 
     private static func options(
@@ -39,7 +71,7 @@ enum LockFailureCases {
         options.workload.holdNanoseconds = failure == .lateRelease ? lease + lease / 5 : lease / 5
         options.operationTimeoutNanoseconds = .seconds(2)
         options.livenessOperations = 0
-        if failure == .lostData || failure == .lostDataInPartition { options.durability = .memory }
+        if failure.losesData { options.durability = .memory }
         if failure.hasPartition {
             partition(&options, around: failure)
         } else {
@@ -90,13 +122,15 @@ extension LockFailureRecord {
     fileprivate mutating func add(_ result: SimulationResult) {
         func figure(_ name: String) -> Double? { result.figures.first { $0.name == name }?.value }
         runs += 1
-        if result.verdicts.contains(where: { $0.property == "mutual-exclusion" && $0.verdict.isViolated }) {
-            brokenRuns += 1
-        }
+        func verdict(_ name: String) -> Verdict? { result.verdicts.first { $0.property == name }?.verdict }
+        let exclusion = verdict("mutual-exclusion")
+        if exclusion?.isViolated == true { brokenRuns += 1 }
+        undecidedRuns = (undecidedRuns ?? 0) + (exclusion?.isUnknown ?? true ? 1 : 0)
         overlaps += Int(figure("lock_overlaps") ?? 0)
-        if let refused = figure("stale_writes_refused"), let accepted = figure("stale_writes_accepted") {
-            staleWritesRefused = (staleWritesRefused ?? 0) + Int(refused)
-            staleWritesAccepted = (staleWritesAccepted ?? 0) + Int(accepted)
+        if let fencing = verdict("fencing") {
+            unfencedRuns = (unfencedRuns ?? 0) + (fencing.isViolated ? 1 : 0)
+            staleWritesRefused = (staleWritesRefused ?? 0) + Int(figure("stale_writes_refused") ?? 0)
+            staleWritesAccepted = (staleWritesAccepted ?? 0) + Int(figure("stale_writes_accepted") ?? 0)
         }
         if let wait = figure("longest_wait_ns") {
             longestWaitNanoseconds = max(longestWaitNanoseconds ?? 0, UInt64(wait))
@@ -111,7 +145,7 @@ extension SystemCatalogue {
     /// - Throws: ``CatalogueError`` for a system without nodes, `OptionError` for options that it doesn't have.
     package func lockFailures(_ variant: Variant) throws -> [LockFailureRecord] {
         let entry = try cluster(named: variant.system)
-        guard entry.service.name == "lock",
+        guard entry.loadDefaults.hasHolds,
             try entry.faultModel(variant.options, entry.descriptor.defaultNodes).includesClients
         else { return [] }
         return try LockFailureCases.records(of: entry, variant)

@@ -15,6 +15,9 @@ package struct LockFailureRecord: Sendable, Codable, Hashable {
         /// Like ``clockJumpInPartition``, but the server loses its data instead.
         case lostDataInPartition = "lost-data-in-partition"
 
+        /// Whether a server loses its data.
+        package var losesData: Bool { self == .lostData || self == .lostDataInPartition }
+
         /// Whether the case needs several servers.
         package var hasPartition: Bool { self == .clockJumpInPartition || self == .lostDataInPartition }
     }
@@ -24,6 +27,14 @@ package struct LockFailureRecord: Sendable, Codable, Hashable {
     package var runs: Int
     /// Runs in which the service itself broke its exclusion: two clients held a lock at once, both within their leases.
     package var brokenRuns: Int
+    /// Runs without evidence for exclusion or against it; nil in records that don't count them.
+    package var undecidedRuns: Int?
+    /// Runs in which a token didn't rise or a stale write was accepted; nil if the locks have no tokens.
+    package var unfencedRuns: Int?
+    /// The options that kept exclusion, such as `restart=delay`, if other values of them broke it.
+    package var keptWith: [String]?
+    /// The values of those options that broke it, such as `restart=forget`.
+    package var brokenWith: [String]?
     /// Grants while another user was still in its critical section, in all runs.
     package var overlaps: Int
     /// Stale writes that the guarded resource refused; nil if the locks have no tokens.

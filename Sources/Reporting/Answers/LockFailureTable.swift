@@ -2,22 +2,62 @@ import Records
 
 /// The table of the known failure cases.
 enum LockFailureTable {
-    /// Says which services kept exclusion in which cases; nothing if no lock service was measured.
+    /// Says which services kept exclusion in which cases, and what a pause does; nothing if no lock service was
+    /// measured.
     static func answer(of records: [LockFailureRecord]) -> [Sentence] {
+        guard !records.isEmpty else { return [] }
+        let text = ([outcomes(of: records)] + conditions(of: records) + pauses(of: records)).joined(separator: " ")
+        return [Sentence(topic: "Lock safety", text: text)]
+    }
+
+    private static func outcomes(of records: [LockFailureRecord]) -> String {
         let services = records.orderedGroups { $0.variant }.map(\.members)
-        let outcomes = services.orderedGroups { cases -> [LockFailureRecord.Case] in
+        let outcomes = services.orderedGroups { cases -> [[LockFailureRecord.Case]] in
             let broken = cases.filter { $0.brokenRuns > 0 }.map(\.failure)
             // If a clock jump alone breaks a lock, the same jump in a partition adds nothing.
-            return broken.filter { $0 != .clockJumpInPartition || !broken.contains(.clockJump) }
+            return [
+                broken.filter { $0 != .clockJumpInPartition || !broken.contains(.clockJump) },
+                cases.filter(\.isUndecided).map(\.failure),
+            ]
         }
-        let parts = outcomes.sorted { $0.0.count < $1.0.count }.map { broken, services in
+        let parts = outcomes.sorted { $0.0[0].count < $1.0[0].count }.map { cases, services in
             let names = services.map { $0[0].variant }.listed()
-            return broken.isEmpty
+            let (broken, undecided) = (cases[0].map(words).listed("or"), cases[1].map(words).listed("or"))
+            if !broken.isEmpty { return "\(names) can grant a lock twice if \(broken)" }
+            return undecided.isEmpty
                 ? "\(names) kept exclusion within leases in every case"
-                : "\(names) can grant a lock twice if \(broken.map(words).listed("or"))"
+                : "\(names) granted no lock twice, but the runs show nothing for the case that \(undecided)"
         }
-        let text = "In simulated failures, \(parts.joined(separator: "; "))."
-        return parts.isEmpty ? [] : [Sentence(topic: "Lock safety", text: text)]
+        return "In simulated failures, \(parts.joined(separator: "; "))."
+    }
+
+    /// Names the options without which a loss of data breaks a service.
+    private static func conditions(of records: [LockFailureRecord]) -> [String] {
+        let dependent = records.filter { $0.keptWith != nil && !$0.isUndecided }
+        return dependent.orderedGroups { [$0.keptWith ?? [], $0.brokenWith ?? []] }.map { options, records in
+            let names = records.orderedGroups { $0.variant }.map(\.key).listed()
+            return "Through a loss of data, \(names) kept exclusion with \(options[0].listed()), but not with "
+                + "\(options[1].listed("or"))."
+        }
+    }
+
+    /// Says whether paused holders met their successors, and whether tokens protected the data.
+    private static func pauses(of records: [LockFailureRecord]) -> [String] {
+        let met = records.filter { $0.failure == .pausedHolder && $0.overlaps > 0 && $0.brokenRuns == 0 }
+        guard !met.isEmpty else { return [] }
+        let protections = met.orderedGroups { record -> String in
+            guard let refused = record.staleWritesRefused, let accepted = record.staleWritesAccepted else {
+                return "there are no fencing tokens, so nothing protects the data"
+            }
+            if accepted > 0 || record.unfencedRuns ?? 0 > 0 { return "fencing failed" }
+            return refused > 0
+                ? "fencing tokens protected the data: every stale write was refused"
+                : "no stale write was tried, so fencing wasn't tested"
+        }
+        return [
+            "A holder that paused past its lease was in the critical section together with the next holder under "
+                + "\(met.map(\.variant).listed())."
+        ] + protections.map { protection, records in "With \(records.map(\.variant).listed()), \(protection)." }
     }
 
     /// The section; nothing if no lock service was measured.
@@ -31,7 +71,7 @@ enum LockFailureTable {
                 ]
             }
         }
-        let titles = ["failure", "system", "exclusion within leases", "stale writes", "longest wait"]
+        let titles = ["failure", "system", "exclusion", "stale writes", "longest wait"]
         return [
             .section(
                 "Locks in the known failure cases",
@@ -40,7 +80,8 @@ enum LockFailureTable {
                         "Simulated, \(first.runs) runs each: three clients contend for one lock with leases of 100 "
                             + "ms. In a partition two clients hold it for 6 s each, and the failing server moves from "
                             + "the holder's side to the rival's. A user that outlives its lease may overlap with the "
-                            + "next holder, whatever the lock does. Then only fencing tokens protect the data."),
+                            + "next holder, whatever the lock does. Then only fencing tokens protect the data. \"Broken\" "
+                            + "means two holders within their leases."),
                     .table(Table(columns: titles.map { Table.Column(title: $0) }, rows: rows)),
                 ])
         ]
@@ -61,21 +102,42 @@ enum LockFailureTable {
         if record.brokenRuns > 0 {
             return Table.Cell(text: "broken in \(record.brokenRuns) of \(record.runs) runs", tone: .bad)
         }
-        let met = record.overlaps
+        if record.isUndecided { return Table.Cell(text: "unknown", detail: "no run had evidence", tone: .doubt) }
+        var text = record.overlaps > 0 ? "two users at once" : "kept"
+        var details: [String] = []
+        if record.overlaps > 0 {
+            details.append("\(HumanUnits.count(record.overlaps)) times, after a lease or connection had ended")
+        }
+        if let kept = record.keptWith, let broken = record.brokenWith {
+            text += " with \(kept.listed())"
+            details.append("broken with \(broken.listed("or"))")
+        }
+        if let undecided = record.undecidedRuns, undecided > 0 {
+            details.append("\(undecided) of \(record.runs) runs had no evidence")
+        }
         return Table.Cell(
-            text: "kept", detail: met == 0 ? "" : "late users met the next holder \(HumanUnits.count(met)) times",
-            tone: .good)
+            text: text, detail: details.joined(separator: "; "), tone: record.overlaps > 0 ? .doubt : .good)
     }
 
     private static func fencing(_ record: LockFailureRecord) -> Table.Cell {
         guard let refused = record.staleWritesRefused, let accepted = record.staleWritesAccepted else {
-            return Table.Cell(text: "no tokens", tone: record.overlaps > 0 ? .doubt : .plain)
+            return record.overlaps > 0
+                ? Table.Cell(text: "no tokens", detail: "nothing protects the data", tone: .bad)
+                : Table.Cell(text: "no tokens")
         }
         if accepted > 0 { return Table.Cell(text: "\(accepted) of \(refused + accepted) accepted", tone: .bad) }
+        if let unfenced = record.unfencedRuns, unfenced > 0 {
+            return Table.Cell(text: "tokens didn't rise in \(unfenced) of \(record.runs) runs", tone: .bad)
+        }
         return refused == 0 ? Table.Cell(text: "none tried") : Table.Cell(text: "all \(refused) refused", tone: .good)
     }
 
     private static func wait(_ record: LockFailureRecord) -> String {
         record.longestWaitNanoseconds.map { HumanUnits.duration(Double($0)) } ?? "never granted"
     }
+}
+
+extension LockFailureRecord {
+    /// Whether no run could have shown two holders at once.
+    fileprivate var isUndecided: Bool { undecidedRuns == runs }
 }
