@@ -14,6 +14,9 @@ import Workload
 public struct ClusterEntry: Sendable {
     package let descriptor: SystemDescriptor
     package let service: ServiceFacts
+    let loadDefaults: LoadDefaults
+    /// The name of the clients' type without its generic arguments. Systems with equal clients take equal commands.
+    package let clientName: String
     /// Whether the nodes take the service's own commands.
     package let takesServiceCommands: Bool
     /// The specified cost of each kind of operation for the given options and cluster size.
@@ -54,6 +57,8 @@ public struct ClusterEntry: Sendable {
         descriptor = system.descriptor
         service = ServiceFacts(
             name: System.ProvidedService.name, kinds: System.operationKinds, defaultMix: System.defaultMix)
+        loadDefaults = System.loadDefaults
+        clientName = String("\(System.Client.self)".prefix { $0 != "<" })
         takesServiceCommands = System.takesServiceCommands
         costs = { options, nodes throws(OptionError) in
             try System(options: options, mutation: nil).costs(nodes: nodes)

@@ -122,6 +122,7 @@ struct MatrixExpansion {
         trial.group = group
         trial.connect = matrix.connect.map(\.value)
         for setting in TrialSetting.allCases { setting.reading.apply(one, &trial) }
+        entry.client?.loadDefaults.apply(to: &trial.workload, unlessGivenIn: one)
         trial.workload.seed = trial.seed
         if subject == .threads, one.clients.isEmpty { trial.clients = TrialDefaults.threads }
         try setArrivals(of: &trial, one)

@@ -1,5 +1,6 @@
 import Consensus
 import KeyValue
+import Locks
 import ProtocolKit
 import Verification
 
@@ -65,6 +66,8 @@ public struct OptimisticUpdateSystem: ClusterSystem {
     public static var operationKinds: [String] { ["get", "increment"] }
     /// Updates only.
     public static var defaultMix: String { "increment" }
+    /// As many numbers as a lock service has locks, so that updates conflict.
+    public static var loadDefaults: LoadDefaults { LoadDefaults(keyCount: LockService.loadDefaults.keyCount) }
 
     /// A read's cost; an update's is that of a read and of a compare-and-set.
     public func costs(nodes: Int) -> [OperationCost] {

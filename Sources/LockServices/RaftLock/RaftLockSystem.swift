@@ -105,6 +105,14 @@ public struct RaftLockSystem: ClusterSystem {
         return VariantOptions(options)
     }
 
+    /// Holds with a length. The rules about the end of a lease need holds that outlast it.
+    public static func circumstances(for mutation: String?) -> Circumstances {
+        switch RaftLockFault(named: mutation) {
+        case .leaseFromRequest, .anyoneReleases, .noFence: .overlongHolds
+        case .countedTokens, .waitsOutliveSessions, .lastFirst, nil: .heldLocks
+        }
+    }
+
     /// The properties of Raft and of the locks that a simulation checks after every step.
     public static var invariants: [InvariantCheck<Node>] { Node.invariants + [InvariantCheck(WaitsHaveSessions())] }
 }

@@ -49,6 +49,18 @@ extension LockRecipeSystem {
         FaultModel(tolerated: (nodes - 1) / 2, clocks: .steady, replacesNodes: true, includesClients: true)
     }
 
+    /// Holds with a length. The planted faults need users that give up, users that never do, or paused holders.
+    public static func circumstances(for mutation: String?) -> Circumstances {
+        let oneLock: Circumstances = ["keys 1", "operations 100", "lease 200ms", "think 5ms"]
+        return switch RecipeFault(named: mutation) {
+        case .noSecondLook, .endKeysWithConnection: oneLock + ["hold 30ms", "timeout 120ms", "disconnect every 60ms"]
+        // Without a timeout, a client that isn't woken waits for ever.
+        case .lateWatch, .loseWatches: oneLock + ["keys 2", "hold 1ms", "timeout 60s", "faults none"]
+        case .noFence: oneLock + ["hold 60ms", "client-pause every 300ms for 100ms..900ms"]
+        case .keepWithdrawn, .forgetLostReply, nil: .heldLocks
+        }
+    }
+
     /// Snapshots after every few commands.
     public static func rareOptions(seed: UInt64) -> VariantOptions {
         VariantOptions(VariantOptions.rareForReplicatedLogs(seed: seed).values.filter { $0.name == "snapshot-bytes" })

@@ -39,6 +39,9 @@ extension MessageLockSystem {
             losesLocksWithConnection: true)
     }
 
+    /// Holds with a length, which show every planted fault.
+    public static func circumstances(for mutation: String?) -> Circumstances { .heldLocks }
+
     /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<Node>] { [InvariantCheck(OneInside<Algorithm>())] }
 

@@ -103,6 +103,16 @@ public struct LockServerSystem: ClusterSystem {
         }
     }
 
+    /// Holds with a length. Some planted faults need holds that outlast a lease, a crash or a clock's jump.
+    public static func circumstances(for mutation: String?) -> Circumstances {
+        switch LockServerFault(named: mutation) {
+        case .grantTwice, .ignoreOwner, .noFence: .overlongHolds
+        case .noWaitAfterRestart: ["hold 80ms", "keys 2", "crash every 300ms for 1ms..20ms"]
+        case .wallClockLease: ["hold 80ms", "keys 2", "script @300ms clock jump 0 5s; @650ms clock jump 0 5s"]
+        case .tokensInMemory, .lifo, nil: .heldLocks
+        }
+    }
+
     /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<LockServer>] { [InvariantCheck(LeaseHeldByHolder())] }
 }

@@ -205,7 +205,8 @@ extension TrialSetting {
                 })
         case .keyCount:
             SettingFacts(
-                help: "How many keys, locks or accounts, such as 10k.", usual: "1000, or 100k for placement",
+                help: "How many keys, locks or accounts, such as 10k.",
+                usual: "1000; 8 locks unless --keys is given; 100k for placement",
                 example: "1000, 10k, 1M",
                 isLoad: true, matters: { !$0.isOfStack }, values: { $0.hasOneLock ? [] : ["\($0.workload.keyCount)"] },
                 cell: { trial in
@@ -231,11 +232,11 @@ extension TrialSetting {
                 })
         case .hold:
             SettingFacts(
-                help: "How long a lock is held, such as 500us.", usual: "0s, or 100ns for threads",
+                help: "How long a lock is held, such as 500us.", usual: "100us, or 100ns for threads",
                 example: "500us, 10ms, 10s",
                 isLoad: true,
                 matters: { ($0.subject == .threads && !$0.isOfStack) || $0.mayTakeLocks },
-                values: { SettingFacts.words($0.workload.holdNanoseconds, unless: 0) },
+                values: { [DurationText.write($0.workload.holdNanoseconds)] },
                 cell: { trial in
                     SettingFacts.cell(
                         "hold", trial.workload.holdNanoseconds,

@@ -1,0 +1,12 @@
+import ProtocolKit
+import Records
+
+extension LoadDefaults {
+    /// Sets the parts of a load that a combination of settings leaves open.
+    func apply(to workload: inout WorkloadOptions, unlessGivenIn one: TrialMatrix) {
+        if one.hold.isEmpty { workload.holdNanoseconds = holdNanoseconds }
+        // A distribution such as `conflict:1` needs the usual number of keys.
+        let hasDistribution = !one.keys.isEmpty || one.population.contains { $0.value.keys != nil }
+        if let keyCount, one.keyCount.isEmpty, !hasDistribution { workload.keyCount = keyCount }
+    }
+}
