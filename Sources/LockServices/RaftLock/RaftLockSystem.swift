@@ -108,7 +108,8 @@ public struct RaftLockSystem: ClusterSystem {
     /// Holds with a length. The rules about the end of a lease need holds that outlast it.
     public static func circumstances(for mutation: String?) -> Circumstances {
         switch RaftLockFault(named: mutation) {
-        case .leaseFromRequest, .anyoneReleases, .noFence: .overlongHolds
+        case .leaseFromRequest, .anyoneReleases, .noFence:
+            Circumstances.overlongHolds.with("client-pause every 300ms for 100ms..900ms")
         case .countedTokens, .waitsOutliveSessions, .lastFirst, nil: .heldLocks
         }
     }

@@ -53,10 +53,15 @@ extension LockRecipeSystem {
     public static func circumstances(for mutation: String?) -> Circumstances {
         let oneLock: Circumstances = ["keys 1", "operations 100", "lease 200ms", "think 5ms"]
         return switch RecipeFault(named: mutation) {
-        case .noSecondLook, .endKeysWithConnection: oneLock + ["hold 30ms", "timeout 120ms", "disconnect every 60ms"]
+        case .noSecondLook, .endKeysWithConnection: oneLock.with("hold 30ms", "timeout 120ms", "disconnect every 60ms")
         // Without a timeout, a client that isn't woken waits for ever.
-        case .lateWatch, .loseWatches: oneLock + ["keys 2", "hold 1ms", "timeout 60s", "faults none"]
-        case .noFence: oneLock + ["hold 60ms", "client-pause every 300ms for 100ms..900ms"]
+        case .lateWatch, .loseWatches:
+            [
+                "keys 8", "clients 16", "users 1", "operations 100", "hold 1ms", "think 2ms", "lease 20s",
+                "timeout 60s",
+                "faults none",
+            ]
+        case .noFence: oneLock.with("hold 60ms", "client-pause every 300ms for 100ms..900ms")
         case .keepWithdrawn, .forgetLostReply, nil: .heldLocks
         }
     }

@@ -84,7 +84,7 @@ extension RedisLocks {
     /// Holds with a length. Some planted faults need holds that outlast their leases, or leases that outlast the run.
     public static func circumstances(for mutation: String?) -> Circumstances {
         switch RedlockFault(named: mutation) {
-        case .deleteUnchecked, .fullValidity: .overlongHolds + ["options restart=log"]
+        case .deleteUnchecked, .fullValidity: Circumstances.overlongHolds.with("options restart=log")
         case .noRelease:
             [
                 "keys 1", "operations 40", "hold 1ms", "lease 60s", "options longest-lease=60000", "faults none",
