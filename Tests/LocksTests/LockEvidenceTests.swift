@@ -78,8 +78,16 @@ struct LockEvidenceTests {
         #expect(history.words == ["correct", "correct", "unknown"])
         history.hold(asked: 30, 110...150)
         #expect(history.words == ["correct", "correct", "correct"])
-        #expect(history.properties[0].basis.contains("; 2 requests would have overlapped"))
+        #expect(history.properties[0].basis.contains("; 2 requests met a lock"))
         #expect(history.properties[2].basis.hasPrefix("3 grants, 1 of them while several clients waited"))
+    }
+
+    @Test("requests that were made long before a hold and waited for its end test exclusion")
+    func earlyWaiters() throws {
+        var history = try History()
+        history.hold(asked: 0, 500...550)
+        history.hold(asked: 0, 560...610)
+        #expect(history.words[0] == "correct")
     }
 
     @Test("a refused try during a hold tests exclusion")

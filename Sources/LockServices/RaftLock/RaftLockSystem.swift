@@ -110,7 +110,7 @@ public struct RaftLockSystem: ClusterSystem {
         switch RaftLockFault(named: mutation) {
         case .leaseFromRequest, .anyoneReleases, .noFence:
             Circumstances.overlongHolds.with("client-pause every 300ms for 100ms..900ms")
-        case .countedTokens, .waitsOutliveSessions, .lastFirst, nil: .heldLocks
+        case .countedTokens, .waitsOutliveSessions, .lastFirst, nil: .queuedLocks
         }
     }
 

@@ -51,7 +51,7 @@ extension LockRecipeSystem {
 
     /// Holds with a length. The planted faults need users that give up, users that never do, or paused holders.
     public static func circumstances(for mutation: String?) -> Circumstances {
-        let oneLock: Circumstances = ["keys 1", "operations 100", "lease 200ms", "think 5ms"]
+        let oneLock: Circumstances = ["keys 1", "clients 3", "operations 100", "lease 200ms", "think 5ms"]
         return switch RecipeFault(named: mutation) {
         case .noSecondLook, .endKeysWithConnection: oneLock.with("hold 30ms", "timeout 120ms", "disconnect every 60ms")
         // Without a timeout, a client that isn't woken waits for ever.
@@ -62,7 +62,7 @@ extension LockRecipeSystem {
                 "faults none",
             ]
         case .noFence: oneLock.with("hold 60ms", "client-pause every 300ms for 100ms..900ms")
-        case .keepWithdrawn, .forgetLostReply, nil: .heldLocks
+        case .keepWithdrawn, .forgetLostReply, nil: .queuedLocks
         }
     }
 

@@ -109,7 +109,7 @@ public struct LockServerSystem: ClusterSystem {
         case .grantTwice, .ignoreOwner, .noFence: .overlongHolds
         case .noWaitAfterRestart: ["hold 80ms", "keys 2", "crash every 300ms for 1ms..20ms"]
         case .wallClockLease: ["hold 80ms", "keys 2", "script @300ms clock jump 0 5s; @650ms clock jump 0 5s"]
-        case .tokensInMemory, .lifo, nil: .heldLocks
+        case .tokensInMemory, .lifo, nil: .queuedLocks
         }
     }
 

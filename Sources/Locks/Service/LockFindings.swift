@@ -11,7 +11,7 @@ struct LockFindings: Sendable {
     var holds = 0
     /// The certain holds that have a length.
     var lastingHolds = 0
-    /// The evidence for exclusion: requests that would have overlapped another hold if they had been granted at once.
+    /// The evidence for exclusion: requests that met a held lock, so that a wrong grant would have shown.
     var collisions = 0
     /// The evidence for fencing, with the stale writes: tokens that had to exceed an earlier one.
     var comparedTokens = 0
@@ -31,8 +31,8 @@ struct LockFindings: Sendable {
         var properties = [
             JudgedProperty(
                 property: "mutual-exclusion", verdict: verdict(exclusion, collisions, exclusionLack),
-                basis: "\(holds) holds of \(locks) locks; \(collisions) requests would have overlapped another hold "
-                    + "if granted at once")
+                basis: "\(holds) holds of \(locks) locks; \(collisions) requests met a lock that another user "
+                    + "surely held")
         ]
         if promise.isFenced {
             let stale = staleRefused + staleAccepted

@@ -27,7 +27,8 @@ struct LockTimeline {
     /// The number of holds that have a length. Two empty holds never overlap.
     var lastingHolds: Int { holds.count { $0.released > $0.granted } }
 
-    /// The number of requests that would have overlapped an earlier hold if they had been granted at once.
+    /// The number of requests that met a held lock so that a wrong grant would have shown. Either a grant at once would
+    /// have overlapped an earlier hold, or the request waited for the end of a hold that outlasted a round trip.
     ///
     /// - Parameter roundTrip: the shortest time in which the service has answered, in nanoseconds.
     func collisions(roundTrip: UInt64, refusals: some Sequence<LockRefusalRecord>) -> Int {
@@ -35,7 +36,11 @@ struct LockTimeline {
         for (place, hold) in holds.enumerated() {
             let start = min(hold.requested + min(roundTrip, hold.granted), hold.granted)
             let end = start + (hold.released - hold.granted)
-            if isHeld(hold.lock, from: start, to: end, among: place, exclusively: hold.isShared) { count += 1 }
+            if isHeld(hold.lock, from: start, to: end, among: place, exclusively: hold.isShared) {
+                count += 1
+            } else if place > 0, holds[place - 1].keepsOut(hold, from: start, longerThan: roundTrip) {
+                count += 1
+            }
         }
         return count
     }
@@ -109,6 +114,11 @@ struct LockTimeline {
 }
 
 extension LockHoldRecord {
+    /// Whether this hold excluded the next one for longer than `nanoseconds` after `start`.
+    fileprivate func keepsOut(_ next: LockHoldRecord, from start: UInt64, longerThan nanoseconds: UInt64) -> Bool {
+        lock == next.lock && !(isShared && next.isShared) && released - min(released, max(granted, start)) > nanoseconds
+    }
+
     fileprivate var event: Counterexample.Event {
         Counterexample.Event(
             actor: "client \(user)", label: "holds lock \(lock) token \(token)", startNanoseconds: granted,
