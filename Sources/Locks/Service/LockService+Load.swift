@@ -11,7 +11,9 @@ extension Circumstances {
     /// Holds within their leases, long enough for queues to form.
     package static let heldLocks: Circumstances = ["hold 10ms"]
     /// Enough users for each lock that queues form even if the service is down until the faults are healed.
-    package static let queuedLocks: Circumstances = ["hold 20ms", "keys 2", "clients 6", "operations 300"]
+    package static let queuedLocks: Circumstances = [
+        "hold 20ms", "keys 2", "clients 6", "operations 300", "timeout 400ms",
+    ]
     /// Every hold outlasts its lease, and messages are slow: users write and release while others hold the lock.
     package static let overlongHolds: Circumstances = [
         "keys 1", "clients 3", "operations 150", "hold 200ms", "lease 120ms", "timeout 2s",

@@ -22,7 +22,7 @@ struct Lie: Sendable {
     var answer: @Sendable (_ value: inout RESPValue, _ words: [Bytes], Liar) -> Void = { _, _, _ in }
 
     /// The lies about all services.
-    static let all = keyValue + locks
+    static let all = keyValue + locks + bank
 }
 
 /// The state of a server that tells one lie.
