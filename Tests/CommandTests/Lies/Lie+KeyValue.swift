@@ -7,13 +7,13 @@ extension Lie {
     static let keyValue = [lostWrite, staleRead, forgottenWrite, inventedValue, lostUpdate]
 
     private static let lostWrite = Lie(
-        name: "loses a write", breaks: ["linearizable"], kind: "put", commands: ["SET"],
+        name: "loses a write", breaks: ["linearizable", "regular"], kind: "put", commands: ["SET"],
         request: { words, liar in
             if let key = words.place(after: "SET"), liar.lies() { words[key] = "elsewhere" }
         })
 
     private static let staleRead = Lie(
-        name: "reads an overwritten value", breaks: ["linearizable"], kind: "get", commands: ["GET"],
+        name: "reads an overwritten value", breaks: ["linearizable", "regular"], kind: "get", commands: ["GET"],
         answer: { value, words, liar in
             guard let key = words.place(after: "GET").map({ words[$0] }), let read = value.read else { return }
             let first = liar.memory[[key]] ?? read
@@ -22,7 +22,7 @@ extension Lie {
         })
 
     private static let forgottenWrite = Lie(
-        name: "hides a client's own write", breaks: ["linearizable", "sequential"], kind: "get",
+        name: "hides a client's own write", breaks: ["linearizable", "sequential", "regular", "session"], kind: "get",
         commands: ["GET", "SET"],
         answer: { value, words, liar in
             if let key = words.place(after: "SET") { liar.memory[[liar.client, words[key]]] = "" }

@@ -1,5 +1,6 @@
 import ByteCoding
 import RESP
+import Records
 
 extension Lie {
     /// The lies of lock services, for each of their protocols.
@@ -55,9 +56,8 @@ extension Lie {
     private static let staleWrite = Lie(
         name: "accepts a stale write", breaks: ["fencing"], kind: "fenced-write", commands: ["LOCK", "FENCEDSET"],
         flags: [
-            "--lease", "10ms", "--key-count", "1", "--population",
-            "1 mix acquire=1,release=1,fenced-write=1 hold 150ms",
-            "--population", "3 mix acquire=1,release=1,fenced-write=1 hold 1ms",
+            (.lease, ["10ms"]), (.keyCount, ["1"]),
+            (.population, ["1 mix acquire=1,fenced-write=1 hold 150ms", "3 mix acquire=1,fenced-write=1 hold 1ms"]),
         ],
         answer: { value, words, liar in
             guard words.contains("FENCEDSET"), case .integer(let decision) = value else { return }

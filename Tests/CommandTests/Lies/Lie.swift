@@ -1,5 +1,6 @@
 import ByteCoding
 import RESP
+import Records
 
 /// One way in which a server breaks its promise. A ``LyingProxy`` tells it by changing what passes between a client and
 /// an honest node.
@@ -15,7 +16,7 @@ struct Lie: Sendable {
     /// Words that the clients' commands must contain.
     var commands: Set<Bytes>
     /// The flags of a load that gives occasion to the lie, if the default load doesn't. Such a lie is told always.
-    var flags: [String] = []
+    var flags: [(field: TrialSetting, values: [String])] = []
     /// Changes a command on its way to the node.
     var request: @Sendable (_ words: inout [Bytes], Liar) -> Void = { _, _ in }
     /// Changes an answer on its way to the client. `words` is the command as the client sent it, and empty for a push.

@@ -1,7 +1,9 @@
 import Foundation
 import Harness
+import Measurement
 import ProtocolKit
 import Records
+import Synchronization
 import Systems
 import Testing
 import Verification
@@ -14,17 +16,18 @@ struct LyingServerTests {
     /// The number of lies after which a run that is still `correct` fails the test. A single lie may do no harm: a lock
     /// that is granted without a check may be free.
     private static let mostUnnoticed = 40
-    private static let short = ["--duration", "300ms", "--warm-up", "0"]
+    private static let isThorough = ProcessInfo.processInfo.environment["COORDBENCH_EVERY_SYSTEM"] == "1"
+    /// The lies that were told 1 time in 1,000. That takes long, so it is done with one system, unless `isThorough`.
+    private static let toldRarely = Mutex(Set<String>())
 
     /// One system for each kind of client and promise, since the judge sees nothing else of a system. With
     /// `COORDBENCH_EVERY_SYSTEM=1`, all of them.
     static let systems: [String] = {
-        let isEvery = ProcessInfo.processInfo.environment["COORDBENCH_EVERY_SYSTEM"] == "1"
         var seen: Set<[String]> = []
         return SystemCatalogue.all.entries.compactMap(\.cluster).filter { entry in
             let promise = try? entry.promise(VariantOptions()).name
             let commands = entry.takesServiceCommands ? entry.clientName : entry.descriptor.name
-            return seen.insert([entry.service.name, promise ?? "", commands]).inserted || isEvery
+            return seen.insert([entry.service.name, promise ?? "", commands]).inserted || isThorough
         }.map(\.descriptor.name)
     }()
 
@@ -37,7 +40,7 @@ struct LyingServerTests {
         let arguments = [system, "--nodes", "\(count)", "--durability", "memory", "--isolation", "shared"]
         try await ServedCluster.withNodes(arguments) { nodes, _ in
             let subject = Subject(system: system, nodes: nodes.map(\.address))
-            var (verdicts, traffic) = try await subject.run(nil, flags: Self.short)
+            var (verdicts, traffic) = try await subject.run(nil, for: Self.isThorough ? nil : "150ms")
             // A busy machine may do nothing in a short run.
             if verdicts.contains(where: \.verdict.isUnknown) { (verdicts, traffic) = try await subject.run(nil) }
             try #require(!verdicts.isEmpty && verdicts.allSatisfy(\.verdict.isCorrect), "\(verdicts)")
@@ -51,21 +54,24 @@ struct LyingServerTests {
             let untested = promised.subtracting(lies.filter(\.flags.isEmpty).flatMap(\.breaks))
             #expect(untested.isEmpty, "no lie in Lie.all breaks these properties of \(system)")
             for lie in lies {
-                for interval in lie.flags.isEmpty ? [1, 1_000] : [1] {
+                let isNew = Self.toldRarely.withLock { $0.insert(lie.name).inserted }
+                for interval in lie.flags.isEmpty && (isNew || Self.isThorough) ? [1, 1_000] : [1] {
                     try await expectCaught(lie, oneIn: interval, by: subject, promised: promised)
                 }
             }
         }
     }
 
-    /// Tries a short run first, and then runs of the default length until enough lies were told.
+    /// Tries short runs first, and then runs of the default length until enough lies were told.
     private func expectCaught(_ lie: Lie, oneIn interval: Int, by subject: Subject, promised: Set<String>) async throws
     {
         var told = 0
-        var lengths = [Self.short, ["--duration", "1s", "--warm-up", "0"]] + Array(repeating: [], count: 10)
-        if ProcessInfo.processInfo.environment["COORDBENCH_EVERY_SYSTEM"] == "1" { lengths.removeFirst(2) }
-        for (run, length) in lengths.enumerated() where told < Self.mostUnnoticed {
-            let (verdicts, traffic) = try await subject.run(lie, oneIn: interval, flags: lie.flags + length)
+        let short: [String?] =
+            Self.isThorough ? [] : interval == 1 ? ["50ms", "300ms", "1s"] : ["300ms", "500ms", "1s"]
+        for (run, duration) in (short + Array(repeating: nil, count: 10)).enumerated() {
+            // A short run may end before a lie has had its effect.
+            guard told < Self.mostUnnoticed || run <= short.count else { break }
+            let (verdicts, traffic) = try await subject.run(lie, oneIn: interval, for: duration)
             told += traffic.lies
             let broken = Set(verdicts.filter(\.verdict.isViolated).map(\.property))
             guard lie.breaks.intersection(promised).isSubset(of: broken) else { continue }
@@ -81,18 +87,32 @@ struct LyingServerTests {
         var system: String
         var nodes: [String]
 
+        /// One for all trials, since measuring the machine's floor takes longer than a short trial.
+        private static let environment = Result {
+            // External servers need no data folder.
+            let folder = NSTemporaryDirectory() + "coordbench-\(UUID().uuidString)"
+            try AtomicFile.makeFolder(folder)
+            defer { FileTree.remove(folder) }
+            return TrialEnvironment(
+                host: try HostFacts.current(folder: folder), floor: try MachineFloor.measure(folder: folder),
+                allocations: .unavailable, dataFolder: NSTemporaryDirectory(), executable: "/none",
+                interruption: Interruption())
+        }
+
+        /// Runs the trial of `coordbench run SYSTEM --connect ...`, with the default duration if `duration` is nil.
         func run(
-            _ lie: Lie?, oneIn interval: Int = 1, flags: [String] = []
+            _ lie: Lie?, oneIn interval: Int = 1, for duration: String? = nil
         ) async throws -> (value: [JudgedProperty], traffic: LyingProxy.Traffic) {
             try await LyingProxy.with(lie, oneIn: interval, before: nodes) { addresses in
-                try await TemporaryFolder.with { folder in
-                    let result = try await Command.run(
-                        ["run", system, "--connect", addresses.joined(separator: ","), "--allow-debug"] + flags,
-                        in: folder)
-                    let results = try? ResultsFolder.load(from: folder.appendingPathComponent("results/latest").path)
-                    let verdicts = try #require(results?.records.first, "\(result.testDescription)").verdicts
-                    #expect((result.status == 4) == verdicts.contains(where: \.verdict.isViolated))
-                    return verdicts
+                try await onThread {
+                    var flags: [(field: TrialSetting, values: [String])] = [
+                        (.systems, [system]), (.connect, [addresses.joined(separator: ",")]),
+                    ]
+                    if let duration { flags += [(.duration, [duration]), (.warmUp, ["0"])] }
+                    let scenario = try Scenario(flags: flags + (lie?.flags ?? []))
+                    let servers = try KnownServers(of: [scenario], passwords: ServerPasswords())
+                    let trial = try Plan([scenario], catalogue: .all, servers: servers).trials[0]
+                    return try SystemCatalogue.all.perform(trial, in: try Self.environment.get())?.verdicts ?? []
                 }
             }
         }
