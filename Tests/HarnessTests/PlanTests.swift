@@ -149,7 +149,10 @@ struct PlanTests {
         guard let usual = setting.facts.usual?.split(separator: ",").first.map(String.init),
             ![.nodes, .mix, .arrival, .keyPrefix, .findMaxTolerance].contains(setting)
         else { return }
-        for system in ["raft", "lock-server"] {
+        // Only locks are held, and they have a number of their own.
+        for system in setting == .hold ? ["lock-server"] : ["raft", "lock-server"] {
+            let usual = setting == .keyCount && system == "lock-server" ? "8" : usual
+            #expect(setting.facts.usual?.contains(usual) == true)
             var given = try Scenario(flags: [(.systems, [system])])
             let plain = try Plan([given], catalogue: .all).trials
             try given.setUnlessGiven([(setting, usual)])

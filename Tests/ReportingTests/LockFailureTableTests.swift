@@ -36,7 +36,7 @@ struct LockFailureTableTests {
         #expect(answer.contains("With bare, there are no fencing tokens, so nothing protects the data."))
         #expect(answer.contains("With fenced, fencing tokens protected the data"))
         #expect(answer.contains("With idle, no stale write was tried"))
-        #expect(page.split(separator: "\n").count { $0.contains("two users at once") } == 3)
+        #expect(page.split(separator: "\n").count { $0.contains("late users met the next holder 9 times") } == 3)
     }
 
     @Test("exclusion that depends on an option is shown with that option")
@@ -52,6 +52,6 @@ struct LockFailureTableTests {
     func undecided() {
         let (answer, page) = text([record("idle", .clockJump) { $0.undecidedRuns = 5 }])
         #expect(!answer.contains("kept") && answer.contains("show nothing"))
-        #expect(page.contains("no run had evidence"))
+        #expect(page.contains("unknown: no evidence"))
     }
 }

@@ -39,8 +39,8 @@ extension MessageLockSystem {
             losesLocksWithConnection: true)
     }
 
-    /// Holds with a length, which show every planted fault.
-    public static func circumstances(for mutation: String?) -> Circumstances { .heldLocks }
+    /// Holds with a length and queues, which show every planted fault.
+    public static func circumstances(for mutation: String?) -> Circumstances { .queuedLocks }
 
     /// The properties that a simulation checks after every step.
     public static var invariants: [InvariantCheck<Node>] { [InvariantCheck(OneInside<Algorithm>())] }

@@ -227,7 +227,7 @@ public struct LockJudge: HistoryJudge {
         findings.repeatedArrivals += timeline.repeatedArrivals
         var judges = [exclusion]
         if promise.isFenced {
-            let (compared, regression) = timeline.compareTokens()
+            let (compared, regression) = timeline.compareTokens(after: holds.prefix(settledHere.holds))
             findings.comparedTokens += compared
             if let regression { findings.fencing = findings.fencing.combined(with: .violated(regression)) }
             judges.append(fencing)

@@ -89,13 +89,20 @@ struct LockTimeline {
     /// Compares each token with those of the holds that had ended before its grant. Shared holds aren't compared with
     /// each other.
     ///
+    /// - Parameter earlier: holds that ended before all of these.
     /// - Returns: the number of tokens that were compared, and the first one that didn't rise.
-    func compareTokens() -> (compared: Int, regression: Counterexample?) {
+    func compareTokens(after earlier: some Sequence<LockHoldRecord>) -> (compared: Int, regression: Counterexample?) {
+        let before = Dictionary(earlier.map { ($0.lock, $0) }) { $0.token < $1.token ? $1 : $0 }
+        var lock: UInt32?
         var compared = 0
         var regression: Counterexample?
         var highest: (any: LockHoldRecord?, exclusive: LockHoldRecord?)
         for hold in holds {
-            if highest.any?.lock != hold.lock { highest = (nil, nil) }
+            if lock != hold.lock {
+                lock = hold.lock
+                let former = before[hold.lock]
+                highest = (former, former?.isShared == false ? former : nil)
+            }
             if let former = hold.isShared ? highest.exclusive : highest.any, former.granted < hold.granted,
                 former.released <= hold.granted
             {

@@ -102,12 +102,10 @@ enum LockFailureTable {
         if record.brokenRuns > 0 {
             return Table.Cell(text: "broken in \(record.brokenRuns) of \(record.runs) runs", tone: .bad)
         }
-        if record.isUndecided { return Table.Cell(text: "unknown", detail: "no run had evidence", tone: .doubt) }
-        var text = record.overlaps > 0 ? "two users at once" : "kept"
-        var details: [String] = []
-        if record.overlaps > 0 {
-            details.append("\(HumanUnits.count(record.overlaps)) times, after a lease or connection had ended")
-        }
+        if record.isUndecided { return Table.Cell(text: "unknown: no evidence", tone: .doubt) }
+        let met = record.overlaps
+        var text = met > 0 ? "late users met the next holder \(HumanUnits.count(met)) times" : "kept"
+        var details = met > 0 ? ["kept within leases"] : []
         if let kept = record.keptWith, let broken = record.brokenWith {
             text += " with \(kept.listed())"
             details.append("broken with \(broken.listed("or"))")
