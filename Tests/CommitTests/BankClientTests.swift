@@ -32,6 +32,28 @@ struct BankClientTests {
         }
     }
 
+    @Test(
+        "a client leaves a connection on which an operation times out, if the connection is silent",
+        arguments: [false, true])
+    func blocked(isSilent: Bool) throws {
+        typealias Client = BankClient<Saga>
+        var client = Client(members: [NodeID(0)], preferred: NodeID(0), timeoutNanoseconds: .milliseconds(300))
+        var effects = ClientEffects<Client>()
+        func step(_ input: ClientInput<Client>, at milliseconds: UInt64) {
+            effects.removeAll()
+            client.step(input, at: Now(monotonic: .milliseconds(milliseconds), wall: 0), effects: &effects)
+        }
+        step(.invoke(OperationID(1), .audit), at: 1_000)
+        step(.invoke(OperationID(2), .audit), at: 1_100)
+        if !isSilent { step(.response(.pending, to: RequestID(99), from: NodeID(0)), at: 1_290) }
+        step(.timer(TimerID(1)), at: 1_300)
+        #expect(effects.disconnections == (isSilent ? [NodeID(0)] : []))
+        let errors = effects.list.compactMap { effect -> OperationError? in
+            if case .complete(_, .indeterminate(let error)) = effect { error } else { nil }
+        }
+        #expect(errors == (isSilent ? [.timedOut, .disconnected] : [.timedOut]))
+    }
+
     @Test("a client that has lost the answer to a transfer asks for the outcome until there is one")
     func lostAnswer() throws {
         typealias Client = BankClient<TwoPhaseCommit>

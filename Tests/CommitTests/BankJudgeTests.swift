@@ -28,7 +28,7 @@ struct BankJudgeTests {
             let (from, to) = (random.below(accounts), random.below(accounts))
             let amount = 1 + Int64(random.below(100))
             let isLost = number % 40 == 0
-            let happens = !isLost ? random.chance(0.8) : random.chance(0.5)
+            let happens = random.chance(isLost ? 0.5 : 0.8) && balances[from] >= amount
             if happens, !(fault == .lostTransfer && number == 61) {
                 balances[from] -= amount
                 balances[to] += amount

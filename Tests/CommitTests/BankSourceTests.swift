@@ -34,6 +34,15 @@ struct BankSourceTests {
         #expect((400...600).contains(audits))
     }
 
+    @Test("no account both pays and receives overdrafts, which a saga could fund with each other")
+    func overdrafts() throws {
+        let options = WorkloadOptions(mix: try OperationMix(parsing: "overdraft"), keyCount: 2_001)
+        var source = BankSource(user: 0, users: 1, options: options)
+        for case .transfer(_, let from, let to, _, _) in (0..<2_000).map({ _ in source.next() }) {
+            #expect(from % 2 == 0 && to % 2 == 1 && to < 2_001)
+        }
+    }
+
     @Test("the epilogue reads every account once")
     func epilogue() throws {
         let options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2_500)

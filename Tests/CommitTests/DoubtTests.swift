@@ -64,6 +64,14 @@ struct DoubtTests {
         #expect(bench.balance(0) == 990)
     }
 
+    @Test("a transfer that is too old to be remembered is refused as forgotten")
+    func forgotten() throws {
+        bench.commit(20, Self.pay(7))
+        bench.commit(21, Self.pay(100))
+        #expect(bench.receive(CommitBench.begin(22, Self.pay(7))).votes == [.no(.forgotten)])
+        #expect(standing(7, bench, question: 23) == .forgotten)
+    }
+
     @Test("the coordinator asks the payer's participant, and answers PENDING if it is unavailable")
     func coordinator() throws {
         let bench = try CommitBench(0)

@@ -1,5 +1,6 @@
 import ByteCoding
 import Testing
+import Workload
 
 @testable import Commit
 
@@ -54,5 +55,59 @@ struct TransferMemoryTests {
         #expect(
             restored.standing(of: Self.id(1, 1)) == .forgotten, "a returning user's old transfer may have committed")
         #expect(restored.standing(of: Self.id(1, 2)) == .committed)
+    }
+
+    private static func restored(from data: Bytes, limit: Int) throws -> TransferMemory {
+        var memory = TransferMemory(limit: limit)
+        try data.withUnsafeBytes { region in
+            var reader = ByteReader(region)
+            try memory.restore(from: &reader)
+            try reader.expectEnd()
+        }
+        return memory
+    }
+
+    @Test("after 65,600 other users, a user's transfers are refused as forgotten, and its next one is taken")
+    func evicted() {
+        var memory = TransferMemory()
+        for count in UInt64(1)...5 { memory.note(Self.id(1, count), committed: true) }
+        for user in UInt64(2)...65_601 { memory.note(Self.id(user, 1), committed: true) }
+        for count in UInt64(1)...5 { #expect(memory.objection(to: Self.id(1, count)) == .forgotten) }
+        #expect(memory.objection(to: Self.id(1, 6)) == nil && memory.objection(to: Self.id(70_000, 1)) == nil)
+        // A transfer that was in doubt at the eviction commits, and brings the user back.
+        memory.note(Self.id(1, 2), committed: true)
+        #expect(memory.standing(of: Self.id(1, 2)) == .committed)
+        #expect(memory.standing(of: Self.id(1, 5)) == .forgotten)
+    }
+
+    @Test("a committed transfer is committed or forgotten, whatever was evicted", arguments: UInt64(1)...10)
+    func neverUnused(seed: UInt64) throws {
+        var random = SeededGenerator(seed: seed)
+        var memory = TransferMemory(limit: 4)
+        var committed: [UInt64] = []
+        for step in 0..<200 {
+            let id = Self.id(1 + random.below(UInt64(40)), 1 + random.below(UInt64(step + 1)))
+            guard memory.objection(to: id) == nil else { continue }
+            let commits = random.chance(0.8)
+            memory.note(id, committed: commits)
+            if commits { committed.append(id) }
+            var writer = ByteWriter()
+            memory.write(into: &writer)
+            memory = try Self.restored(from: writer.bytes(), limit: 4)
+            try #require(committed.allSatisfy { [.committed, .forgotten].contains(memory.standing(of: $0)) })
+        }
+        #expect(committed.count > 10)
+    }
+
+    @Test("a checkpoint that doesn't list its evicted users is read, and any other user may be one of them")
+    func unlisted() throws {
+        for hasEvicted in [false, true] {
+            var writer = ByteWriter()
+            writer.write(hasEvicted, UInt32(0), UInt32(1))
+            writer.write(UInt32(7), UInt32(3), UInt64(1), UInt64(0))
+            let memory = try Self.restored(from: writer.bytes(), limit: 4)
+            #expect(memory.standing(of: Self.id(7, 3)) == .committed && memory.objection(to: Self.id(7, 4)) == nil)
+            #expect(memory.objection(to: Self.id(8, 1)) == (hasEvicted ? .forgotten : nil))
+        }
     }
 }

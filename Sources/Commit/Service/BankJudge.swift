@@ -15,6 +15,10 @@ public struct BankJudge: HistoryJudge {
     /// The verdict on a dropped audit that was wrong.
     private var wrongAudit: Verdict?
     private var isOpened = false
+    /// How many opening balances remain to be read from servers that others have used.
+    private var unread: Int
+    /// The money in accounts that the load doesn't use; nil until an audit has shown it.
+    private var foreignMoney: Int64?
     private var transfers = RunList<TransferRecord>()
     private var audits = RunList<AuditRecord>()
     private var final: [Int64?]
@@ -36,6 +40,7 @@ public struct BankJudge: HistoryJudge {
         accounts = BankSource.accounts(options)
         final = Array(repeating: nil, count: accounts)
         balances = Array(repeating: BankSource.openingBalance, count: accounts)
+        (unread, foreignMoney) = options.keyPrefix == nil ? (0, 0) : (accounts, nil)
         let total = Int64(accounts) * BankSource.openingBalance
         halfDone = HalfDoneTransfers(total: total)
         funds = FundsEvidence(total: total)
@@ -66,8 +71,16 @@ public struct BankJudge: HistoryJudge {
                 returnedNanoseconds: outcome == .indeterminate ? .max : received)
             funds.record(transfer, completion)
             transfers.append(transfer)
+        case (.balances(let first, _), .answered(.values(let values))) where unread > 0 && isBeforeLoad:
+            others += 1
+            takeOpening(values, from: Int(first))
         case (.audit, .answered(.values(let sums))):
-            let total = sums.reduce(0, &+)
+            guard let foreignMoney else {
+                others += 1
+                if unread == 0, isBeforeLoad { self.foreignMoney = sums.reduce(0, &+) &- balances.reduce(0, &+) }
+                return
+            }
+            let total = sums.reduce(0, &+) &- foreignMoney
             audits.append(AuditRecord(total: total, invokedNanoseconds: sent, returnedNanoseconds: received))
             halfDone.audit(total)
         case (.balances(let first, _), .answered(.values(let values))):
@@ -83,6 +96,23 @@ public struct BankJudge: HistoryJudge {
             isOpened = true
         default: others += 1
         }
+    }
+
+    private var isBeforeLoad: Bool { transfers.isEmpty && dropped.transfers == 0 }
+
+    /// Whether the accounts are open and their balances before the load are known.
+    private var isReady: Bool { isOpened && unread == 0 }
+
+    private mutating func takeOpening(_ values: [Int64], from first: Int) {
+        for (offset, value) in values.enumerated() where first + offset < accounts && unread > 0 {
+            balances[first + offset] = value
+            unread -= 1
+        }
+        guard unread == 0 else { return }
+        let total = balances.reduce(0, &+)
+        halfDone = HalfDoneTransfers(total: total)
+        funds = FundsEvidence(total: total)
+        isolation = IsolationEvidence(total: total)
     }
 
     private static func outcome(_ completion: Completion<BankResult>) -> TransferRecord.Outcome {
@@ -137,16 +167,18 @@ public struct BankJudge: HistoryJudge {
             initialBalances: balances, finalBalances: final.count == accounts ? final : nil, transfers: transfers.all)
         let committed = dropped.committed + transfers.lazy.filter { $0.outcome == .committed }.count
         let indeterminate = transfers.lazy.filter { $0.outcome == .indeterminate }.count
-        let unopened = Verdict.unknown(reason: "the accounts were not opened in this run")
+        let unopened = Verdict.unknown(
+            reason: isOpened ? "the balances before the load were not read" : "the accounts were not opened in this run"
+        )
         let parked = Verdict.unknown(reason: "a transaction is parked: PARKED lists it, and RETRY tries it again")
         let start = ContinuousClock.now
         let budget = Duration.nanoseconds(Int64(clamping: budgetNanoseconds))
         var atomicVerdict =
-            isParked ? parked : isOpened ? AtomicityChecker.check(atomic, deadline: start + budget / 2) : unopened
+            isParked ? parked : isReady ? AtomicityChecker.check(atomic, deadline: start + budget / 2) : unopened
         if atomicVerdict.isUnknown, !hasTransfers {
             atomicVerdict = .unknown(reason: "the load has no transfer that can commit; add transfer to --mix")
         }
-        let overdraft = isOpened ? funds.verdict(final: self.final).map { [$0] } ?? [] : []
+        let overdraft = isReady ? funds.verdict(final: self.final).map { [$0] } ?? [] : []
         let atomicity = JudgedProperty(
             property: promise.atomicity.rawValue, verdict: atomicVerdict,
             basis: "\(dropped.transfers + transfers.count) transfers on \(accounts) accounts, \(committed) committed, "
@@ -155,13 +187,13 @@ public struct BankJudge: HistoryJudge {
         atomic.finalBalances = nil
         atomic.audits = audits.all
         let conserved =
-            isOpened ? wrongAudit ?? AtomicityChecker.check(atomic, deadline: start + budget) : unopened
+            isReady ? wrongAudit ?? AtomicityChecker.check(atomic, deadline: start + budget) : unopened
         let conservation = JudgedProperty(
             property: "money-conserved", verdict: conserved,
             basis: "\(dropped.audits + audits.count) audits of \(accounts) accounts")
         var isolation = isolation
-        if isOpened { isolation.add(atomic.audits.dropFirst(settledAudits), among: atomic.transfers) }
-        return [atomicity, conservation] + (isOpened ? isolation.verdict.map { [$0] } ?? [] : []) + overdraft
+        if isReady { isolation.add(atomic.audits.dropFirst(settledAudits), among: atomic.transfers) }
+        return [atomicity, conservation] + (isReady ? isolation.verdict.map { [$0] } ?? [] : []) + overdraft
     }
 
     /// Statistics on the partial transfers that audits have seen; empty if the isolation level hides them.

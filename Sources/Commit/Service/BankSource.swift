@@ -116,9 +116,11 @@ public struct BankSource: OperationSource {
         _ operation: BankOperation, _ completion: Completion<BankResult>
     ) -> (operation: BankOperation, delayNanoseconds: UInt64)? { nil }
 
-    /// Opens all accounts in one transaction.
+    /// Opens all accounts in one transaction. Servers that others have used may have other balances and further
+    /// accounts, so these are read.
     public static func prologue(options: WorkloadOptions) -> [BankOperation] {
         [.open(first: 0, count: UInt32(accounts(options)), balance: openingBalance)]
+            + (options.keyPrefix == nil ? [] : epilogue(options: options))
     }
 
     /// Every account's balance, then a last audit, which finds all locks free.

@@ -10,6 +10,8 @@ struct FundsEvidence: Sendable {
     private let total: Int64
     /// The transfers of the kind `overdraft` that were refused for lack of funds.
     private var refused = 0
+    /// Whether any transfer has committed. A bank that refuses all transfers shows no check of funds.
+    private var hasCommitted = false
     /// The committed transfers of more money than the bank has, and the first of them.
     private var paid = 0
     private var firstPaid: TransferRecord?
@@ -17,6 +19,7 @@ struct FundsEvidence: Sendable {
     init(total: Int64) { self.total = total }
 
     mutating func record(_ transfer: TransferRecord, _ completion: Completion<BankResult>) {
+        if transfer.outcome == .committed { hasCommitted = true }
         guard transfer.amount > BankSource.largestAmount else { return }
         if case .answered(.aborted(.insufficientFunds)) = completion { refused += 1 }
         guard transfer.outcome == .committed, transfer.amount > total else { return }
@@ -34,7 +37,7 @@ struct FundsEvidence: Sendable {
             verdict = .violated(Counterexample(summary: summary, events: [transfer.event]))
         } else if let account = overdrawn.first {
             verdict = .violated(Counterexample(summary: "overdraft: account \(account) ends at \(final[account] ?? 0)"))
-        } else if refused > 0 {
+        } else if refused > 0, hasCommitted {
             verdict = .correct
         } else {
             return nil

@@ -22,6 +22,17 @@ struct SagaSimulationTests {
         }
     }
 
+    @Test("a dead participant holds up only the transactions that need it", arguments: ["saga", "tcc", "outbox"])
+    func absence(name: String) throws {
+        let system = try #require(CommitSystems.all[name])
+        var options = SimulationOptions(for: system)
+        options.workload.keyCount = 600
+        options.faults = .script([ScheduledFault(at: .milliseconds(50), .kill(NodeID(3)))])
+        let result = try Simulation(system, options: options).run()
+        #expect(result.outcome == .passed)
+        #expect(result.answered > 120 && result.indeterminate < 30, "\(result.answered), \(result.indeterminate)")
+    }
+
     @Test("audits see money in flight, from which the judge derives the time in flight")
     func dirtyReads() throws {
         // A message takes 1 ms and a sync almost no time. Money is in flight between the payer's step and the payee's:
