@@ -96,13 +96,16 @@ struct PaxosPromises: Invariant {
 /// section 2.2).
 ///
 /// A value counts as chosen as soon as a quorum's acceptances of it in one ballot are durable, even if no node knows
-/// that yet. A value that a node has learned also counts as chosen.
+/// that yet. A value that a node has learned also counts as chosen, and a quorum must have accepted it in one
+/// ballot.
 struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
     private struct Proposal {
         let ballot: Ballot
         let record: LogRecord
         /// The nodes that have accepted it durably.
         var acceptors = NodeSet()
+        /// The nodes that have accepted it, durably or not.
+        var holders = NodeSet()
     }
 
     private struct History {
@@ -168,10 +171,11 @@ struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
     private mutating func propose(_ record: LogRecord, in ballot: Ballot, node: Int) -> String? {
         let place = Int(record.index.rawValue)
         if let known = position(of: ballot, at: place) {
+            slots[place].proposals[known].holders.insert(node)
             guard slots[place].proposals[known].record != record else { return nil }
             return "ballot \(ballot) has two values for slot \(record.index), one at node \(node)"
         }
-        slots[place].proposals.append(Proposal(ballot: ballot, record: record))
+        slots[place].proposals.append(Proposal(ballot: ballot, record: record, holders: NodeSet(node)))
         guard let chosen = slots[place].chosen, slots[place].chosenBallot < ballot,
             slots[place].proposals[chosen].record != record
         else { return nil }
@@ -207,10 +211,22 @@ struct PaxosStability<Node: PaxosNode, Machine: StateMachine>: Invariant {
         while slot <= min(decided, nodes[node, replica].log.lastIndex) {
             let (place, ballot) = (Int(slot.rawValue), nodes[node, replica].log.ballot(at: slot))
             // A node only learns a value that it holds, so the proposal is already recorded.
-            if let position = position(of: ballot, at: place), let wrong = choose(position, at: place) { return wrong }
+            if let position = position(of: ballot, at: place) {
+                let quorum = nodes[node].choosingQuorum
+                guard slots[place].chosen != nil || hasQuorum(position, at: place, quorum) else {
+                    return "node \(node) has learned a value for slot \(slot) that no quorum has accepted in one ballot"
+                }
+                if let wrong = choose(position, at: place) { return wrong }
+            }
             slot = slot.next
         }
         return nil
+    }
+
+    /// Whether a quorum has accepted a proposal's value in one ballot.
+    private func hasQuorum(_ position: Int, at place: Int, _ quorum: Int) -> Bool {
+        let proposals = slots[place].proposals
+        return proposals.contains { $0.holders.count >= quorum && $0.record == proposals[position].record }
     }
 
     private mutating func choose(_ position: Int, at place: Int) -> String? {

@@ -2,12 +2,13 @@ import ProtocolKit
 import Replication
 
 extension Raft {
-    /// The safety properties of figure 3 of the paper, plus configuration safety, for any service.
+    /// The safety properties of figure 3 of the paper, configuration safety and the servers' promises, for any service.
     public static var invariants: [InvariantCheck<Self>] {
         [
             InvariantCheck(ElectionSafety<Machine>()), InvariantCheck(LogMatching(\Raft<Machine>.replica)),
             InvariantCheck(leaderCompleteness), InvariantCheck(StateMachineSafety(\Raft<Machine>.replica)),
-            InvariantCheck(ConfigurationSafety<Machine>()),
+            InvariantCheck(ConfigurationSafety<Machine>()), InvariantCheck(VotesAreKept<Machine>()),
+            InvariantCheck(LeasesAreHonoured<Machine>()), InvariantCheck(JointAgreement<Machine>()),
         ]
     }
 

@@ -25,12 +25,15 @@ enum RaftSubject {
         (.forgetNoOperation, harsh, ["linearizable"]),
         (.readWithoutLeaseCheck, harsh, ["linearizable"]),
         (.skipSync, duels, ["leader-completeness"]),
-        (.voteTwice, interrupted, ["election-safety"]),
+        (.voteTwice, interrupted, ["votes-are-kept"]),
         (.commitOldTerm, interrupted, ["leader-completeness"]),
         (.truncateAlways, repeated, ["leader-completeness"]),
         (.acknowledgeBeforeQuorum, overlap, ["leader-completeness"]),
         (.noTruncate, overlap, ["log-matching", "state-machine-safety"]),
-        (.learnerCountsAsVoter, overlap, ["election-safety", "leader-completeness", "state-machine-safety"]),
+        (
+            .learnerCountsAsVoter, overlap,
+            ["election-safety", "leader-completeness", "state-machine-safety", "joint-agreement"]
+        ),
         (.changeBeforeCommit, overlap, ["configuration-safety"]),
         (.forgetConfiguration, overlap, ["configuration-safety"]),
         (.wipedVoterVotes, wipes, ["election-safety", "leader-completeness", "convergence"]),
