@@ -208,8 +208,8 @@ let package = Package(
             name: "CommandTests",
             dependencies: [
                 "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Harness", "KeyValue",
-                "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Statistics", "Systems",
-                "Verification", "Workload",
+                "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics",
+                "Systems", "Verification", "Workload",
             ]),
     ],
     swiftLanguageModes: [.v6]

@@ -2,6 +2,7 @@ import Harness
 import ProtocolKit
 import Records
 import Simulation
+import Systems
 import Workload
 
 extension FuzzTarget {
@@ -21,6 +22,13 @@ extension FuzzTarget {
                 throw FuzzFailure("'\(written)' doesn't parse back to the original script")
             }
             return true
+        },
+        FuzzTarget("text/circumstance") { region throws(FuzzFailure) in
+            guard let system = SystemCatalogue.all.entries.lazy.compactMap(\.cluster).first?.simulated else {
+                return false
+            }
+            var options = SimulationOptions(for: system)
+            return unlessRefused { try options.apply(string(region), for: system) } != nil
         },
         FuzzTarget("text/timed-fault") { region throws(FuzzFailure) in
             unlessRefused { try TimedFault(parsing: string(region)) } != nil

@@ -100,6 +100,11 @@ struct SimulateTests {
             (["--seeds", "9..1"], "a number or a range"), (["--workload", "fetch"], "no operation 'fetch' here"),
             (["--delay", "soon"], "'constant 300us'"), (["--nodes", "99"], "raft can't run on 99 nodes"),
             (["--operations", "0"], "1 to 100000 are possible"), (["--keys", "0"], "--keys: 0 keys"),
+            (["--with", "keys many"], "no circumstance 'keys many'"),
+            (["--with", "loss 0.1", "--fault", "crash"], "has no effect with --fault"),
+            (["--audit", "--seeds", "3"], "--seeds has no effect with --audit"),
+            (["--audit", "--nodes", "99"], "raft can't run on 99 nodes"),
+            (["--trace", "--format", "json"], "--format json has no effect with --trace"),
         ])
     func wrong(arguments: [String], message: String) async throws {
         let result = try await Command.run(["simulate", "raft"] + arguments)
@@ -117,6 +122,25 @@ struct SimulateTests {
         let apart = try await Command.run(["simulate", "--audit", "voting[weights=1/1/1,r=1,w=2]"])
         #expect(apart.status == 64, "\(apart.testDescription)")
         #expect(apart.output.isEmpty)
+    }
+
+    @Test("simulate audits the number of nodes that is asked for")
+    func auditedNodes() async throws {
+        let result = try await Command.run(["simulate", "--audit", "raft", "--nodes", "9", "--format", "json"])
+        let rows = try #require(try JSONSerialization.jsonObject(with: Data(result.output.utf8)) as? [[String: Any]])
+        #expect(!rows.isEmpty && rows.allSatisfy { $0["nodes"] as? Int == 9 }, "\(result.testDescription)")
+    }
+
+    @Test("a failure in a planted fault's circumstances is replayed by its command, and flags override them")
+    func circumstances() async throws {
+        let found = try await Command.run([
+            "simulate", "multi-paxos", "--mutation", "accept-below-promise", "--operations", "20", "--with",
+            "think 9ms",
+        ])
+        let printed = try #require(found.output.split(separator: "\n").first { $0.hasPrefix("circumstances:") })
+        #expect(printed.contains("'think 9ms'") && printed.contains("'crash every") && !printed.contains("operations"))
+        let line = try #require(found.output.split(separator: "\n").last { $0.contains("--fault") })
+        #expect(try await Command.run(Command.arguments(of: String(line))).status == 4, "\(line)")
     }
 
     /// Whether a process has a handler for SIGINT: before that, it would just end.

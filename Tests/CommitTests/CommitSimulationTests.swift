@@ -23,9 +23,7 @@ struct CommitSimulationTests {
         if variant.contains("faults=2") { (options.nodes, options.operations) = (8, 60) }
         let summary = try SimulationCampaign.run(system, seeds: 1...Self.seeds, options: options, workers: 2)
         #expect(summary.failureCount == 0, "\(summary.failures.first.map { "seed \($0.seed): \($0.outcome)" } ?? "")")
-        if shape != .crowded {
-            #expect(summary.passed >= summary.seeds / 3, "\(summary.unknown.first?.outcome.description ?? "")")
-        }
+        #expect(summary.unknownCount <= summary.seeds / 100, "\(summary.unknown.first?.outcome.description ?? "")")
         let coverage = summary.coverage
         #expect(coverage.crashes > 0 && coverage.unsyncedBytesLost > 0 && coverage.convergences > 0)
         #expect(coverage[.transactionCommitted] > 0 && coverage[.transactionAborted] > 0)
@@ -56,26 +54,12 @@ struct CommitSimulationTests {
         #expect(result.coverage[.snapshotTaken] > 0)
     }
 
-    @Test(
-        "each planted fault is detected",
-        arguments: [
-            ("2pc", "commit-on-missing-vote", CommitShape.chaos), ("2pc", "forget-prepare", .crashes),
-            ("2pc", "reply-before-force", .crashes), ("2pc", "wrong-presumption", .chaos),
-            ("2pc[presumed=commit]", "wrong-presumption", .crashes), ("2pc", "release-before-decision", .crowded),
-            ("3pc", "commit-on-missing-vote", .chaos), ("3pc", "forget-prepare", .crashes),
-            ("paxos-commit", "forget-prepare", .crashes), ("paxos-commit", "ignore-accepted", .crashes),
-            ("saga", "forget-begin", .crashes), ("saga", "forget-step", .crashes),
-            ("saga[first=payees]", "skip-compensation", .chaos), ("saga[first=payees]", "repeat-compensation", .chaos),
-            ("saga[first=payees]", "compensate-at-once", .crowded), ("tcc", "forget-begin", .crashes),
-            ("tcc", "forget-step", .crashes), ("tcc", "repeat-compensation", .chaos),
-            ("tcc", "refuse-empty-cancel", .chaos), ("outbox", "forget-step", .crashes),
-            ("outbox", "forget-message", .crashes), ("outbox", "consume-twice", .chaos),
-        ])
-    func mutation(variant: String, name: String, shape: CommitShape) throws {
-        let (system, options) = try shape.options(variant, mutation: name)
+    @Test("a wrong presumption is detected under presumed commit too")
+    func wrongPresumption() throws {
+        let (system, options) = try CommitShape.crashes.options("2pc[presumed=commit]", mutation: "wrong-presumption")
         let summary = try SimulationCampaign.run(
             system, seeds: 1...300, options: options, workers: 2, stopsAtFailure: true)
-        #expect(summary.failureCount > 0, "\(name) survived \(summary.seeds) seeds")
+        #expect(summary.failureCount > 0)
     }
 
     @Test("a partition breaks three-phase commit, and a few faults are enough")

@@ -32,16 +32,13 @@ enum CommitShape: String, CaseIterable {
         guard let system = CommitSystems.all[variant.system] else { throw OptionError.malformed(text) }
         var options = SimulationOptions.chaos(for: system)
         let isLongLived = ["saga", "tcc", "outbox"].contains(variant.system)
-        // The high retry count lets the final reads outlast the termination protocol of three-phase commit.
-        let usual =
-            isLongLived
-            ? [("step-timeout", "40")]
-            : [("vote-timeout", "200"), ("retries", variant.system == "3pc" ? "1000" : "20")]
+        let usual = isLongLived ? [("step-timeout", self == .crashes ? "20" : "40")] : [("vote-timeout", "200")]
         options.variant = VariantOptions([("checkpoint", "50")] + usual + variant.options.values)
         options.mutation = mutation
         options.operations = 150
-        options.workload.keyCount = self == .crowded ? 8 : 600
+        options.workload.keyCount = self != .crowded ? 600 : isLongLived ? 40 : 8
         options.workload.mix = try .init(parsing: "transfer=70,local=5,payout=5,overdraft=5,audit=15")
+        options.operationTimeoutNanoseconds = .seconds(10)
         options.thinkNanoseconds = .milliseconds(10)
         if self == .crashes {
             var rates = FaultRates()

@@ -33,6 +33,10 @@ enum WrittenSeeds {
 
     private static let texts: [String: [String]] = [
         "fault": Fault.forms,
+        "circumstance": [
+            "keys 2", "workload get=9,put=1", "sync 1ms..40ms", "loss 0.1", "crash every 20ms for 5ms..60ms",
+            "script @1s kill 0; @2s restart 0",
+        ],
         "fault-script": ["@", "@1s kill 0; @1500ms restart 0", "@250us partition 0,c1|rest; @2s heal"],
         "timed-fault": ["2s kill leader", "500ms partition leader,c0|rest"],
         "variant": ["raft", "raft[batch=64,reads=lease]", "paxos[quorums=2/3]"],

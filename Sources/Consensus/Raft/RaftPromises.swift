@@ -91,7 +91,7 @@ struct JointAgreement<Machine: StateMachine>: Invariant {
             changes[changed] = nil
             for voters in [change.configuration.outgoing, change.configuration.voters]
             where voters.count(where: { longest[Int($0.node.rawValue)] >= change.index }) <= voters.count / 2 {
-                return "leader \(changed) commits \(change.configuration) at \(change.index) without both majorities"
+                return "leader \(changed) commits the joint configuration at \(change.index) without both majorities"
             }
         }
         let index = nodes[changed].configurations.latestIndex

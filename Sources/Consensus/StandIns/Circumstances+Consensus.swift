@@ -18,6 +18,12 @@ extension Circumstances {
         "workload get=90,put=10",
     ]
 
+    /// Nodes restart so quickly that copies of the answers to their former selves are still on their way.
+    static let echoes: Circumstances = [
+        "seeds alike", "operations 200", "keys 2", "think 3ms", "timeout 100ms", "duplicate 0.5", "reorder 0.3",
+        "messages log-normal 1ms 1.5 100ms", "crash every 10ms for 100us..1ms",
+    ]
+
     /// Clients that send reads and writes of one key without waiting for the answers.
     static func pipelining<System: ClusterSystem>(_ system: System.Type) -> Circumstances {
         Circumstances(
@@ -41,9 +47,11 @@ extension Circumstances {
     }
 
     /// Delays each node's incoming messages in turn, then drops its outgoing ones. The followers elect a new leader
-    /// before the old one notices.
-    static let lateAcknowledgements = script([0, 1, 2], every: 600) { node, others in
-        others.map { (0, "delay \($0)>\(node) 180ms") }
-            + [(200, "one-way \(node)>\(others[0]),\(others[1])"), (500, "heal")]
+    /// before the old one notices. Times are in milliseconds.
+    static func lateAcknowledgements(by delay: Int, cutAt: Int, healedAt: Int, every period: Int) -> String {
+        script([0, 1, 2, 0, 1, 2], every: period) { node, others in
+            let delays: [(Int, String)] = others.map { (0, "delay \($0)>\(node) \(delay)ms") }
+            return delays + [(cutAt, "one-way \(node)>\(others[0]),\(others[1])"), (healedAt, "heal")]
+        }
     }
 }

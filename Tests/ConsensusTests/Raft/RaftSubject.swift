@@ -28,7 +28,7 @@ enum RaftSubject {
         (.voteTwice, interrupted, ["votes-are-kept"]),
         (.commitOldTerm, interrupted, ["leader-completeness"]),
         (.truncateAlways, repeated, ["leader-completeness"]),
-        (.acknowledgeBeforeQuorum, overlap, ["leader-completeness"]),
+        (.acknowledgeBeforeQuorum, overlap, ["leader-completeness", "joint-agreement"]),
         (.noTruncate, overlap, ["log-matching", "state-machine-safety"]),
         (
             .learnerCountsAsVoter, overlap,

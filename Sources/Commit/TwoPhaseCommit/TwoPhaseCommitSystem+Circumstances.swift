@@ -1,0 +1,13 @@
+import ProtocolKit
+
+extension TwoPhaseCommitSystem {
+    /// The load that gives the judge evidence, and the faults that expose each planted fault.
+    public static func circumstances(for mutation: String?) -> Circumstances {
+        guard mutation != nil else { return .lockingBank }
+        guard TwoPhaseFault(named: mutation) == .replyBeforeForce else { return [] }
+        return [
+            "seeds alike", "options vote-timeout=200", "operations 150", "sync 1ms..10ms", "unsynced lost",
+            "crash every 40ms for 1ms..60ms",
+        ]
+    }
+}
