@@ -1,6 +1,5 @@
 import KeyValue
 import ProtocolKit
-import Simulation
 import Verification
 import Workload
 
