@@ -20,9 +20,9 @@ extension Lie {
         Lie(
             name: name, breaks: breaks, kind: kind, commands: ["TRANSFER"],
             answer: { value, words, liar in
-                if words.first == "TRANSFER", value == honest {
+                if words.first == "TRANSFER" {
                     let numbers = words.dropFirst(2).compactMap { Int64($0.text) }
-                    guard (numbers[2] > 100) == (kind == "overdraft"), liar.lies() else { return }
+                    guard liar.lies(if: value == honest && (numbers[2] > 100) == (kind == "overdraft")) else { return }
                     value = told
                     for (account, amount) in change(numbers[0], numbers[1], numbers[2]) {
                         liar[number: "\(account)"] += amount
@@ -70,9 +70,7 @@ extension Lie {
         },
         answer: { value, words, liar in
             if words.first == "TRANSFER" { liar[number: "under way"] -= 1 }
-            guard words.first == "AUDIT", case .array = value, liar.lies(if: liar[number: "under way"] > 0) else {
-                return
-            }
+            guard liar.lies(if: words.first == "AUDIT" && liar[number: "under way"] > 0) else { return }
             value.add { $0 == 0 ? -50 : 0 }
         })
 }
