@@ -1,37 +1,26 @@
 name: default
-description: All four families in less than five minutes.
+description: A few systems of each of the four families, in about three minutes. full.yaml has more.
 
 defaults:
-  duration: 3s
-  warm-up: 1s
+  duration: 2s
+  warm-up: 800ms
 
 trials:
-  # Every replication protocol and the unreplicated upper bound, with 1 and 256 operations in flight.
+  # Replicated logs and the unreplicated upper bound, with 1 and 256 operations in flight.
   - group: one write at a time
-    systems: &replicated
-      [unreplicated, primary-backup, raft, multi-paxos, zab, paxos, abd, voting, dynamo]
+    systems: &replicated [unreplicated, raft, multi-paxos, zab]
     durability: synced
     mix: put
     clients: 1
-    duration: 2s
 
   - group: 256 writes at a time
     systems: *replicated
-    durability: [memory, synced]
+    durability: synced
     mix: put
     clients: 16
     in-flight: 16
     key-count: 10k
-    duration: 2s
-
-  # The throughput of a replicated log with a thousand operations in flight.
-  - group: 1024 writes at a time
-    systems: [unreplicated, raft, multi-paxos, zab]
-    durability: [memory, synced]
-    mix: put
-    clients: 32
-    in-flight: 32
-    key-count: 10k
+    duration: 3s
 
   # The latency that users see when they arrive independently (open loop).
   - group: open loop
@@ -40,25 +29,18 @@ trials:
     mix: get=50,put=50
     clients: 16
     in-flight: 16
-    rate: [2k/s, 10k/s]
+    rate: 5k/s
     arrival: poisson
-    duration: 5s
-
-  - group: reads
-    systems: ["raft[reads=log]", "raft[reads=read-index]", "raft[reads=lease]"]
-    durability: synced
-    mix: get=95,put=5
-    clients: 16
+    duration: 4s
 
   # The cost of locks that survive a server failure or have no fencing tokens. Scenarios/lock-services.yaml has more.
   - group: lock services
-    systems: [lock-server, raft-lock, etcd-recipe, redis-lock, redlock]
+    systems: [lock-server, raft-lock, redis-lock, redlock]
     durability: synced
     mix: acquire=1,release=1
     clients: 16
     key-count: 8
     hold: 200us
-    duration: 2s
 
   - group: locks by messages
     systems: [ricart-agrawala, maekawa, suzuki-kasami, raymond]
@@ -66,7 +48,6 @@ trials:
     durability: memory
     clients: 8
     key-count: 1
-    duration: 2s
 
   - group: locks among threads
     systems: [ttas, mcs, spin-then-park, malthusian, pthread]
@@ -75,8 +56,7 @@ trials:
     warm-up: 200ms
 
   - group: placement
-    systems:
-      [modulo, slots, ring, ketama, jump, jumpback, rendezvous, maglev, multi-probe, anchor, dx, memento]
+    systems: [modulo, ring, jump, rendezvous, maglev, anchor]
     nodes: 100
     key-count: 100k
     duration: 200ms
@@ -86,9 +66,8 @@ trials:
     systems: [2pc, saga, tcc]
     durability: synced
     mix: local=25,transfer=75
-    clients: [1, 16]
+    clients: 16
     key-count: 1000
-    duration: 2s
 
   # Which protocol blocks when its coordinator dies. Scenarios/commit.yaml has all steps of each.
   - group: the coordinator is killed

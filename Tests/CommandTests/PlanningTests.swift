@@ -55,7 +55,7 @@ struct PlanningTests {
             let result = try await Command.run(
                 ["run", "raft", "unreplicated", "--clients", "1,16", "--duration", "2s", "--dry-run"], in: folder)
             #expect(result.status == 0)
-            #expect(result.output.contains("4 trials, about 18 s"), "\(result.output)")
+            #expect(result.output.contains("measured in turns: 1 to 2, 3 to 4\n4 trials, about 22.4 s"), "\(result.output)")
             #expect(try FileManager.default.contentsOfDirectory(atPath: folder.path).isEmpty)
         }
     }
@@ -80,7 +80,7 @@ struct PlanningTests {
         }
     }
 
-    @Test("every scenario of the repository can be planned, and the default one takes less than five minutes")
+    @Test("every scenario of the repository can be planned, and the default one takes at most three minutes")
     func scenarios() async throws {
         let folder = Command.package.appendingPathComponent("Benchmarks/Scenarios")
         let files = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".yaml") }
@@ -91,7 +91,7 @@ struct PlanningTests {
             guard file == "default.yaml" else { continue }
             let duration = result.output.split(separator: "about ").last.map(String.init) ?? ""
             let minutes = Int(duration.prefix { $0.isNumber }) ?? 99
-            #expect(duration.contains("min") && minutes < 5, "\(duration)")
+            #expect(duration.contains("min") && minutes < 3, "\(duration)")
         }
     }
 }
