@@ -38,26 +38,31 @@ struct LyingServerTests {
         let count = try #require(
             entry.descriptor.nodeRange.first { (try? entry.checkNodes(VariantOptions(), $0)) != nil })
         let arguments = [system, "--nodes", "\(count)", "--durability", "memory", "--isolation", "shared"]
+        // A bank's accounts have numbers, so no key prefix keeps a run apart from the earlier ones.
+        guard entry.descriptor.family != .commit else { return try await check(entry, Subject(system, arguments)) }
         try await ServedCluster.withNodes(arguments) { nodes, _ in
-            let subject = Subject(system: system, nodes: nodes.map(\.address))
-            var (verdicts, traffic) = try await subject.run(nil, for: Self.isThorough ? nil : "150ms")
-            // A busy machine may do nothing in a short run.
-            if verdicts.contains(where: \.verdict.isUnknown) { (verdicts, traffic) = try await subject.run(nil) }
-            try #require(!verdicts.isEmpty && verdicts.allSatisfy(\.verdict.isCorrect), "\(verdicts)")
+            try await check(entry, Subject(system, arguments, nodes: nodes.map(\.address)))
+        }
+    }
 
-            let promised = Set(verdicts.map(\.property))
-            let kinds = try OperationMix(parsing: entry.service.defaultMix).kinds
-            let lies = Lie.all.filter {
-                kinds.contains($0.kind) && $0.commands.isSubset(of: traffic.commands)
-                    && !$0.breaks.isDisjoint(with: promised)
-            }
-            let untested = promised.subtracting(lies.filter(\.flags.isEmpty).flatMap(\.breaks))
-            #expect(untested.isEmpty, "no lie in Lie.all breaks these properties of \(system)")
-            for lie in lies {
-                let isNew = Self.toldRarely.withLock { $0.insert(lie.name).inserted }
-                for interval in lie.flags.isEmpty && (isNew || Self.isThorough) ? [1, 1_000] : [1] {
-                    try await expectCaught(lie, oneIn: interval, by: subject, promised: promised)
-                }
+    private func check(_ entry: ClusterEntry, _ subject: Subject) async throws {
+        var (verdicts, traffic) = try await subject.run(nil, for: Self.isThorough ? nil : "150ms")
+        // A busy machine may do nothing in a short run.
+        if verdicts.contains(where: \.verdict.isUnknown) { (verdicts, traffic) = try await subject.run(nil) }
+        try #require(!verdicts.isEmpty && verdicts.allSatisfy(\.verdict.isCorrect), "\(verdicts)")
+
+        let promised = Set(verdicts.map(\.property))
+        let kinds = try OperationMix(parsing: entry.service.defaultMix).kinds
+        let lies = Lie.all.filter {
+            kinds.contains($0.kind) && $0.commands.isSubset(of: traffic.commands)
+                && !$0.breaks.isDisjoint(with: promised)
+        }
+        let untested = promised.subtracting(lies.filter(\.flags.isEmpty).flatMap(\.breaks))
+        #expect(untested.isEmpty, "no lie in Lie.all breaks these properties of \(subject.system)")
+        for lie in lies {
+            let isNew = Self.toldRarely.withLock { $0.insert(lie.name).inserted }
+            for interval in lie.flags.isEmpty && (isNew || Self.isThorough) ? [1, 1_000] : [1] {
+                try await expectCaught(lie, oneIn: interval, by: subject, promised: promised)
             }
         }
     }
@@ -82,10 +87,17 @@ struct LyingServerTests {
         Issue.record("\(subject.system) \(lie.name), 1 in \(interval): not caught after \(told) lies")
     }
 
-    /// A system and the addresses of its honest nodes.
+    /// A system and its honest nodes.
     private struct Subject {
         var system: String
-        var nodes: [String]
+        /// The arguments of `coordbench serve`.
+        var arguments: [String]
+        /// The nodes of all runs; nil if each run gets new ones.
+        var nodes: [String]?
+
+        init(_ system: String, _ arguments: [String], nodes: [String]? = nil) {
+            (self.system, self.arguments, self.nodes) = (system, arguments, nodes)
+        }
 
         /// One for all trials, since measuring the machine's floor takes longer than a short trial.
         private static let environment = Result {
@@ -103,7 +115,15 @@ struct LyingServerTests {
         func run(
             _ lie: Lie?, oneIn interval: Int = 1, for duration: String? = nil
         ) async throws -> (value: [JudgedProperty], traffic: LyingProxy.Traffic) {
-            try await LyingProxy.with(lie, oneIn: interval, before: nodes) { addresses in
+            guard let nodes else {
+                var outcome: (value: [JudgedProperty], traffic: LyingProxy.Traffic)?
+                try await ServedCluster.withNodes(arguments) { nodes, _ in
+                    let served = Subject(system, arguments, nodes: nodes.map(\.address))
+                    outcome = try await served.run(lie, oneIn: interval, for: duration)
+                }
+                return try #require(outcome)
+            }
+            return try await LyingProxy.with(lie, oneIn: interval, before: nodes) { addresses in
                 try await onThread {
                     var flags: [(field: TrialSetting, values: [String])] = [
                         (.systems, [system]), (.connect, [addresses.joined(separator: ",")]),
