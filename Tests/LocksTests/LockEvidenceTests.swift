@@ -127,6 +127,27 @@ struct LockEvidenceTests {
         #expect(history.words[0] == word)
     }
 
+    @Test(
+        "an overlap is unknown, not excused, if the client never saw the connection end",
+        arguments: [
+            (.indeterminate(.timedOut), "unknown"), (.failed(.noLeader), "unknown"),
+            (.failed(.disconnected), "correct"),
+        ] as [(Completion<LockResult>, String)])
+    func doubtful(release: Completion<LockResult>, word: String) throws {
+        var history = try History(.whileConnected)
+        history.hold(asked: 0, 10...50, release: release)
+        history.hold(asked: 15, 20...60)
+        history.hold(asked: 25, 70...110)
+        #expect(history.words[0] == word)
+    }
+
+    @Test("refused releases are named as the reason for a lack of evidence")
+    func refusedReleases() throws {
+        var history = try History()
+        history.hold(asked: 0, 10...50, release: .failed(.rejected))
+        #expect(history.properties[0].verdict.reason?.hasPrefix("the server refused 1 releases") == true)
+    }
+
     @Test("a server's impossible waiting time doesn't stop the judge")
     func impossibleWait() throws {
         var history = try History()

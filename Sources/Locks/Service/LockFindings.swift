@@ -19,6 +19,10 @@ struct LockFindings: Sendable {
     var choices = 0
     var repeatedArrivals = 0
     var overtakes = 0
+    /// Releases that the server answered with an error.
+    var refusedReleases = 0
+    /// Whether a hold overlapped another, and it isn't known whether its connection had ended.
+    var hasDoubtfulOverlap = false
     var writes = 0
     var staleRefused = 0
     var staleAccepted = 0
@@ -28,6 +32,8 @@ struct LockFindings: Sendable {
 
     /// The properties that were promised.
     func properties(locks: Int, _ promise: LockPromise) -> [JudgedProperty] {
+        let doubt = "two holds overlapped, and a release without an answer leaves open whether its connection had ended"
+        let exclusion = hasDoubtfulOverlap ? exclusion.combined(with: .unknown(reason: doubt)) : exclusion
         var properties = [
             JudgedProperty(
                 property: "mutual-exclusion", verdict: verdict(exclusion, collisions, exclusionLack),
@@ -70,6 +76,11 @@ struct LockFindings: Sendable {
 
     private func verdict(_ found: Verdict, _ evidence: Int, _ lack: String) -> Verdict {
         guard found.isCorrect, evidence == 0 else { return found }
+        if refusedReleases > 0 {
+            return .unknown(
+                reason: "the server refused \(refusedReleases) releases, so the locks didn't change hands; check that "
+                    + "the user may run the release command")
+        }
         return .unknown(reason: holds == 0 ? "no lock was granted and released within its lease" : lack)
     }
 }

@@ -17,6 +17,9 @@ struct LockHoldRecord: Sendable {
     /// Whether the lock's promise covers the whole time from `granted` to `released`. It doesn't if the lock may have
     /// been lost with its connection at an unknown time.
     var isCertain = true
+    /// Whether the hold is uncertain although the client never saw its connection end: its release timed out, or found
+    /// no leader.
+    var isInDoubt = false
 }
 
 /// A request that didn't wait for its lock and was refused.

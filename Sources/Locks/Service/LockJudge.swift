@@ -79,6 +79,12 @@ public struct LockJudge: HistoryJudge {
                 roundTrip = min(roundTrip, received - min(received, sent))
             }
             hold.isCertain = promise.exclusion != .whileConnected || Self.showsConnection(completion)
+            switch completion {
+            case .failed(.timedOut), .indeterminate(.timedOut), .failed(.noLeader), .indeterminate(.noLeader):
+                hold.isInDoubt = !hold.isCertain
+            case .failed(.rejected), .indeterminate(.rejected): settled.refusedReleases += 1
+            default: break
+            }
             if hold.released >= hold.granted { holds.append(hold) } else { lateHolds.append(hold) }
         case (.fencedWrite(let lock, let owner, let token), .answered(.written(let wasAccepted, let decision))):
             writes.append(
@@ -265,6 +271,11 @@ public struct LockJudge: HistoryJudge {
         let found = MutualExclusionChecker.check(
             records(of: certainHolds, numbers, tokens: false, arrivals: nil, isLosable: false), deadline: deadline)
         findings.exclusion.add(found)
+        guard holds.contains(where: \.isInDoubt) else { return }
+        let unexcused = RunList(holds.lazy.filter { $0.isCertain || $0.isInDoubt })
+        let doubtful = MutualExclusionChecker.check(
+            records(of: unexcused, numbers, tokens: false, arrivals: nil, isLosable: false), deadline: deadline)
+        if doubtful.verdict.isViolated { findings.hasDoubtfulOverlap = true }
     }
 
     private func fencing(
