@@ -82,8 +82,10 @@ public enum CostAudit {
     ) throws(OptionError) -> [Row] {
         var rows: [Row] = []
         for count in nodes where system.descriptor.nodeRange.contains(count) {
-            let mixed = try costs(system, variant, nodes: count, mix: nil, allocatedBytes)
-            for expected in try system.costs(variant, count) {
+            let claimed = try system.costs(variant, count)
+            let usual = withoutAborts(SimulationOptions(for: system).workload.mix, claimed)
+            let mixed = try costs(system, variant, nodes: count, mix: usual, allocatedBytes)
+            for expected in claimed {
                 var seen = mixed.filter { $0.isSample(of: expected) }
                 if seen.isEmpty, let mix = try? OperationMix(parsing: expected.kind) {
                     seen = try costs(system, variant, nodes: count, mix: mix, allocatedBytes).filter {
@@ -94,6 +96,19 @@ public enum CostAudit {
             }
         }
         return rows
+    }
+
+    /// A mix in which the first kind takes the shares of kinds that always abort. A default load has too few of those for
+    /// a sample, so they are audited by themselves.
+    private static func withoutAborts(_ mix: OperationMix, _ costs: [OperationCost]) -> OperationMix {
+        let aborting = mix.shares.dropFirst().filter { share in
+            Set(costs.filter { $0.kind == share.kind }.map(\.outcome)) == ["aborted"]
+        }
+        let freed = aborting.reduce(0) { $0 + $1.weight }
+        let kept = mix.shares.filter { !aborting.contains($0) }.enumerated().map { place, share in
+            "\(share.kind)=\(share.weight + (place == 0 ? freed : 0))"
+        }
+        return (try? OperationMix(parsing: kept.joined(separator: ","))) ?? mix
     }
 
     private struct Sighting {
