@@ -19,7 +19,7 @@ package struct RepeatedSearch: Sendable {
 
     /// Replays the measurements. A search that finds no limit of the system isn't followed by another.
     package init(_ first: SaturationSearch, times: Int, after history: [SaturationStep]) {
-        var finished: [(answer: SaturationAnswer, bounds: ClosedRange<Double>?)] = []
+        var finished: [SaturationAnswer] = []
         var (search, rest, own) = (first, history[...], [SaturationStep]())
         while true {
             switch search.next(after: own) {
@@ -31,7 +31,7 @@ package struct RepeatedSearch: Sendable {
                 nextRate = rate
                 if finished.isEmpty { answer = search.soFar(own) }
             case .answer(let found):
-                finished.append((found, search.bounds(after: own)))
+                finished.append(found)
                 if finished.count < times, let rate = found.limit {
                     // Starting near the answer saves the climb. The earlier measurements don't count again.
                     (search.start, own) = (rate, [])
@@ -41,14 +41,14 @@ package struct RepeatedSearch: Sendable {
             break
         }
         guard !finished.isEmpty else { return }
-        let middle = finished.sorted { $0.answer.rate ?? 0 < $1.answer.rate ?? 0 }[(finished.count - 1) / 2]
-        answer = middle.answer
-        rates = finished.compactMap(\.answer.limit)
-        guard rates.count == finished.count, let spread = predictionInterval(after: rates, level: Self.level),
-            let precision = middle.bounds
-        else { return }
-        // Searches that agree by chance are no more precise than one of them.
-        bounds = min(spread.lower, precision.lowerBound)...max(spread.upper, precision.upperBound)
+        answer = finished.sorted { $0.rate ?? 0 < $1.rate ?? 0 }[(finished.count - 1) / 2]
+        rates = finished.compactMap(\.limit)
+        guard rates.count == finished.count, let spread = predictionInterval(after: rates, level: Self.level) else {
+            return
+        }
+        // Searches may agree by chance, so the interval also has room for the uncertainty of each.
+        let precision = 1 + first.tolerance / 2
+        bounds = spread.lower / precision...spread.upper * precision
     }
 }
 

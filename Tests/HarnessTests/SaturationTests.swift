@@ -67,7 +67,7 @@ struct SaturationTests {
         }
         let truth = 10_000 - 4.605 / 0.005
         #expect(rate <= truth && truth <= breach && rate > truth * 0.97)
-        #expect(bounds.upperBound <= bounds.lowerBound * 1.021)
+        #expect(bounds.contains(rate) && outcome.rates.count == 3 && bounds.upperBound <= bounds.lowerBound * 1.1)
         #expect(outcome.best?.plan.offeredPerSecond == rate)
         #expect(!outcome.isBrokenOff)
         #expect(RunJudgement(records, thresholds: [], isInterrupted: false) == .passed, "steps beyond may be bad")
