@@ -45,7 +45,7 @@ enum PlacementRun {
             plan: PlacementPlan(
                 nodes: plan.nodes, keys: plan.workload.keyCount, distribution: plan.workload.keys,
                 warmUpNanoseconds: plan.warmUpNanoseconds, windowNanoseconds: plan.windowNanoseconds,
-                coldRounds: coldRounds, seed: plan.seed),
+                coldRounds: environment.isLaterBlock ? 0 : coldRounds, seed: plan.seed),
             allocations: { allocations.read().map { .init(count: $0.allocations, bytes: $0.bytes) } }, sink: &sink)
         record.windowNanoseconds = sink.nanoseconds
         record.arrivals = ArrivalAccount(offered: sink.lookups, completed: sink.lookups)

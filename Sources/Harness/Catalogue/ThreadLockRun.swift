@@ -56,6 +56,9 @@ enum ThreadLockRun {
         record.setExtra("hand_over_p99_ns", handOvers.value(atPercentile: 99).map { Double($0) })
         noteFairness(of: result, in: &record)
         warnOfCrowding(&record)
+        if plan.requests != nil, plan.windowNanoseconds != TrialDefaults.windowNanoseconds {
+            record.warnings.append("--duration has no effect on threads that are given --requests")
+        }
         record.verdicts = plan.isJudged ? verdicts(on: result) : [JudgedProperty.switchedOff]
         TrialValidity.judge(&record)
         return record

@@ -16,6 +16,8 @@ struct InterleavedTrials {
     private static let mostNodes = 64
     /// A turn is at least this many times the 99.9th percentile of latency, so that its end cuts no long wait short.
     private static let latenciesPerTurn: UInt64 = 5
+    /// The fewest operations that the average user must end in a block.
+    private static let fewestRounds: UInt64 = 4
 
     /// A trial's part of a block, and the recorder that its next block continues.
     private typealias Part = (record: TrialRecord, recorder: LoadRecorder?)
@@ -47,6 +49,7 @@ struct InterleavedTrials {
                 break
             }
             isCutShort = environment.interruption.isRequested
+            if !isCutShort, kept == 0, Self.areTooSlow(parts.compactMap { $0?.record }) { return oneByOne() }
             if !isCutShort, discarded < max(1, blocks / 4), Self.isWorthRepeating(parts.map { $0?.record }, sums) {
                 discarded += 1
                 continue
@@ -64,6 +67,36 @@ struct InterleavedTrials {
         return (records, failure)
     }
 
+    /// Whether users took so long for an operation that a block can't measure it. A block that shows a violation or a
+    /// lost server is kept anyway.
+    static func areTooSlow(_ firstBlock: [TrialRecord]) -> Bool {
+        let isBroken = firstBlock.contains { $0.verdict.isViolated || ($0.incidents ?? []).contains { $0.end != nil } }
+        return !isBroken
+            && firstBlock.contains { record in
+                let ended = record.operations.filter(\.addsToThroughput).reduce(0) {
+                    $0 + ($1.completedInWindow ?? $1.completed)
+                }
+                return TurnTaking.canTake(record.plan)
+                    && ended < fewestRounds * UInt64(record.plan.clients * record.plan.inFlight)
+            }
+    }
+
+    /// Measures each trial in one piece.
+    private func oneByOne() -> (records: [TrialRecord], failure: (trial: PlannedTrial, error: any Error)?) {
+        var records: [TrialRecord] = []
+        for trial in trials where !environment.interruption.isRequested {
+            do {
+                guard var record = try catalogue.perform(trial, in: environment) else { break }
+                record.warnings.append(
+                    "operations took too long to be measured in turns, so no winner is named; use a longer --duration")
+                records.append(record)
+            } catch {
+                return (records, (trial, error))
+            }
+        }
+        return (records, nil)
+    }
+
     /// Whether the machine disturbed a block, and the block shows no failure that discarding it would hide.
     static func isWorthRepeating(_ parts: [TrialRecord?], _ sums: [TrialBlocks]) -> Bool {
         let measured = zip(parts, sums).compactMap { part, sum in part.map { (part: $0, sum: sum) } }
@@ -79,7 +112,8 @@ struct InterleavedTrials {
         let turns = TurnTaking(
             catalogue: catalogue, turnNanoseconds: max(TurnTaking.usualTurnNanoseconds, shortest.max() ?? 0),
             seed: trials[0].seed &+ UInt64(number))
-        if TurnTaking.canTake(trials[0]), fitTogether() {
+        // Loads on the same external servers may share data, such as a bank's accounts, and would spoil each other's verdicts.
+        if trials[0].subject == .cluster, fitTogether() {
             return try turns.measure(members, environment.interruption).map { $0.map { ($0.record, $0.recorder) } }
         }
         var parts: [Part?] = trials.map { _ in nil }
@@ -114,6 +148,7 @@ struct InterleavedTrials {
             member.plan.seed &+= UInt64(number) &* 0xD1B5_4A32_D192_ED03
             member.plan.workload.seed = member.plan.seed
         }
+        member.environment.isLaterBlock = number > 0
         if place > 0 { member.environment.live = nil }
         member.environment.mostRecords = environment.mostRecords ?? HistoryBound.room(for: member.plan) / trials.count
         return member

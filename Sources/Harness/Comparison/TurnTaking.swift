@@ -3,6 +3,7 @@ import Foundation
 import ProtocolKit
 import Records
 import Synchronization
+import Workload
 
 /// Trials that are measured at the same time, turn by turn: all their clusters are up, and the load moves from one to
 /// the next every fraction of a second. So disturbances of the machine affect all of them equally, and differences
@@ -99,13 +100,18 @@ package struct TurnTaking: Sendable {
             _ = try take(place, warmUp)
         }
         let order = BlockOrder(of: members.count, seed: seed)
+        var phases = SeededGenerator(seed: seed).split(0x7275_6E2D_7570)
         var haveMeasured = members.map { _ in false }
         for round in 0..<turns {
             for place in order.order(ofBlock: round) {
                 let plan = members[place].plan
                 let window = plan.windowNanoseconds.part(round, of: turns)
+                let runUp =
+                    plan.isClosedLoop
+                    ? Self.runUp(window, round: held[place].roundNanoseconds, phase: phases.unitInterval())
+                    : Self.runUp(window)
                 let turn = LoadTurn(
-                    warmUpNanoseconds: Self.runUp(window), windowNanoseconds: window,
+                    warmUpNanoseconds: runUp, windowNanoseconds: window,
                     seed: plan.seed &+ UInt64(round + 1) &* 0x9E37_79B9_7F4A_7C15)
                 haveMeasured[place] = try take(place, turn)
             }
@@ -117,6 +123,21 @@ package struct TurnTaking: Sendable {
     }
 
     private static func runUp(_ window: UInt64) -> UInt64 { min(window / runUpShare, longestRunUp) }
+
+    /// The ramp-up of a closed loop, whose users all start at once and stay in step for a while.
+    ///
+    /// A window that always began at the same moment of their round would count a whole round too many or too few. So
+    /// the ramp-up is at least one round, and ends at a random moment of the next.
+    ///
+    /// - Parameters:
+    ///   - round: the time in which every user ends one operation; nil if it isn't known yet.
+    ///   - phase: a random number in 0..<1.
+    static func runUp(_ window: UInt64, round: UInt64?, phase: Double) -> UInt64 {
+        let least = runUp(window) / 2
+        guard let round else { return least + UInt64(phase * Double(min(window, usualTurnNanoseconds))) }
+        // The upper bound keeps the turns of a system that has stopped short.
+        return UInt64((1 + phase) * Double(min(max(least, round), 4 * window)))
+    }
 
     /// About how long such trials take together, in nanoseconds.
     package func estimatedNanoseconds(_ trials: [PlannedTrial]) -> UInt64 {
@@ -154,6 +175,15 @@ extension UInt64 {
 }
 
 extension ClusterTrial {
+    /// A closed loop's mean time from one of a user's operations to the next, by Little's law; nil before the first turn.
+    fileprivate var roundNanoseconds: UInt64? {
+        session.loop.queue.sync {
+            let window = Double(session.recorder.windowNanoseconds)
+            let ended = session.recorder.kinds.reduce(0) { $0 + ($1.isFollowUp ? 0 : Double($1.completedInWindow)) }
+            return window > 0 ? UInt64(min(1e18, Double(session.users.count) * window / max(1, ended))) : nil
+        }
+    }
+
     /// The figures so far. The load must be at rest.
     fileprivate var recorder: LoadRecorder {
         get { session.loop.queue.sync { session.recorder } }

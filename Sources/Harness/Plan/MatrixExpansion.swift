@@ -25,7 +25,10 @@ struct MatrixExpansion {
         for name in try systemNames() { systems.append((name, try entry(name))) }
         var seen: Set<PlannedTrial> = []
         var cells: [[PlannedTrial]] = []
-        for one in try matrix.combinations() {
+        for var one in try matrix.combinations() {
+            if one.mix.isEmpty, one.population.isEmpty, let shared = Self.sharedMix(of: systems.map(\.entry)) {
+                one.mix = [Placed(shared, at: .builtIn)]
+            }
             var cell: [PlannedTrial] = []
             for (name, entry) in systems {
                 let trial = try trial(of: name, entry, one)
@@ -34,6 +37,15 @@ struct MatrixExpansion {
             if !cell.isEmpty { cells.append(cell) }
         }
         return cells
+    }
+
+    /// The default mix that all systems can run, if their own differ. Only systems under one load can be ranked.
+    private static func sharedMix(of entries: [CatalogueEntry]) -> String? {
+        let mixes = entries.map(\.service.defaultMix).uniqued()
+        guard mixes.count > 1, Set(entries.map(\.service.name)).count == 1 else { return nil }
+        return mixes.first { mix in
+            entries.allSatisfy { (try? OperationMix(parsing: mix, allowedKinds: $0.service.kinds)) != nil }
+        }
     }
 
     // MARK: Systems

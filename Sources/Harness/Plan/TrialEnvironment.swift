@@ -19,6 +19,8 @@ package struct TrialEnvironment: Sendable {
     package var interruption: Interruption
     /// Shows the user a warning that belongs to no record.
     package var note: @Sendable (String) -> Void = { _ in }
+    /// Whether an earlier block of the trial has measured what needs measuring only once.
+    var isLaterBlock = false
     /// The number of history records after which the load pauses so that the judge can settle.
     var pieceRecords = HistoryBound.usualPiece
     /// The maximum number of history records in memory; nil for as many as fit.

@@ -28,7 +28,7 @@ struct InterleavingTests {
         "each trial gets one record of its whole window, with a throughput for each block",
         arguments: ["[unreplicated, raft], isolation: shared, clients: 2", "[mcs, ttas], clients: 2"])
     func measured(systems: String) async throws {
-        let text = "trials: [{systems: \(systems), duration: 400ms, warm-up: 40ms}]"
+        let text = "trials: [{systems: \(systems), duration: 1600ms, warm-up: 40ms}]"
         let trials = try Plan([try ScenarioFile.parse(text, path: "s.yaml")], catalogue: .all).trials
         let (records, left) = try await inTrialEnvironment { environment in
             let outcome = InterleavedTrials(trials, blocks: 2, catalogue: .all, environment: environment).run()
@@ -39,12 +39,41 @@ struct InterleavingTests {
         for record in records {
             let blocks = try #require(record.blocks)
             #expect(blocks.firstTrial == 1 && blocks.throughputs.count == 2 && blocks.throughputs.allSatisfy { $0 > 0 })
-            #expect(record.windowNanoseconds >= 400_000_000 && record.arrivals.isBalanced && !record.isInterrupted)
+            #expect(record.windowNanoseconds >= 1_600_000_000 && record.arrivals.isBalanced && !record.isInterrupted)
             let whole = try #require(Metric.named("throughput_per_s")?.number(in: .whole(record)))
             #expect(blocks.throughputs.min() ?? 0 <= whole + 1 && whole - 1 <= blocks.throughputs.max() ?? 0)
             #expect(
                 record.verdicts.allSatisfy { $0.basis.hasPrefix("judged in 2 of 2 blocks") && !$0.verdict.isViolated })
         }
+    }
+
+    @Test(
+        "users in step are counted without bias, whatever their latency", arguments: [7, 16, 20, 45, 140] as [UInt64])
+    func inStep(milliseconds: UInt64) {
+        let (round, window) = (UInt64.milliseconds(milliseconds), UInt64.milliseconds(50))
+        let counted = (0..<1_000).reduce(UInt64(0)) { sum, draw in
+            let start = TurnTaking.runUp(window, round: round, phase: Double(draw) / 1_000)
+            return sum + (start + window) / round - start / round
+        }
+        #expect(abs(Double(counted) / 1_000 * Double(round) / Double(window) - 1) < 0.01)
+    }
+
+    @Test("trials whose users end too few operations in a block aren't interleaved, unless a violation was found")
+    func tooSlow() throws {
+        var slow = try Self.block([3, 3])
+        slow.plan = try ScenarioFixtures.plan(of: "raft", "clients: 2").trials[0]
+        var fast = try Self.block([4, 4])
+        fast.plan = slow.plan
+        #expect(InterleavedTrials.areTooSlow([fast, slow]) && !InterleavedTrials.areTooSlow([fast, fast]))
+        #expect(
+            !InterleavedTrials.areTooSlow([slow, try Self.block([9, 9], .violated(Counterexample(summary: "x")))]))
+    }
+
+    @Test("systems with different default mixes run one that all support")
+    func sharedMix() throws {
+        let scenario = try ScenarioFile.parse("trials: [{systems: [lock-server, redlock]}]", path: "s.yaml")
+        let trials = try Plan([scenario], catalogue: .all).trials
+        #expect(trials[0].difference(from: trials[1]) == nil)
     }
 
     /// A one-second block of a thread lock.
