@@ -32,12 +32,29 @@ struct InterruptedRun {
 
     private var place: ScenarioPlace { .commandLine("--resume") }
 
+    /// Puts the finished trials' own loads into a plan of the command line. They differ from the planned ones only if the
+    /// version that began the run had other defaults.
+    static func keepLoads(of earlier: LoadedResults, in plan: inout Plan) {
+        guard plan.name == Scenario.ofCommandLine else { return }
+        for done in earlier.records.filter({ !$0.isInterrupted }).map(\.plan) where !plan.trials.contains(done) {
+            let place = plan.trials.firstIndex { trial in
+                var same = trial
+                same.workload = done.workload
+                return same == done
+            }
+            guard let place else { continue }
+            plan.trials[place] = done
+            Terminal.note(
+                "note: trial \(done.number) ran with the default load of an earlier version; the rest use this one's")
+        }
+    }
+
     /// Checks that the plan matches that of the interrupted run.
     static func check(_ earlier: LoadedResults, against plan: Plan) throws(ScenarioError) {
         let done = earlier.records.filter { !$0.isInterrupted && $0.plan.search == nil }
         guard let other = done.first(where: { record in !plan.trials.contains(record.plan) }) else { return }
         throw ScenarioError(
-            "trial \(other.plan.number), \(other.plan.line), is not in the plan any more: the scenario, the server or "
-                + "COORDBENCH_QUICK has changed since; start a new run", at: .commandLine("--resume"))
+            "trial \(other.plan.number), \(other.plan.line), is not in the plan any more: the scenario, the server, a "
+                + "default load or COORDBENCH_QUICK has changed since; start a new run", at: .commandLine("--resume"))
     }
 }

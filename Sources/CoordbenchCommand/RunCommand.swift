@@ -111,7 +111,10 @@ struct RunCommand: ParsableCommand {
         if dryRun { return try Terminal.write(format == .json ? JSONText.of(plan) : plan.text) }
         try DebugBuild.refuse(unless: allowDebug)
         plan = try planned(on: try KnownServers(of: request.scenarios, passwords: load.passwords))
-        if let earlier { try InterruptedRun.check(earlier, against: plan) }
+        if let earlier {
+            InterruptedRun.keepLoads(of: earlier, in: &plan)
+            try InterruptedRun.check(earlier, against: plan)
+        }
 
         let place = try RunPlace.make(.run, title: plan.title, output: output)
         defer { Terminal.leave(place) }

@@ -74,7 +74,7 @@ struct FigureTests {
         arguments: [
             "place --algorithm ring[weights=1/2/400] --nodes 3 --keys -",
             "place --algorithm ring[zones=2] --nodes 3 --keys -",
-            "run 2pc --mix local --hold 1ms", "run mcs --requests 100 --duration 9s",
+            "run 2pc --mix local --hold 1ms",
             "run raft --population '4 mix get hold 1ms'",
         ])
     func idle(line: String) async throws {

@@ -85,6 +85,12 @@ extension Metric {
         ) { row in
             let aborted = Double(row.record.count(of: .transactionAborted))
             let all = aborted + Double(row.record.count(of: .transactionCommitted))
+            guard row.record.faults.isEmpty, (row.record.incidents ?? []).allSatisfy({ $0.end == nil }) else {
+                // A node's counts die with it, so only the clients know.
+                let answered = Double(row.operation.completed)
+                guard row.plan.family == .commit, answered > 0 else { return nil }
+                return row.ofTrial(Double(row.operation.declined?.totalCount ?? 0) / answered)
+            }
             return row.ofTrial(all > 0 ? aborted / all : nil)
         },
         .number(

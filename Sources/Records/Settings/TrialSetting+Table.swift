@@ -273,7 +273,7 @@ extension TrialSetting {
             SettingFacts(
                 help: "The length of the measured window.", usual: "5s, or 1s in a comparison or a search",
                 example: "500ms, 10s, 2m",
-                isLoad: true, matters: { $0.subject != .threads || $0.requests == nil },
+                isLoad: true,
                 values: { [DurationText.write($0.windowNanoseconds)] },
                 // Keep all times together, window first, because baselines use this text as a key.
                 cell: { trial in

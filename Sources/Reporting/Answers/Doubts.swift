@@ -40,9 +40,14 @@ enum Doubts {
     /// Warns that a single repetition doesn't show run-to-run variation.
     private static func single(_ records: [TrialRecord]) -> [Sentence] {
         let alone = records.count { $0.blocks == nil }
-        guard alone > 1, records.allSatisfy({ $0.plan.repetition == 1 && $0.plan.search == nil }) else { return [] }
+        let isStruck = records.contains { !$0.plan.faults.isEmpty }
+        guard alone > 1 || isStruck, records.allSatisfy({ $0.plan.repetition == 1 && $0.plan.search == nil }) else {
+            return []
+        }
         let subject =
-            alone == records.count ? "Each trial ran once, so its" : "\(alone) trials ran once and alone, so their"
+            alone == records.count
+            ? "\(alone == 1 ? "The" : "Each") trial ran once, so its"
+            : alone == 1 ? "1 trial ran once and alone, so its" : "\(alone) trials ran once and alone, so their"
         return [
             Sentence(topic: "In doubt", text: "\(subject) run-to-run variation is unknown; --repetitions 5 shows it.")
         ]

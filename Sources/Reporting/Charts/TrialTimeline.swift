@@ -99,20 +99,26 @@ enum TrialTimeline {
                     x: time, panels: panels,
                     rules: record.faults.compactMap { fault in
                         fault.happenedAfterNanoseconds.map { Plot.Rule(value: Double($0) / 1e9, text: fault.fault) }
-                    }, bands: outages(in: steps, of: record).map { Plot.Band(range: $0, text: words($0, record)) },
+                    },
+                    bands: outages(in: steps, of: record).map {
+                        Plot.Band(range: $0, text: words($0, step: steps[0].range.upperBound, record))
+                    },
                     isOverTime: true
                 )),
             file: file)
     }
 
     /// Describes an outage, using its exact length from the availability records if possible.
-    private static func words(_ outage: ClosedRange<Double>, _ record: TrialRecord) -> String {
+    private static func words(_ outage: ClosedRange<Double>, step: Double, _ record: TrialRecord) -> String {
         let middle = (outage.lowerBound + outage.upperBound) / 2 * 1e9
         let silences = record.availability.filter {
             Double($0.fromNanoseconds) <= middle && middle <= Double($0.toNanoseconds)
         }.map(\.longestSilenceNanoseconds)
         let length = (outage.upperBound - outage.lowerBound) * 1e9
-        let exact = silences.min().map { Double($0) }.flatMap { $0 >= length ? $0 : nil }
+        // The period's longest silence is this one only if it ends within the steps before and after it.
+        let exact = silences.min().map { Double($0) }.flatMap {
+            (length...length + 2 * step * 1e9).contains($0) ? $0 : nil
+        }
         return "no service for \(HumanUnits.duration(exact ?? length))"
     }
 

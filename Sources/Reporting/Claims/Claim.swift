@@ -138,8 +138,8 @@ enum Claim {
                     + ", so nothing is said about its effect")
         }
         let figures: [Figure] =
-            contest.rows.count == 1
-            ? [.outage, .minorityOutage, .failedOperations, .blockedTime] : [.outage, .minorityOutage, .blockedTime]
+            [.outage, .minorityOutage, .servedAfterFault, .blockedTime]
+            + (contest.rows.count == 1 ? [.failedOperations] : [])
         let effects = listing(figures, of: contest.rows, in: contest).map { "after \(event), \($0)" }
         return contest.sentence(effects ?? "with \(contest.names(of: contest.rows)), \(event)")
             + " \(verdicts(of: contest.rows))"

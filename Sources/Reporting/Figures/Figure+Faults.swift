@@ -5,7 +5,8 @@ import Records
 extension Figure {
     /// The columns of the table of faults.
     static let ofFaults = [
-        outage, minorityOutage, failedOperations, absence, blockedParts, blockedTime, blockedAfterReturn,
+        outage, minorityOutage, servedAfterFault, failedOperations, absence, blockedParts, blockedTime,
+        blockedAfterReturn,
         blockedAccounts, blockedLocksMet,
     ]
 
@@ -17,6 +18,10 @@ extension Figure {
     static let minorityOutage = Figure(
         "on the small side", "on the side with fewer nodes it", priority: 2, format: HumanUnits.duration
     ) { FirstFault($0.record)?.minorityOutageNanoseconds }
+
+    static let servedAfterFault = Figure(
+        "then served", "the share served in time until the next event", priority: 2, format: HumanUnits.percent
+    ) { FirstFault($0.record)?.servedShare }
 
     static let failedOperations = Figure(
         "failed", "the number of failed operations", priority: 3, format: HumanUnits.number

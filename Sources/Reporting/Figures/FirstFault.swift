@@ -52,9 +52,16 @@ struct FirstFault {
         return period.first { $0.side == "minority" }.map { Double($0.longestSilenceNanoseconds) }
     }
 
-    /// The operations that began in the period and got no answer.
+    /// The share of the demand in the period that was met in time, on the side with most nodes.
+    var servedShare: Double? { (period.first { $0.side != "minority" } ?? period.first)?.timelyShare }
+
+    /// The operations that began in the period and got no answer; nil if a later fault may have caused that.
     var failedOperations: Double? {
-        period.isEmpty ? nil : period.flatMap(\.kinds).reduce(0) { $0 + Double($1.refused) + Double($1.indeterminate) }
+        let isAlone = record.faults.dropFirst().allSatisfy { later in
+            ["restart", "resume", "heal"].contains { later.fault.hasPrefix($0) }
+        }
+        return period.isEmpty || !isAlone
+            ? nil : period.flatMap(\.kinds).reduce(0) { $0 + Double($1.refused) + Double($1.indeterminate) }
     }
 
     /// The time from the node's death to its restart; nil if the next fault isn't one.

@@ -136,7 +136,9 @@ struct Setting: Sendable {
     private static let course = [
         Setting(
             "window", cell: { DurationText.write($0.windowNanoseconds) },
-            phrase: { "\(Quantity.describe(nanoseconds: $0.windowNanoseconds)) long" }),
+            phrase: {
+                "\($0.requests == nil ? "" : "at most ")\(Quantity.describe(nanoseconds: $0.windowNanoseconds)) long"
+            }),
         Setting(
             "requests", cell: { $0.requests.map { HumanUnits.count($0) } },
             phrase: { $0.requests.map { "at most \(HumanUnits.count($0)) operations" } }),

@@ -51,6 +51,29 @@ struct FaultClaimTests {
             ])
     }
 
+    @Test("the share served is stated, and the failures that a later fault may have caused are not")
+    func served() throws {
+        let record = try TrialRecord.made("raft").struck("kill follower", as: "kill 1", role: "follower", outage: 1)
+            .with {
+                $0.availability[0].kinds = [
+                    KindAvailability(kind: "put", attempted: 100, answered: 84, indeterminate: 16)
+                ]
+                ($0.availability[0].demand, $0.availability[0].unmetDemand) = (100, 98)
+            }
+        #expect([record].sentences[0].contains("next event was 2.0 %; the number of failed operations was 16."))
+        #expect(![record.with { $0.faults[1].fault = "kill 0" }].sentences[0].contains("failed"))
+    }
+
+    @Test("after a kill, the share of aborts is what the clients saw")
+    func aborted() throws {
+        let record = try Self.crashed("2pc", blockedFor: 1).with {
+            $0.events = [
+                NamedCount(name: "transactionAborted", count: 99), NamedCount(name: "transactionCommitted", count: 1),
+            ]
+        }
+        #expect(Figure.aborted.reading(of: ResultRow(repetitions: [.whole(record)]))?.text == "0 %")
+    }
+
     @Test("unknown verdicts aren't counted as kept promises")
     func unknown() throws {
         let trials = try (1...5).map { number in
