@@ -79,7 +79,10 @@ struct SimulateRequest {
         try checkScript()
         if case .script(let script) = setting.options.faults {
             for item in script { try item.fault.check(against: entry.simulated.crashPoints) }
-            let roles = try entry.faultRoles(setting.options.variant, setting.options.nodes)
+            // A stand-in may have options that the named system lacks.
+            let names = entry.descriptor.options.map(\.name)
+            let known = VariantOptions(setting.options.variant.values.filter { names.contains($0.name) })
+            let roles = try entry.faultRoles(known, setting.options.nodes)
             try FaultScript.check(script, against: roles)
         }
     }
