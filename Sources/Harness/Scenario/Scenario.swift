@@ -11,7 +11,7 @@ package struct Scenario: Sendable {
     private(set) var flags: [Placed<TrialSetting>] = []
 
     /// The name of a scenario that flags make.
-    static let ofCommandLine = "command line"
+    package static let ofCommandLine = "command line"
 
     package init(name: String, summary: String = "", matrices: [TrialMatrix]) {
         self.name = name
