@@ -132,7 +132,14 @@ struct LyingServerTests {
                     let scenario = try Scenario(flags: flags + (lie?.flags ?? []))
                     let servers = try KnownServers(of: [scenario], passwords: ServerPasswords())
                     let trial = try Plan([scenario], catalogue: .all, servers: servers).trials[0]
-                    return try SystemCatalogue.all.perform(trial, in: try Self.environment.get())?.verdicts ?? []
+                    func verdicts() throws -> [JudgedProperty] {
+                        try SystemCatalogue.all.perform(trial, in: try Self.environment.get())?.verdicts ?? []
+                    }
+                    // Other tests may keep this process busy for longer than an operation's timeout.
+                    for _ in 0..<5 {
+                        do { return try verdicts() } catch TrialError.preparationFailed(_, _, "timed_out") {}
+                    }
+                    return try verdicts()
                 }
             }
         }

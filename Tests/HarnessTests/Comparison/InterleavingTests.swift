@@ -55,7 +55,9 @@ struct InterleavingTests {
             let start = TurnTaking.runUp(window, round: round, phase: Double(draw) / 1_000)
             return sum + (start + window) / round - start / round
         }
-        #expect(abs(Double(counted) / 1_000 * Double(round) / Double(window) - 1) < 0.01)
+        let expected = Double(1_000 * window) / Double(round)
+        let bias = Double(counted) / expected - 1
+        #expect(abs(bias) < 0.01)
     }
 
     @Test("trials whose users end too few operations in a block aren't interleaved, unless a violation was found")
