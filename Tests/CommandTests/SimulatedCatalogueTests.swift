@@ -30,6 +30,17 @@ struct SimulatedCatalogueTests {
         #expect(summary.failureCount == 0 && summary.unknownCount <= summary.seeds / 100, "\(explanation)")
     }
 
+    @Test("a Raft server that replaces a wiped one owes none of its votes, even if it crashes before its first sync")
+    func wipedVoter() async throws {
+        let outcome = try await onThread {
+            let setting = try Self.request(["raft-lock"]).setting
+            var options = setting.options
+            options.seed = 342
+            return try Simulation(setting.system, options: options).run().outcome
+        }
+        #expect(!outcome.isViolated, "\(outcome)")
+    }
+
     @Test(
         "a planted fault is found, and the run that finds it breaks nothing without the fault",
         arguments: descriptors.flatMap { descriptor in descriptor.mutations.map { [descriptor.name, $0.name] } })

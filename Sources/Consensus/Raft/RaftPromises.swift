@@ -18,7 +18,8 @@ struct VotesAreKept<Machine: StateMachine>: Invariant {
         let (term, vote) = (nodes[changed].currentTerm, nodes[changed].votedFor)
         if incarnations[changed] != nodes.incarnation(changed) {
             incarnations[changed] = nodes.incarnation(changed)
-            // A server that has lost its disk starts in an earlier term, as a new server.
+            // A server that has lost its disk starts in an earlier term, as a new server that owes no vote.
+            if term < terms[changed] { votes[changed] = nil }
             if let kept = votes[changed], term == terms[changed], vote != kept {
                 return "node \(changed) has forgotten its vote for node \(kept) in term \(term)"
             }
