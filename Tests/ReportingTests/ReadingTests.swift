@@ -97,9 +97,10 @@ struct ReadingTests {
     func faults() throws {
         #expect(
             [Fixtures.partitioned].sentences == [
-                "After node 2 and a client were cut off from the rest, with raft (violated, generator-limited), the longest "
-                    + "time without service was 12.0 ms; on the side with fewer nodes it was 1.00 s; the number of failed "
-                    + "operations was 1,001. The verdict is violated (linearizable)."
+                "After a client and node 2 were cut off from the rest, on the side with most nodes, with raft (violated, "
+                    + "generator-limited), the longest time without service was 12.0 ms; on the other side, the longest "
+                    + "time without service was 1.00 s; the number of failed operations was 1,001. The verdict is "
+                    + "violated (linearizable)."
             ])
     }
 

@@ -138,9 +138,10 @@ enum Claim {
                     + ", so nothing is said about its effect")
         }
         let figures: [Figure] =
-            [.outage, .minorityOutage, .servedAfterFault, .blockedTime]
+            [.outage, .servedAfterFault, .minorityOutage, .blockedTime]
             + (contest.rows.count == 1 ? [.failedOperations] : [])
-        let effects = listing(figures, of: contest.rows, in: contest).map { "after \(event), \($0)" }
+        let side = Figure.minorityOutage.isShown(for: contest.rows) ? "on the side with most nodes, " : ""
+        let effects = listing(figures, of: contest.rows, in: contest).map { "after \(event), \(side)\($0)" }
         return contest.sentence(effects ?? "with \(contest.names(of: contest.rows)), \(event)")
             + " \(verdicts(of: contest.rows))"
     }

@@ -44,14 +44,16 @@ struct Ranking {
         }
         let ranked = rows.filter(isEligible).map { (row: $0, rate: Figure.throughput.reading(of: $0)?.middle ?? 0) }
             .sorted { $0.rate > $1.rate }
-        guard ranked.count > 1 else { return .notComparable(reason: "that takes two rows that are valid and not violated") }
+        guard ranked.count > 1 else {
+            return .notComparable(reason: "that takes two rows that are valid and not violated")
+        }
         let pairLevel = 1 - (1 - level) / Double(count * (count - 1) / 2)
         var leads: [Lead] = []
         for other in ranked.dropFirst() {
             let pairs = blocks(of: ranked[0].row, with: other.row)
             guard pairs.count >= fewestBlocks else { return .notComparable(reason: "they weren't measured in turns") }
             guard other.rate > 0, let interval = ratioInterval(of: pairs, level: pairLevel) else {
-                return .notComparable(reason: "\(other.row.name) did no useful work in some block")
+                return .notComparable(reason: "one of them did no useful work in some block")
             }
             leads.append(Lead(ratio: ranked[0].rate / other.rate, interval))
         }
@@ -96,5 +98,8 @@ struct Lead {
     }
 
     /// `99 % interval −3 % to +7 %`
-    var signedBounds: String { "\(Self.interval) \(ShiftWords.signed(lower - 1)) to \(ShiftWords.signed(upper - 1))" }
+    var signedBounds: String {
+        guard upper < 10 * lower else { return "too uncertain to state; use more --repetitions" }
+        return "\(Self.interval) \(ShiftWords.signed(lower - 1)) to \(ShiftWords.signed(upper - 1))"
+    }
 }

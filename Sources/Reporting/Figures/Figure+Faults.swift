@@ -16,7 +16,8 @@ extension Figure {
     .with { $0.isLowerBound = { FirstFault($0.record)?.outage?.isUnended == true } }
 
     static let minorityOutage = Figure(
-        "on the small side", "on the side with fewer nodes it", priority: 2, format: HumanUnits.duration
+        "on the small side", "on the other side, the longest time without service", priority: 2,
+        format: HumanUnits.duration
     ) { FirstFault($0.record)?.minorityOutageNanoseconds }
 
     static let servedAfterFault = Figure(

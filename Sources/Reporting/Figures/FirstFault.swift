@@ -95,8 +95,8 @@ struct FirstFault {
         let clients = named.count { $0.hasPrefix("c") }
         let nodes = named.filter { !$0.hasPrefix("c") }
         let all =
-            (nodes.count == 1 ? [subject(nodes[0])] : nodes.map { "node \($0)" })
-            + (clients == 0 ? [] : [clients == 1 ? "a client" : "\(clients) clients"])
+            (clients == 0 ? [] : [clients == 1 ? "a client" : "\(clients) clients"])
+            + (nodes.count == 1 ? [subject(nodes[0])] : nodes.map { "node \($0)" })
         return all.listed() + (all.count == 1 && clients < 2 ? " was" : " were")
     }
 }

@@ -21,7 +21,7 @@ enum FaultEffects {
         guard !rows.isEmpty else { return [] }
         let figures = Figure.ofFaults.filter { $0.isShown(for: rows.map(\.row)) }
         let table = Table(
-            columns: [Table.Column(title: "system"), Table.Column(title: "what happened", priority: 3)]
+            columns: [Table.Column(title: "system"), Table.Column(title: "what happened", priority: 1)]
                 + figures.map(\.column) + [Table.Column(title: "verdict")],
             rows: rows.map { name, row in
                 let event =

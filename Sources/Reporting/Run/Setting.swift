@@ -49,7 +49,7 @@ struct Setting: Sendable {
             guard record.plan.subject == .cluster, storage != Storage(asked) else { return nil }
             let reason =
                 record.keepsNoLog
-                ? "no log to be \(asked.rawValue)" : "\(asked.rawValue) on \(record.host?.fileSystem ?? "")"
+                ? "operations are not logged" : "\(asked.rawValue) on \(record.host?.fileSystem ?? "")"
             return ("\(storage.rawValue) (\(reason))", "\(storage.words) (\(reason))")
         }
         return setting
