@@ -93,18 +93,20 @@ struct LostServerTests {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
                 [
-                    // Use a long window, so that the stop falls inside it even on a busy machine.
+                    // With a long window and several stops, one falls inside it even if the prologue is slow.
                     "run", "unreplicated", "--clients", "40", "--think", "20ms", "--duration", "10s", "--warm-up", "0",
-                    "--allow-debug",
+                    "--key-count", "10", "--allow-debug",
                 ], in: folder,
                 whileRunning: { process in
                     let parent = process.processIdentifier
                     ChildProcesses.whenLoaded(parent, nodes: 1, clients: 40) { nodes in
-                        usleep(500_000)
                         let stopped = isServer ? nodes[0] : parent
-                        kill(stopped, SIGSTOP)
-                        usleep(1_000_000)
-                        kill(stopped, SIGCONT)
+                        for _ in 0..<3 {
+                            usleep(1_000_000)
+                            kill(stopped, SIGSTOP)
+                            usleep(1_000_000)
+                            kill(stopped, SIGCONT)
+                        }
                     }
                 })
             #expect(result.status == 5, "\(result.testDescription)")

@@ -55,7 +55,8 @@ struct PlanningTests {
             let result = try await Command.run(
                 ["run", "raft", "unreplicated", "--clients", "1,16", "--duration", "2s", "--dry-run"], in: folder)
             #expect(result.status == 0)
-            #expect(result.output.contains("measured in turns: 1 to 2, 3 to 4\n4 trials, about 22.4 s"), "\(result.output)")
+            let ending = "measured in turns: 1 to 2, 3 to 4\n4 trials, about 22.4 s"
+            #expect(result.output.contains(ending), "\(result.output)")
             #expect(try FileManager.default.contentsOfDirectory(atPath: folder.path).isEmpty)
         }
     }
