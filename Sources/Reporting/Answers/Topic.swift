@@ -26,7 +26,7 @@ struct Topic: Sendable {
 
     /// The claims that the records back, in words.
     func sentences(for records: [TrialRecord]) -> [String] {
-        claims(Contest.all(of: records).byWeight).compactMap(\.sentence).uniqued()
+        claims(Contest.all(of: records, under: name).byWeight).compactMap(\.sentence).uniqued()
     }
 }
 

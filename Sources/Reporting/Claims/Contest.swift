@@ -14,10 +14,13 @@ struct Contest {
     }
 
     /// The contests of the trials without faults, in the order of the plan.
-    static func all(of records: [TrialRecord]) -> [Contest] {
+    ///
+    /// - Parameter heading: what the sentences stand under. A group of that name isn't named again.
+    static func all(of records: [TrialRecord], under heading: String = "") -> [Contest] {
         let rows = ResultRow.all(of: records.filter { $0.plan.search == nil && $0.plan.faults.isEmpty })
         return rows.orderedGroups { $0.plan.group }.flatMap { group, rows in
             let table = ResultTable(rows)
+            let group = group.lowercased() == heading.lowercased() ? "" : group
             return table.parts(by: table.independent).map { part in
                 Contest(place: [group, part.title].filter { !$0.isEmpty }.joined(separator: ", "), rows: part.rows)
             }
