@@ -99,15 +99,25 @@ struct TransferMemoryTests {
         #expect(committed.count > 10)
     }
 
-    @Test("a checkpoint that doesn't list its evicted users is read, and any other user may be one of them")
+    @Test(
+        "a checkpoint that doesn't list its evicted users is read, any other user's outcomes are unknown, and newcomers are served"
+    )
     func unlisted() throws {
         for hasEvicted in [false, true] {
             var writer = ByteWriter()
             writer.write(hasEvicted, UInt32(0), UInt32(1))
             writer.write(UInt32(7), UInt32(3), UInt64(1), UInt64(0))
-            let memory = try Self.restored(from: writer.bytes(), limit: 4)
+            var memory = try Self.restored(from: writer.bytes(), limit: 4)
             #expect(memory.standing(of: Self.id(7, 3)) == .committed && memory.objection(to: Self.id(7, 4)) == nil)
-            #expect(memory.objection(to: Self.id(8, 1)) == (hasEvicted ? .forgotten : nil))
+            #expect(memory.standing(of: Self.id(8, 5)) == (hasEvicted ? .forgotten : .unused))
+            #expect(memory.objection(to: Self.id(8, 5)) == nil)
+            memory.note(Self.id(8, 5), committed: true)
+            var again = ByteWriter()
+            memory.write(into: &again)
+            memory = try Self.restored(from: again.bytes(), limit: 4)
+            #expect(memory.standing(of: Self.id(8, 5)) == .committed && memory.objection(to: Self.id(8, 6)) == nil)
+            #expect(memory.standing(of: Self.id(8, 4)) == (hasEvicted ? .forgotten : .unused))
+            #expect(memory.standing(of: Self.id(9, 1)) == (hasEvicted ? .forgotten : .unused))
         }
     }
 }

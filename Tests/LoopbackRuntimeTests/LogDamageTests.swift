@@ -214,7 +214,7 @@ struct LogDamageTests {
         var versioned = contents
         versioned[8] = 99
         try bench.overwrite(bench.path(1), versioned)
-        #expect(bench.refusal?.foreignPath != nil, "another version was accepted")
+        #expect(bench.refusal == .otherFormat(path: bench.path(1), format: 99))
     }
 
     @Test("files of garbage are refused and never trap", arguments: UInt64(1)...10)

@@ -49,9 +49,6 @@ struct ForgottenUsers: Sendable {
         if spans.count > limit { joinNearest() }
     }
 
-    /// Adds every id of every user.
-    mutating func insertAll() { spans = [Span(first: 0, last: .max, newest: .max)] }
-
     /// Halves the number of ranges by closing the narrowest gaps.
     private mutating func joinNearest() {
         let gaps = spans.indices.dropFirst().map { (width: spans[$0].first - spans[$0 - 1].last, place: $0) }

@@ -41,6 +41,9 @@ struct TransferMemory: Sendable {
     /// The slot to evict next, once the limit is reached.
     private var next = 0
     private var forgotten: ForgottenUsers
+    /// Whether there were transfers of users that neither the table nor ``forgotten`` lists, as in the checkpoints of
+    /// released revisions. Such a user's outcomes are unknown, but it may go on: refusing it would refuse every newcomer.
+    private var hasUnlisted = false
     /// The maximum number of users to remember.
     private let limit: Int
 
@@ -56,7 +59,7 @@ struct TransferMemory: Sendable {
     func standing(of id: UInt64) -> Standing {
         let (user, count) = Self.split(id)
         guard let place = places[user] else {
-            return forgotten.newest(of: user).map { count <= $0 } == true ? .forgotten : .unused
+            return hasUnlisted || forgotten.newest(of: user).map { count <= $0 } == true ? .forgotten : .unused
         }
         guard count <= users[place].newest else { return .unused }
         let age = users[place].newest - count
@@ -69,6 +72,8 @@ struct TransferMemory: Sendable {
     /// Why an id can't be used; nil if it can.
     func objection(to id: UInt64) -> AbortReason? {
         guard id != 0 else { return nil }
+        let (user, count) = Self.split(id)
+        if places[user] == nil, forgotten.newest(of: user).map({ count > $0 }) ?? true { return nil }
         switch standing(of: id) {
         case .unused: return nil
         case .forgotten: return .forgotten
@@ -80,7 +85,7 @@ struct TransferMemory: Sendable {
     mutating func note(_ id: UInt64, committed: Bool) {
         guard id != 0 else { return }
         let (user, count) = Self.split(id)
-        let place = places[user] ?? add(newcomer(user))
+        let place = places[user] ?? add(newcomer(user, first: count))
         if count > users[place].newest {
             let step = UInt64(count - users[place].newest)
             users[place].committed <<= step
@@ -99,7 +104,11 @@ struct TransferMemory: Sendable {
     }
 
     /// The window of a user that isn't in the table. If the user was evicted, it ends at the newest forgotten id.
-    private func newcomer(_ user: UInt32) -> User {
+    private func newcomer(_ user: UInt32, first count: UInt32) -> User {
+        if hasUnlisted {
+            let newest = max(count, forgotten.newest(of: user) ?? 0)
+            return User(number: user, newest: newest, committed: .max, givenUp: .max)
+        }
         guard let newest = forgotten.newest(of: user) else {
             return User(number: user, newest: 0, committed: 0, givenUp: 0)
         }
@@ -123,16 +132,11 @@ struct TransferMemory: Sendable {
 
     // MARK: Checkpoints
 
-    /// The first byte of a checkpoint, which says what it holds about evicted users.
-    private enum Evictions: UInt8 {
-        case nothing
-        /// Users were evicted, and the checkpoint doesn't say which.
-        case unlisted
-        case listed
-    }
+    /// The bits of a checkpoint's first byte: there are unlisted users; a list of evicted users follows.
+    private static let (unlisted, listed): (UInt8, UInt8) = (1, 2)
 
     func write(into writer: inout ByteWriter) {
-        writer.write((forgotten.isEmpty ? Evictions.nothing : .listed).rawValue)
+        writer.write((hasUnlisted ? Self.unlisted : 0) | (forgotten.isEmpty ? 0 : Self.listed))
         if !forgotten.isEmpty { forgotten.write(into: &writer) }
         writer.write(UInt32(next), UInt32(users.count))
         for user in users { writer.write(user.number, user.newest, user.committed, user.givenUp) }
@@ -140,12 +144,11 @@ struct TransferMemory: Sendable {
 
     mutating func restore(from reader: inout ByteReader) throws(WireError) {
         let code = try reader.read(UInt8.self)
-        switch Evictions(rawValue: code) {
-        case .nothing: break
-        case .unlisted: forgotten.insertAll()
-        case .listed: try forgotten.restore(from: &reader)
-        case nil: throw .unknownTag(what: "record of evicted users", value: UInt64(code))
+        guard code <= Self.unlisted | Self.listed else {
+            throw .unknownTag(what: "record of evicted users", value: UInt64(code))
         }
+        hasUnlisted = code & Self.unlisted != 0
+        if code & Self.listed != 0 { try forgotten.restore(from: &reader) }
         next = Int(try reader.read(UInt32.self)) % limit
         for _ in 0..<(try reader.readCount(limit: limit, of: "number of users")) {
             let user = try User(

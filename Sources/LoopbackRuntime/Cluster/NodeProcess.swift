@@ -43,7 +43,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
             throw .socket(call: "socketpair", reason: Socket.reason())
         }
         control = ends[0]
-        let spawned = Self.spawn([executable] + arguments, control: ends[1], messages: messages)
+        let spawned = spawnProcess([executable] + arguments, input: ends[1], output: nil, errors: messages)
         close(ends[1])
         guard let spawned else {
             close(control)
@@ -76,38 +76,6 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         Glibc.kill(process, SIGKILL)
         waitpid(process, nil, 0)
         return nil
-    }
-
-    /// Spawns with no blocked signals and default dispositions: a child of a Dispatch thread would inherit others.
-    private static func spawn(_ words: [String], control: Int32, messages: String?) -> pid_t? {
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_adddup2(&actions, control, 0)
-        posix_spawn_file_actions_adddup2(&actions, control, 1)
-        if let messages {
-            posix_spawn_file_actions_addopen(&actions, 2, messages, O_WRONLY | O_CREAT | O_APPEND, 0o644)
-        }
-        var attributes = posix_spawnattr_t()
-        posix_spawnattr_init(&attributes)
-        defer { posix_spawnattr_destroy(&attributes) }
-        var none = sigset_t()
-        var all = sigset_t()
-        sigemptyset(&none)
-        sigfillset(&all)
-        posix_spawnattr_setsigmask(&attributes, &none)
-        posix_spawnattr_setsigdefault(&attributes, &all)
-        // With a separate process group, Ctrl-C reaches only the parent, which then stops its children in order.
-        posix_spawnattr_setpgroup(&attributes, 0)
-        posix_spawnattr_setflags(
-            &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP))
-        var arguments: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) }
-        arguments.append(nil)
-        defer { for argument in arguments { free(argument) } }
-        var process: pid_t = 0
-        let result = posix_spawn(&process, words[0], &actions, &attributes, arguments, environ)
-        if result != 0 { errno = result }
-        return result == 0 ? process : nil
     }
 
     private static func readReady(

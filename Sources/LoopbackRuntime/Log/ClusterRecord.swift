@@ -12,6 +12,13 @@ package struct ClusterRecord: Equatable, Sendable {
     package var number: UInt64
     package var hasRun: Bool
 
+    package init(system: String, nodes: Int, number: UInt64, hasRun: Bool) {
+        self.system = system
+        self.nodes = nodes
+        self.number = number
+        self.hasRun = hasRun
+    }
+
     private static func path(in folder: String) -> String { "\(folder)/cluster" }
 
     /// The record of a folder; nil if there is none.
@@ -78,6 +85,6 @@ package struct ClusterRecord: Equatable, Sendable {
     private static func holdsLog(_ folder: String, _ node: Int) throws(RuntimeError) -> Bool {
         let path = "\(folder)/node-\(node)"
         guard access(path, F_OK) == 0 else { return false }
-        return try !LogRecovery.epochs(in: path).isEmpty || LogReplacement.isUnderWay(in: path)
+        return try !LogFolder.epochs(in: path).isEmpty || LogReplacement.isUnderWay(in: path)
     }
 }

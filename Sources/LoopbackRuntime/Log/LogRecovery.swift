@@ -22,7 +22,8 @@ struct LogRecovery {
     init(folder: String, identity: LogFormat.Identity, snapshots: SnapshotFile) throws(RuntimeError) {
         self.folder = folder
         self.identity = identity
-        let epochs = try Self.epochs(in: folder)
+        guard access("\(folder)/\(LogFolder.migration)", F_OK) != 0 else { throw .otherFormat(path: folder, format: 2) }
+        let epochs = try LogFolder.epochs(in: folder)
         log = try readSegments(epochs)
         try checkEnd()
         snapshot = try snapshots.recover()
@@ -32,13 +33,6 @@ struct LogRecovery {
             throw .recordsLost(path: snapshots.path, reason: error.reason)
         }
         snapshotNumber = max(log.snapshotNumber, snapshots.recoveredNumber ?? 0)
-    }
-
-    /// The numbers of the segments in a folder, in order.
-    static func epochs(in folder: String) throws(RuntimeError) -> [UInt64] {
-        try LogFolder.names(in: folder).compactMap { name -> UInt64? in
-            name.hasPrefix("wal-") ? UInt64(name.dropFirst(4), radix: 16) : nil
-        }
     }
 
     private func readSegments(_ epochs: [UInt64]) throws(RuntimeError) -> RecoveredLog {
@@ -124,10 +118,13 @@ struct LogRecovery {
 }
 
 extension RuntimeError {
-    init(_ damage: LogDamage, in path: String) {
-        self =
-            damage.isForeign
-            ? .foreignData(path: path, reason: damage.reason)
-            : .corrupt(path: path, offset: damage.offset, reason: damage.reason)
+    package init(_ damage: LogDamage, in path: String) {
+        if let format = damage.format {
+            self = .otherFormat(path: path, format: format)
+        } else if damage.isForeign {
+            self = .foreignData(path: path, reason: damage.reason)
+        } else {
+            self = .corrupt(path: path, offset: damage.offset, reason: damage.reason)
+        }
     }
 }

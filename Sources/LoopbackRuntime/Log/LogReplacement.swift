@@ -60,7 +60,7 @@ enum LogReplacement {
     /// The highest incarnation in the beginnings of segments; damaged ones are skipped.
     private static func incarnation(in folder: String, _ identity: LogFormat.Identity) throws(RuntimeError) -> UInt64 {
         var highest: UInt64 = 0
-        for epoch in try LogRecovery.epochs(in: folder) {
+        for epoch in try LogFolder.epochs(in: folder) {
             let contents = try LogFolder.read("\(folder)/\(LogFolder.segmentName(epoch))")
             let beginning = LogFormat.headerBytes + LogFormat.recordHeaderBytes + 1 + 8
             guard contents.count >= beginning else { continue }

@@ -1,3 +1,5 @@
+import ProtocolKit
+
 /// A system error in the runtime, with advice on how to resolve it.
 public enum RuntimeError: Error, Sendable, Equatable {
     /// A port is in use or can't be bound.
@@ -18,8 +20,12 @@ public enum RuntimeError: Error, Sendable, Equatable {
     case corrupt(path: String, offset: Int, reason: String)
     /// A log or snapshot lacks data that was written to it, though the rest is sound.
     case recordsLost(path: String, reason: String)
-    /// The folder belongs to another node, cluster, system or version.
+    /// The folder belongs to another node, cluster or system.
     case foreignData(path: String, reason: String)
+    /// A log or snapshot has another format than the one that this revision writes.
+    case otherFormat(path: String, format: UInt32)
+    /// A node's folder holds files of several formats.
+    case mixedFormats(path: String, reason: String)
     /// An address isn't `host:port`.
     case invalidAddress(String)
     /// A node process failed to start, sent an invalid line, or halted.
@@ -57,7 +63,14 @@ extension RuntimeError: CustomStringConvertible {
             "\(path) is corrupt at byte \(offset): \(reason)"
         case .recordsLost(let path, let reason): "\(path) has lost what was written to it: \(reason)"
         case .foreignData(let path, let reason):
-            "\(path) isn't this node's: \(reason); name another data folder or remove this one"
+            "\(path) isn't this node's: \(reason); start it as it was written, or name another data folder"
+        case .otherFormat(let path, 2):
+            "\(path) has log format 2; 'coordbench serve' and 'coordbench node' migrate it when they start"
+        case .otherFormat(let path, let format):
+            "\(path) has log format \(format), and this coordbench reads formats 2 and \(LogFormat.version); use the "
+                + (format > LogFormat.version ? "newer " : "") + "coordbench that wrote it"
+        case .mixedFormats(let path, let reason):
+            "\(path) mixes files of different logs: \(reason); move those of one log to another folder"
         case .invalidAddress(let text): "'\(text)' isn't an address; write host:port, such as 127.0.0.1:7000"
         case .nodeFailed(let node, let reason): "node \(node) failed: \(reason)"
         case .allNodesEnded(let reasons): "all nodes have ended: \(reasons)"

@@ -103,6 +103,14 @@ package enum Socket {
         return (fd, SocketAddress(host: address.host, port: UInt16(bigEndian: bound.sin_port)))
     }
 
+    /// A loopback address at which another program can listen.
+    package static func freeAddress() throws(RuntimeError) -> SocketAddress {
+        let listener = try listen(on: .anyLoopback)
+        close(listener.fd)
+        waitUntilFree(listener.address)
+        return listener.address
+    }
+
     /// Binds a port without listening there; nil if it is taken.
     static func hold(_ address: SocketAddress) -> Int32? {
         guard let fd = try? make() else { return nil }

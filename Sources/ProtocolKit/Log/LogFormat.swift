@@ -117,9 +117,7 @@ public enum LogFormat {
         guard region.count >= headerBytes, number(0, UInt64.self) == magic else {
             throw LogDamage(offset: 0, reason: "the header isn't a log segment's")
         }
-        guard number(8, UInt32.self) == version else {
-            throw LogDamage(offset: 0, isForeign: true, reason: "another version of this program has written it")
-        }
+        guard number(8, UInt32.self) == version else { throw LogDamage(format: number(8, UInt32.self)) }
         let chain = number(headerBytes - 4, UInt32.self)
         guard checksum(UnsafeRawBufferPointer(rebasing: region[..<(headerBytes - 4)])) == chain else {
             throw LogDamage(offset: 0, reason: "the header's checksum doesn't match")

@@ -47,6 +47,14 @@ public struct LogDamage: Error, Sendable, Hashable {
     public var isForeign: Bool
     /// The check that failed.
     public var reason: String
+    /// The data's format, if it is another than ``LogFormat/version``.
+    public var format: UInt32?
+
+    /// Data of another format.
+    init(format: UInt32) {
+        self.init(offset: 0, isForeign: true, reason: "it has log format \(format), not \(LogFormat.version)")
+        self.format = format
+    }
 
     /// Creates a description of the damage.
     public init(offset: Int, isForeign: Bool = false, reason: String) {
@@ -101,8 +109,19 @@ public struct LogScanner {
         }
         let header = try LogFormat.readHeader(region, epoch: epoch, identity: identity)
         try follow(header.predecessor)
-        var offset = LogFormat.headerBytes
-        var chain = header.chain
+        try readRecords(region, from: LogFormat.headerBytes, chain: header.chain, epoch: epoch, isLast: isLast)
+    }
+
+    /// Reads the records of a segment whose header has been checked.
+    ///
+    /// - Parameters:
+    ///   - start: where the header ends.
+    ///   - seed: the header's checksum.
+    package mutating func readRecords(
+        _ region: UnsafeRawBufferPointer, from start: Int, chain seed: UInt32, epoch: UInt64, isLast: Bool
+    ) throws(LogDamage) {
+        var offset = start
+        var chain = seed
         var highest = LogIndex.zero
         while true {
             let (end, next) = check(region, at: offset, chain)

@@ -40,6 +40,8 @@ public enum SnapshotFormat {
         guard region.count >= headerBytes + trailerBytes,
             UInt64(littleEndian: region.loadUnaligned(as: UInt64.self)) == magic
         else { throw LogDamage(offset: 0, reason: "the header isn't a snapshot's") }
+        let format = UInt32(littleEndian: region.loadUnaligned(fromByteOffset: 8, as: UInt32.self))
+        guard format == LogFormat.version else { throw LogDamage(format: format) }
         let checked = UnsafeRawBufferPointer(rebasing: region[..<checkedHeaderBytes])
         let headerChecksum = region.loadUnaligned(fromByteOffset: checkedHeaderBytes, as: UInt32.self)
         guard checksum(checked) == UInt32(littleEndian: headerChecksum) else {
@@ -51,7 +53,7 @@ public enum SnapshotFormat {
         let number = UInt64(littleEndian: region.loadUnaligned(fromByteOffset: 40, as: UInt64.self))
         let expected = header(mark, number: number, identity: identity)
         guard expected.withUnsafeBytes({ $0.elementsEqual(region[..<headerBytes]) }) else {
-            throw LogDamage(offset: 0, isForeign: true, reason: "its header names another node, cluster or version")
+            throw LogDamage(offset: 0, isForeign: true, reason: "its header names another node or cluster")
         }
         guard mark.index.rawValue <= LogFormat.positionBound else {
             throw LogDamage(offset: 24, reason: "its position is out of bounds")
