@@ -1,7 +1,7 @@
 import Statistics
 
 /// The direction of a metric's difference between A and B.
-package enum ChangeVerdict: String, Sendable, Codable, CaseIterable {
+public enum ChangeVerdict: String, Sendable, Codable, CaseIterable {
     /// B is significantly worse, by more than the margin.
     case regressed
     /// B is significantly better, by more than the margin.
@@ -17,28 +17,49 @@ package enum ChangeVerdict: String, Sendable, Codable, CaseIterable {
 /// The difference of one metric between A and B under one load.
 ///
 /// Differences are always `B / A − 1`, so 0.05 is worse for a latency and better for a throughput.
-package struct MetricShift: Sendable, Codable, Hashable {
+public struct MetricShift: Sendable, Codable, Hashable {
     /// The metric's name in the registry.
-    package var metric: String
+    public var metric: String
     /// The kind of operation, or all.
-    package var operation: String
+    public var operation: String
     /// The number of pairs, or of trials on the smaller side of an unpaired comparison.
-    package var samples: Int
+    public var samples: Int
     /// The median over A's trials, in the metric's unit; nil if there are none.
-    package var a: Double?
+    public var a: Double?
     /// The median over B's trials, in the metric's unit; nil if there are none.
-    package var b: Double?
+    public var b: Double?
     /// The Hodges–Lehmann estimate of the relative difference, or nil if it can't be computed.
-    package var shift: Double?
+    public var shift: Double?
     /// The relative difference's bounds, which hold for all metrics of the comparison together at the level stated.
-    package var interval: ConfidenceInterval?
+    public var interval: ConfidenceInterval?
     /// The two-sided p-value, adjusted for the number of metrics.
-    package var pValue: Double?
+    public var pValue: Double?
     /// The robust standard deviation of the relative difference of a single pair; nil if nothing is paired.
-    package var noise: Double?
+    public var noise: Double?
     /// The smallest relative difference that such samples detect with 80 % power.
-    package var minimumDetectable: Double?
-    package var verdict: ChangeVerdict
+    public var minimumDetectable: Double?
+    /// Whether a change was shown, and in which direction.
+    public var verdict: ChangeVerdict
     /// The verdict in a sentence with its numbers.
-    package var reason: String
+    public var reason: String
+
+    /// Creates a shift.
+    public init(
+        metric: String, operation: String, samples: Int, a: Double? = nil, b: Double? = nil, shift: Double? = nil,
+        interval: ConfidenceInterval? = nil, pValue: Double? = nil, noise: Double? = nil,
+        minimumDetectable: Double? = nil, verdict: ChangeVerdict, reason: String
+    ) {
+        self.metric = metric
+        self.operation = operation
+        self.samples = samples
+        self.a = a
+        self.b = b
+        self.shift = shift
+        self.interval = interval
+        self.pValue = pValue
+        self.noise = noise
+        self.minimumDetectable = minimumDetectable
+        self.verdict = verdict
+        self.reason = reason
+    }
 }

@@ -1,21 +1,22 @@
 import Glibc
 
 /// Change-point detection with E-divisive (Matteson & James 2014), as MongoDB and Netflix use it on benchmarks.
-package enum ChangePoints {
+public enum ChangePoints {
     /// A point at which the distribution of a series changes.
-    package struct ChangePoint: Sendable, Codable, Equatable {
+    public struct ChangePoint: Sendable, Codable, Equatable {
         /// The index of the first value after the change.
-        package let index: Int
+        public let index: Int
         /// The fraction of random permutations of the segment that split at least as well.
-        package let pValue: Double
+        public let pValue: Double
         /// The medians of the segments before and after, up to the neighbouring points.
-        package let before: Double, after: Double
+        public let before: Double, after: Double
 
-        package var relativeChange: Double? { before == 0 ? nil : after / before - 1 }
+        /// The relative change; nil if the level before it is zero.
+        public var relativeChange: Double? { before == 0 ? nil : after / before - 1 }
     }
 
     /// The maximum length of a series, since the distances between all pairs are needed.
-    package static let mostNumbers = 4_096
+    public static let mostNumbers = 4_096
 
     /// The change points of a series, in order.
     ///
@@ -27,7 +28,7 @@ package enum ChangePoints {
     ///   - series: values in time order. Only the newest ``mostNumbers`` are used.
     ///   - fewest: the minimum length of a segment, at least 2.
     ///   - permutations: the number of random permutations.
-    package static func find(
+    public static func find(
         in series: [Double], alpha: Double = 0.01, fewest: Int = 3, permutations: Int = 999,
         generator: inout some RandomNumberGenerator
     ) -> [ChangePoint] {

@@ -1,11 +1,14 @@
 /// A range that holds the true value in at least `level` of all repetitions.
-package struct ConfidenceInterval: Sendable, Codable, Hashable {
-    package let lower: Double
-    package let upper: Double
+public struct ConfidenceInterval: Sendable, Codable, Hashable {
+    /// The lower bound.
+    public let lower: Double
+    /// The upper bound.
+    public let upper: Double
     /// The confidence level, for example 0.95.
-    package let level: Double
+    public let level: Double
 
-    package init(lower: Double, upper: Double, level: Double) {
+    /// Creates an interval. The bounds must be in order.
+    public init(lower: Double, upper: Double, level: Double) {
         precondition(lower <= upper, "an interval ends after it starts")
         self.lower = lower
         self.upper = upper
@@ -15,7 +18,7 @@ package struct ConfidenceInterval: Sendable, Codable, Hashable {
 
 /// The exact interval of a probability after `successes` of `trials` (Clopper & Pearson 1934). Its coverage is at least
 /// `level` for every probability.
-package func binomialInterval(successes: Int, trials: Int, level: Double = 0.95) -> ConfidenceInterval {
+public func binomialInterval(successes: Int, trials: Int, level: Double = 0.95) -> ConfidenceInterval {
     precondition(trials > 0 && (0...trials).contains(successes), "successes are some of the trials")
     precondition(level > 0 && level < 1, "a confidence lies between 0 and 1")
     let tail = (1 - level) / 2

@@ -9,7 +9,7 @@ import Glibc
 /// these quantiles up in the histogram. For dependent samples give the *effective* sample size, as
 /// `effectiveSampleSize` finds it. Nil if the sample is too small: p99, p99.9 and p99.99 at 95 % need 368, 3,688 and
 /// 36,887.
-package func percentileInterval(
+public func percentileInterval(
     quantile q: Double, effectiveSampleSize: Double, level: Double = 0.95
 ) -> ConfidenceInterval? {
     precondition(q > 0 && q < 1 && level > 0 && level < 1, "a quantile and a confidence lie between 0 and 1")
@@ -25,7 +25,7 @@ package func percentileInterval(
 }
 
 /// The least effective sample size from which `percentileInterval` gives an interval, for "n/a (needs N samples)".
-package func samplesNeeded(forQuantile q: Double, level: Double = 0.95) -> Int {
+public func samplesNeeded(forQuantile q: Double, level: Double = 0.95) -> Int {
     precondition(q > 0 && q < 1 && level > 0 && level < 1, "a quantile and a confidence lie between 0 and 1")
     // The largest sample lies above the quantile with probability 1 − qⁿ, and the smallest below it with probability 1
     // − (1 − q)ⁿ.
@@ -57,7 +57,7 @@ private func firstIndex(in range: ClosedRange<Int>, where condition: (Int) -> Bo
 /// get none (p99.9 with a correlation of 0.99). Use a longer window in that case.
 ///
 /// Returns nil if there are no exceedances, or fewer than 20 batches with an expected count of at least one.
-package func effectiveSampleSize(exceedances: [Int], totals: [Int]) -> Double? {
+public func effectiveSampleSize(exceedances: [Int], totals: [Int]) -> Double? {
     precondition(exceedances.count == totals.count, "an exceedance count for every interval")
     precondition(zip(exceedances, totals).allSatisfy { $0 >= 0 && $0 <= $1 }, "no more exceedances than samples")
     let samples = totals.reduce(0, +)

@@ -6,16 +6,14 @@ import Glibc
 /// Lehmann 1956). Heavier tails make the tests better than stated.
 package enum RankTestPower {
     private static let efficiency = 3 / Double.pi
-    /// The probability with which a shift of the smallest detectable size is found.
-    private static let power = 0.8
 
-    /// The smallest true shift that a one-sided signed-rank test detects with 80 % power, if the differences within
+    /// The smallest true shift that a one-sided signed-rank test detects with this power, if the differences within
     /// pairs have this standard deviation.
     ///
     /// Nil with fewer than two pairs, or if even differences that all have the same sign wouldn't be significant.
-    package static func smallestShift(deviation: Double, pairs: Int, alpha: Double) -> Double? {
+    package static func smallestShift(deviation: Double, pairs: Int, alpha: Double, power: Double = 0.8) -> Double? {
         guard pairs >= 2, pow(0.5, Double(pairs)) <= alpha else { return nil }
-        return smallestShift(degrees: Double(pairs) * efficiency - 1, alpha).map {
+        return smallestShift(degrees: Double(pairs) * efficiency - 1, alpha, power).map {
             $0 * deviation / (Double(pairs) * efficiency).squareRoot()
         }
     }
@@ -23,16 +21,18 @@ package enum RankTestPower {
     /// The same for a Mann–Whitney test on two samples, each of which has this standard deviation.
     ///
     /// Nil with fewer than two numbers on a side, or if even non-overlapping samples wouldn't be significant.
-    package static func smallestShift(deviation: Double, first: Int, second: Int, alpha: Double) -> Double? {
+    package static func smallestShift(deviation: Double, first: Int, second: Int, alpha: Double, power: Double = 0.8)
+        -> Double?
+    {
         guard first >= 2, second >= 2, smallestPValue(first, second) <= alpha else { return nil }
-        return smallestShift(degrees: Double(first + second) * efficiency - 2, alpha).map {
+        return smallestShift(degrees: Double(first + second) * efficiency - 2, alpha, power).map {
             $0 * deviation * ((1 / Double(first) + 1 / Double(second)) / efficiency).squareRoot()
         }
     }
 
     /// The minimum detectable shift, in standard errors.
-    private static func smallestShift(degrees: Double, _ alpha: Double) -> Double? {
-        precondition(alpha > 0 && alpha < 0.5, "alpha lies between 0 and 0.5")
+    private static func smallestShift(degrees: Double, _ alpha: Double, _ power: Double) -> Double? {
+        precondition(alpha > 0 && alpha < 0.5 && power > 0.5 && power < 1, "alpha is below 0.5, and power above")
         guard degrees > 0 else { return nil }
         return SpecialFunctions.studentQuantile(1 - alpha, degrees: degrees)
             + SpecialFunctions.studentQuantile(power, degrees: degrees)

@@ -1,37 +1,80 @@
-/// The two-sided p-value of Wilcoxon's signed-rank test (1945): are differences within pairs symmetric about zero?
+/// The direction of a difference that a test looks for.
+public enum Alternative: String, Sendable, Codable {
+    /// Either sign. The p-value is twice the smaller tail.
+    case different
+    /// Above zero.
+    case greater
+    /// Below zero.
+    case less
+
+    /// The p-value of a test whose tails, the observed value included, have these probabilities.
+    func pValue(_ tails: (lower: Double, upper: Double)) -> Double {
+        switch self {
+        case .greater: min(1, tails.upper)
+        case .less: min(1, tails.lower)
+        case .different: min(1, 2 * min(tails.lower, tails.upper))
+        }
+    }
+}
+
+/// The result of a rank test.
+public struct RankTest: Sendable, Codable, Equatable {
+    /// The sum of the ranks of the positive differences, or U of the first sample.
+    public let statistic: Double
+    /// The probability of a statistic at least as extreme if there is no difference.
+    public let pValue: Double
+    /// Whether the p-value is exact, or comes from the normal distribution.
+    public let isExact: Bool
+}
+
+/// Wilcoxon's signed-rank test (1945): are differences within pairs symmetric about zero?
 ///
 /// Differences of zero are left out, and differences of equal size share their mean rank. Exact up to 200 differences, ties
 /// included. Above that the normal distribution is used, with corrections for ties and continuity.
-package func signedRankPValue(_ differences: [Double]) -> Double {
+public func signedRankTest(_ differences: [Double], alternative: Alternative = .different) -> RankTest {
     let moved = differences.filter { $0 != 0 }
-    guard !moved.isEmpty else { return 1 }
+    guard !moved.isEmpty else { return RankTest(statistic: 0, pValue: 1, isExact: true) }
     let (ranks, ties) = doubledRanks(moved.map(abs))
     let sum = zip(moved, ranks).reduce(0) { $0 + ($1.0 > 0 ? $1.1 : 0) }
-    guard moved.count > 200 else {
+    let isExact = moved.count <= 200
+    let tails: (lower: Double, upper: Double)
+    if isExact {
         let chances = subsetSums(of: ranks)
-        return twoSided(chances[...sum].reduce(0, +), chances[sum...].reduce(0, +))
+        tails = (chances[...sum].reduce(0, +), chances[sum...].reduce(0, +))
+    } else {
+        let n = Double(moved.count)
+        // In doubled ranks: the mean doubles, the variance is fourfold.
+        let variance = n * (n + 1) * (2 * n + 1) / 6 - ties / 12
+        tails = normalTails(Double(sum), mean: n * (n + 1) / 2, deviation: variance.squareRoot(), step: 1)
     }
-    let n = Double(moved.count)
-    // In doubled ranks: the mean doubles, the variance is fourfold.
-    let variance = n * (n + 1) * (2 * n + 1) / 6 - ties / 12
-    return normalPValue(Double(sum), mean: n * (n + 1) / 2, deviation: variance.squareRoot(), step: 1)
+    return RankTest(statistic: Double(sum) / 2, pValue: alternative.pValue(tails), isExact: isExact)
 }
 
-/// The two-sided p-value of Mann and Whitney's U test (1947): are numbers of `first` as likely above as below those of
-/// `second`?
+/// Mann and Whitney's U test (1947): are numbers of `first` as likely above as below those of `second`?
 ///
 /// Ties share their mean rank. Exact, ties included, while the product of the sizes is at most 2,500. Above that the normal
 /// distribution is used, with corrections for ties and continuity. Needs numbers on both sides.
-package func mannWhitneyPValue(_ first: [Double], _ second: [Double]) -> Double {
+public func mannWhitneyTest(_ first: [Double], _ second: [Double], alternative: Alternative = .different) -> RankTest {
     precondition(!first.isEmpty && !second.isEmpty, "a comparison needs numbers on both sides")
     let (ranks, ties) = doubledRanks(first + second)
     let sum = ranks[..<first.count].reduce(0, +)
-    guard first.count * second.count > 2_500 else { return fixedSizePValue(ranks, size: first.count, at: sum) }
     let (n, m) = (Double(first.count), Double(second.count))
-    let all = n + m
+    let (all, u) = (n + m, Double(sum) / 2 - n * (n + 1) / 2)
     let variance = n * m / 12 * (all + 1 - ties / (all * (all - 1)))
-    return normalPValue(
-        Double(sum) / 2 - n * (n + 1) / 2, mean: n * m / 2, deviation: variance.squareRoot(), step: 0.5)
+    let isExact = first.count * second.count <= 2_500
+    let tails =
+        isExact
+        ? fixedSizeTails(ranks, size: first.count, at: sum)
+        : normalTails(u, mean: n * m / 2, deviation: variance.squareRoot(), step: 0.5)
+    return RankTest(statistic: u, pValue: alternative.pValue(tails), isExact: isExact)
+}
+
+/// The two-sided p-value of ``signedRankTest(_:alternative:)``.
+package func signedRankPValue(_ differences: [Double]) -> Double { signedRankTest(differences).pValue }
+
+/// The two-sided p-value of ``mannWhitneyTest(_:_:alternative:)``.
+package func mannWhitneyPValue(_ first: [Double], _ second: [Double]) -> Double {
+    mannWhitneyTest(first, second).pValue
 }
 
 /// Hodges and Lehmann's estimate of a shift (1963), with the interval that belongs to the matching rank test.
@@ -89,7 +132,7 @@ package struct ShiftEstimate: Sendable {
 /// Adjusts p-values for multiple comparisons by Holm's step-down method (1979), preserving their order.
 ///
 /// An adjusted value below α is significant at a family-wise error rate of α, under any dependence between the tests.
-package func holmAdjusted(_ pValues: [Double]) -> [Double] {
+public func holmAdjusted(_ pValues: [Double]) -> [Double] {
     let order = pValues.indices.sorted { pValues[$0] < pValues[$1] }
     var adjusted = pValues
     var running = 0.0
@@ -98,6 +141,12 @@ package func holmAdjusted(_ pValues: [Double]) -> [Double] {
         adjusted[place] = running
     }
     return adjusted
+}
+
+/// The level that each of `count` intervals needs for all to hold together at `level`, by Bonferroni's inequality.
+public func simultaneousLevel(_ level: Double, count: Int) -> Double {
+    precondition(level > 0 && level < 1 && count > 0, "a family has members and a level between 0 and 1")
+    return 1 - (1 - level) / Double(count)
 }
 
 // MARK: Null distributions
@@ -134,8 +183,8 @@ private func subsetSums(of numbers: [Int]) -> [Double] {
     return chances
 }
 
-/// The two-sided p-value of `sum` as the sum of `size` of the numbers, if every choice is equally likely.
-private func fixedSizePValue(_ numbers: [Int], size: Int, at sum: Int) -> Double {
+/// Both tails of `sum` as the sum of `size` of the numbers, if every choice is equally likely.
+private func fixedSizeTails(_ numbers: [Int], size: Int, at sum: Int) -> (lower: Double, upper: Double) {
     // ways[k][s]: the share of choices of k numbers with sum s, scaled now and then to stay within doubles' range.
     let sorted = numbers.sorted(by: >)
     let largest = sorted[..<size].reduce(0, +)
@@ -157,7 +206,7 @@ private func fixedSizePValue(_ numbers: [Int], size: Int, at sum: Int) -> Double
     let last = ways[(size * width)...]
     let total = last.reduce(0, +)
     let middle = last.startIndex + sum
-    return twoSided(last[...middle].reduce(0, +) / total, last[middle...].reduce(0, +) / total)
+    return (last[...middle].reduce(0, +) / total, last[middle...].reduce(0, +) / total)
 }
 
 /// P(U = u) for samples of n and m numbers without ties.
@@ -195,12 +244,12 @@ private func largestRank(tail: Double, mean: Double, deviation: Double) -> (rank
     return rank >= 0 ? (Int(rank), tail) : nil
 }
 
-private func normalPValue(_ value: Double, mean: Double, deviation: Double, step: Double) -> Double {
-    guard deviation > 0 else { return 1 }
-    return twoSided(
+private func normalTails(
+    _ value: Double, mean: Double, deviation: Double, step: Double
+) -> (lower: Double, upper: Double) {
+    guard deviation > 0 else { return (1, 1) }
+    return (
         SpecialFunctions.normalSurvival(-(value - mean + step) / deviation),
-        SpecialFunctions.normalSurvival((value - mean - step) / deviation))
+        SpecialFunctions.normalSurvival((value - mean - step) / deviation)
+    )
 }
-
-/// The p-value of a test whose tails, the observed value included, have these probabilities.
-private func twoSided(_ lower: Double, _ upper: Double) -> Double { min(1, 2 * min(lower, upper)) }

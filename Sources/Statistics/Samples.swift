@@ -1,6 +1,6 @@
 /// The `q`-quantile of sorted numbers, with linear interpolation (Hyndman and Fan's type 7, NumPy's and R's default);
 /// nil without numbers. `q` must lie in 0...1.
-package func quantile(_ q: Double, ofSorted sorted: [Double]) -> Double? {
+public func quantile(_ q: Double, ofSorted sorted: [Double]) -> Double? {
     precondition((0...1).contains(q), "a quantile lies between 0 and 1")
     guard !sorted.isEmpty else { return nil }
     let position = q * Double(sorted.count - 1)
@@ -10,12 +10,12 @@ package func quantile(_ q: Double, ofSorted sorted: [Double]) -> Double? {
 }
 
 /// The median; nil without numbers.
-package func median(_ samples: [Double]) -> Double? {
+public func median(_ samples: [Double]) -> Double? {
     quantile(0.5, ofSorted: samples.sorted())
 }
 
 /// The arithmetic mean; nil without numbers.
-package func mean(_ samples: [Double]) -> Double? {
+public func mean(_ samples: [Double]) -> Double? {
     samples.isEmpty ? nil : samples.reduce(0, +) / Double(samples.count)
 }
 
@@ -23,7 +23,7 @@ package func mean(_ samples: [Double]) -> Double? {
 ///
 /// It is 1.4826 times the median absolute deviation, with a small-sample correction (Croux & Rousseeuw 1992), so
 /// outliers hardly affect it. If more than half of the samples are equal, it is the ordinary standard deviation.
-package func robustDeviation(_ samples: [Double]) -> Double? {
+public func robustDeviation(_ samples: [Double]) -> Double? {
     guard samples.count >= 2, let middle = median(samples), let mean = mean(samples) else { return nil }
     let distance = median(samples.map { abs($0 - middle) }) ?? 0
     guard distance > 0 else {
@@ -34,4 +34,15 @@ package func robustDeviation(_ samples: [Double]) -> Double? {
     let n = Double(samples.count)
     let correction = samples.count - 2 < few.count ? few[samples.count - 2] : n / (n - 0.8)
     return correction * 1.4826 * distance
+}
+
+/// Student's interval for the mean of independent samples; nil with fewer than two.
+public func meanInterval(_ samples: [Double], level: Double = 0.95) -> ConfidenceInterval? {
+    precondition(level > 0 && level < 1, "a confidence lies between 0 and 1")
+    guard samples.count >= 2, let mean = mean(samples) else { return nil }
+    let n = Double(samples.count)
+    let variance = samples.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / (n - 1)
+    let t = SpecialFunctions.studentQuantile((1 + level) / 2, degrees: n - 1)
+    let half = t * (variance / n).squareRoot()
+    return ConfidenceInterval(lower: mean - half, upper: mean + half, level: level)
 }

@@ -1,17 +1,20 @@
 import Glibc
 
 /// One measurement of a saturation search: a rate and its result.
-package struct SaturationStep: Sendable, Codable, Hashable {
-    package var offeredPerSecond: Double
+public struct SaturationStep: Sendable, Codable, Hashable {
+    /// Offered operations per second.
+    public var offeredPerSecond: Double
     /// Successful operations per second.
-    package var achievedPerSecond: Double
-    package var meetsObjective: Bool
+    public var achievedPerSecond: Double
+    /// Whether every condition of the objective held.
+    public var meetsObjective: Bool
     /// Whether the load generator itself was too slow, which may explain a failure.
-    package var isGeneratorLimited: Bool
+    public var isGeneratorLimited: Bool
     /// Whether other programs used the processors, which may explain a failure.
     package var isHostBusy: Bool
 
-    package init(
+    /// Creates a measurement.
+    public init(
         offeredPerSecond: Double, achievedPerSecond: Double, meetsObjective: Bool, isGeneratorLimited: Bool = false,
         isHostBusy: Bool = false
     ) {
@@ -24,7 +27,7 @@ package struct SaturationStep: Sendable, Codable, Hashable {
 }
 
 /// The result of a saturation search. Every rate in it was offered and measured.
-package enum SaturationAnswer: Sendable, Hashable {
+public enum SaturationAnswer: Sendable, Hashable {
     /// The highest rate that met the objective, and a higher one that didn't.
     case maximum(rate: Double, breach: Double)
     /// The objective was met up to this rate, and something other than the system limited the search.
@@ -35,7 +38,7 @@ package enum SaturationAnswer: Sendable, Hashable {
     case unknown(reason: Reason)
 
     /// The reason why a search ended without finding a rate at which the system fails the objective.
-    package enum Reason: String, Sendable, Hashable, CaseIterable {
+    public enum Reason: String, Sendable, Hashable, CaseIterable {
         case generator = "the load generator was the limit"
         case host = "other programs used the processors while higher rates failed"
         /// The search reached its step limit.
@@ -45,7 +48,7 @@ package enum SaturationAnswer: Sendable, Hashable {
     }
 
     /// The highest rate that met the objective; nil if none did.
-    package var rate: Double? {
+    public var rate: Double? {
         switch self {
         case .maximum(let rate, _), .atLeast(let rate, _): rate
         case .never, .unknown: nil
@@ -68,31 +71,37 @@ package enum SaturationAnswer: Sendable, Hashable {
 ///
 /// A measurement *passes* if the objective was met and 90 % of the offered rate was achieved. A pass counts even if the
 /// generator was late, because latency is measured from the intended start and so includes that delay.
-package struct SaturationSearch: Sendable, Hashable {
-    package var start: Double
+public struct SaturationSearch: Sendable, Hashable {
+    /// The first rate, in operations per second.
+    public var start: Double
     /// How far apart the bounds of the answer may be, as a share of the lower one.
-    package var tolerance: Double
-    package var mostSteps: Int
-    package var rates: ClosedRange<Double>
+    public var tolerance: Double
+    /// The maximum number of measurements.
+    public var mostSteps: Int
+    /// The rates that may be offered.
+    public var rates: ClosedRange<Double>
+    /// The maximum ratio of the next rate to the highest rate that passed.
+    public var growth: Double
+    /// The share of the offered rate that must be achieved.
+    public var leastAchieved: Double
 
-    package init(
-        start: Double = 1_000, tolerance: Double = 0.1, mostSteps: Int = 40,
-        rates: ClosedRange<Double> = 1...10_000_000
+    /// Creates a search.
+    public init(
+        start: Double = 1_000, growth: Double = 4, tolerance: Double = 0.1, leastAchieved: Double = 0.9,
+        mostSteps: Int = 40, rates: ClosedRange<Double> = 1...10_000_000
     ) {
-        precondition(tolerance > 0 && mostSteps > 0, "a search ends, and takes a step")
+        precondition(growth > 1 && tolerance > 0 && mostSteps > 0, "a search climbs, ends, and takes a step")
         precondition(rates.lowerBound > 0 && start > 0, "rates are positive")
         self.start = start
+        self.growth = growth
+        self.leastAchieved = leastAchieved
         self.tolerance = tolerance
         self.mostSteps = mostSteps
         self.rates = rates
     }
 
-    /// The share of the offered rate that must be achieved.
-    private static let leastAchieved = 0.9
-    /// The maximum ratio of the next rate to the highest rate that passed.
-    private static let growth = 4.0
-
-    package enum Next: Sendable, Hashable {
+    /// The search's next move.
+    public enum Next: Sendable, Hashable {
         case measure(Double)
         case answer(SaturationAnswer)
     }
@@ -100,20 +109,20 @@ package struct SaturationSearch: Sendable, Hashable {
     package func passes(_ step: SaturationStep) -> Bool { step.meetsObjective && keptUp(step) }
 
     fileprivate func keptUp(_ step: SaturationStep) -> Bool {
-        step.achievedPerSecond >= Self.leastAchieved * step.offeredPerSecond
+        step.achievedPerSecond >= leastAchieved * step.offeredPerSecond
     }
 
     /// The next rate to measure, or the answer.
-    package func next(after history: [SaturationStep]) -> Next {
+    public func next(after history: [SaturationStep]) -> Next {
         guard !history.isEmpty else { return .measure(offered(start)) }
         let odds = SaturationOdds(history, self)
         guard history.count < mostSteps, !isSettled(history, odds) else { return .answer(answer(history, odds)) }
         let highest = history.filter(passes).map(\.offeredPerSecond).max()
-        return .measure(offered(min(odds.middle, highest.map { $0 * Self.growth } ?? start)))
+        return .measure(offered(min(odds.middle, highest.map { $0 * growth } ?? start)))
     }
 
     /// The answer of a search that was interrupted after these measurements.
-    package func soFar(_ history: [SaturationStep]) -> SaturationAnswer {
+    public func soFar(_ history: [SaturationStep]) -> SaturationAnswer {
         answer(history, SaturationOdds(history, self), isBrokenOff: true)
     }
 

@@ -60,6 +60,29 @@ enum SpecialFunctions {
         return min(1, front / fraction)
     }
 
+    /// The regularised upper incomplete gamma function Q(a, x), by its series or its continued fraction.
+    static func regularizedGammaUpper(_ a: Double, _ x: Double) -> Double {
+        assert(a > 0)
+        if x <= 0 { return 1 }
+        let front = exp(a * log(x) - x - logGamma(a))
+        if x < a + 1 {
+            var term = 1 / a
+            var sum = term
+            var n = a
+            while abs(term) > abs(sum) * 1e-16 {
+                n += 1
+                term *= x / n
+                sum += term
+            }
+            return max(0, 1 - front * sum)
+        }
+        let fraction = continuedFraction(x + 1 - a) { i in
+            let k = Double(i)
+            return (-k * (k - a), x + 2 * k + 1 - a)
+        }
+        return front / fraction
+    }
+
     /// The probability of at most `k` successes in `n` trials of probability `p`.
     static func binomialCDF(_ k: Int, _ n: Int, _ p: Double) -> Double {
         if k < 0 { return 0 }

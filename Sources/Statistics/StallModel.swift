@@ -7,14 +7,16 @@
 ///
 /// A single user that starts an operation when the last has ended meets the stall only once, however many operations
 /// would have arrived meanwhile. That is coordinated omission (Tene, "How NOT to measure latency", 2013).
-package struct StallModel: Sendable, Hashable {
-    package var stallNanoseconds: Double
-    package var windowNanoseconds: Double
+public struct StallModel: Sendable, Hashable {
+    /// How long the server stands still.
+    public var stallNanoseconds: Double
+    /// The length of the window.
+    public var windowNanoseconds: Double
     /// The share of its time that the server is busy otherwise, 0..<1.
-    package var utilization: Double
+    public var utilization: Double
 
     /// Creates a model. The stall must end, and its backlog clear, within the window.
-    package init(stallNanoseconds: Double, windowNanoseconds: Double, utilization: Double = 0) {
+    public init(stallNanoseconds: Double, windowNanoseconds: Double, utilization: Double = 0) {
         precondition(stallNanoseconds >= 0 && windowNanoseconds > 0, "times are positive")
         precondition((0..<1).contains(utilization), "a server that is always busy never catches up")
         self.stallNanoseconds = stallNanoseconds
@@ -23,12 +25,12 @@ package struct StallModel: Sendable, Hashable {
     }
 
     /// The share of the operations that the stall delays, 0...1.
-    package var delayedShare: Double {
+    public var delayedShare: Double {
         min(1, stallNanoseconds / windowNanoseconds / (1 - utilization))
     }
 
     /// The latency that the stall adds at a quantile, measured from the intended start.
-    package func latencyNanoseconds(atQuantile quantile: Double) -> Double {
+    public func latencyNanoseconds(atQuantile quantile: Double) -> Double {
         guard delayedShare > 0 else { return 0 }
         return max(0, stallNanoseconds * (1 - (1 - quantile) / delayedShare))
     }

@@ -1,22 +1,28 @@
 /// Whether a window's throughput was stable, judged from its intervals.
-package struct Steadiness: Sendable, Codable, Equatable {
-    package enum Verdict: String, Sendable, Codable {
+public struct Steadiness: Sendable, Codable, Equatable {
+    /// The possible findings.
+    public enum Verdict: String, Sendable, Codable {
         case steady
         case drifting
         case tooShort
     }
 
-    package let verdict: Verdict
+    /// Whether the throughput was steady.
+    public let verdict: Verdict
     /// The second half's mean over the first's; nil if too short.
-    package let halvesRatio: Double?
+    public let halvesRatio: Double?
     /// The drift over the whole window by Theil and Sen's slope, as a share of the median; nil if too short.
-    package let relativeDrift: Double?
+    public let relativeDrift: Double?
     /// The Mann–Kendall test's two-sided p-value for "no trend"; nil if too short.
-    package let trendPValue: Double?
+    public let trendPValue: Double?
     /// The verdict in a sentence with its numbers.
-    package let reason: String
+    public let reason: String
 
-    package static let fewestIntervals = 8
+    /// Whether the verdict is `steady`.
+    public var isSteady: Bool { verdict == .steady }
+
+    /// The minimum number of intervals for a verdict.
+    public static let fewestIntervals = 8
 
     /// Judges the throughputs of a window's intervals, in order.
     ///
@@ -24,7 +30,7 @@ package struct Steadiness: Sendable, Codable, Equatable {
     /// `tolerance` over the window, or if the two halves differ by more than `tolerance` and Welch's t exceeds 3. Both
     /// significance and size are required: with many intervals the smallest trend is significant, and with few any
     /// noise looks large. Long windows are first merged into at most 200 intervals.
-    package static func judge(_ throughputs: [Double], tolerance: Double = 0.05) -> Steadiness {
+    public static func judge(_ throughputs: [Double], tolerance: Double = 0.05) -> Steadiness {
         precondition(throughputs.allSatisfy { $0 >= 0 && $0.isFinite }, "throughputs are not negative")
         let series = joined(throughputs)
         guard series.count >= fewestIntervals, let middle = median(series), middle > 0 else {
@@ -75,14 +81,16 @@ package struct Steadiness: Sendable, Codable, Equatable {
 }
 
 /// Mann (1945) and Kendall's test for a trend, with Theil and Sen's slope.
-package struct MannKendall: Sendable, Codable, Equatable {
+public struct MannKendall: Sendable, Codable, Equatable {
+    /// The number of pairs that rise, minus the number that fall.
+    public let score: Int
     /// Two-sided p-value for "no trend" by the normal approximation with the correction for ties.
-    package let pValue: Double
+    public let pValue: Double
     /// The median slope between all pairs, per step.
-    package let slope: Double
+    public let slope: Double
 
     /// Tests a series of at least two numbers in order. O(n²).
-    package init(_ series: [Double]) {
+    public init(_ series: [Double]) {
         precondition(series.count >= 2, "a trend needs two points")
         var score = 0
         var slopes: [Double] = []
@@ -101,6 +109,7 @@ package struct MannKendall: Sendable, Codable, Equatable {
             variance -= term(Double(end - start))
             start = end
         }
+        self.score = score
         let distance = Double(max(0, abs(score) - 1))
         pValue = variance > 0 ? min(1, 2 * SpecialFunctions.normalSurvival(distance / variance.squareRoot())) : 1
         slope = median(slopes)!

@@ -6,55 +6,76 @@ import Statistics
 /// The reference figures that later results are compared with.
 ///
 /// A baseline holds the medians of a run, with their spread and host, and host-independent figures from the simulator.
-package struct Baseline: Sendable, Equatable {
-    package static let currentSchema = "coordbench.baseline/1"
-    package static let fileName = "baseline.csv"
+public struct Baseline: Sendable, Equatable {
+    /// The name and version of the file format.
+    public static let currentSchema = "coordbench.baseline/1"
+    /// The file's name in a baseline's folder.
+    public static let fileName = "baseline.csv"
     /// The default folder.
-    package static let usualFolder = "results/baseline"
+    public static let usualFolder = "results/baseline"
 
     /// The identity of a figure.
-    package struct Key: Sendable, Hashable, Comparable {
+    public struct Key: Sendable, Hashable, Comparable {
         /// Whether the figure comes from the simulator.
-        package var isExact: Bool
+        public var isExact: Bool
         /// The cell, or the system and its number of nodes.
-        package var subject: String
+        public var subject: String
         /// The kind of operation, or all.
-        package var operation: String
+        public var operation: String
         /// The metric's name in the registry.
-        package var metric: String
+        public var metric: String
+
+        /// Creates a key.
+        public init(isExact: Bool, subject: String, operation: String, metric: String) {
+            self.isExact = isExact
+            self.subject = subject
+            self.operation = operation
+            self.metric = metric
+        }
 
         /// Sorts exact figures first, then by subject, operation and metric.
-        package static func < (left: Key, right: Key) -> Bool {
+        public static func < (left: Key, right: Key) -> Bool {
             if left.isExact != right.isExact { return left.isExact }
             return (left.subject, left.operation, left.metric) < (right.subject, right.operation, right.metric)
         }
     }
 
-    package struct Figure: Sendable, Hashable {
+    /// A stored value with its spread.
+    public struct Figure: Sendable, Hashable {
         /// The exact value, or the median of the repetitions, in the metric's unit.
-        package var value: Metric.Value
+        public var value: Metric.Value
         /// The minimum over the repetitions; nil for an exact figure.
-        package var lowest: Double?
+        public var lowest: Double?
         /// The maximum over the repetitions; nil for an exact figure.
-        package var highest: Double?
+        public var highest: Double?
         /// The number of repetitions; nil for an exact figure.
-        package var repetitions: Int?
+        public var repetitions: Int?
+
+        /// Creates a figure.
+        public init(value: Metric.Value, lowest: Double? = nil, highest: Double? = nil, repetitions: Int? = nil) {
+            self.value = value
+            self.lowest = lowest
+            self.highest = highest
+            self.repetitions = repetitions
+        }
     }
 
     /// The host of the measured figures, or nil if there are none.
-    package var host: HostFacts?
+    public var host: HostFacts?
     /// The toolchain that produced the exact figures, or nil if none depends on it.
-    package var toolchain: Toolchain?
-    package var figures: [Key: Figure]
+    public var toolchain: Toolchain?
+    /// The stored figures.
+    public var figures: [Key: Figure]
 
-    package init(host: HostFacts? = nil, toolchain: Toolchain? = nil, figures: [Key: Figure] = [:]) {
+    /// Creates a baseline.
+    public init(host: HostFacts? = nil, toolchain: Toolchain? = nil, figures: [Key: Figure] = [:]) {
         self.host = host
         self.toolchain = toolchain
         self.figures = figures
     }
 
     /// The metrics stored for every cell by default.
-    package static let usualMetrics = [
+    public static let usualMetrics = [
         "throughput_per_s", "latency_p50_ns", "latency_p99_ns", "floor_multiple_p50", "server_cpu_us_per_op",
         "server_allocations_per_op", "messages_per_op", "bytes_per_op", "syncs_per_op", "lookup_ns",
         "balance_max_over_mean", "keys_moved_fraction", "fairness_jain",
@@ -63,7 +84,7 @@ package struct Baseline: Sendable, Equatable {
     /// Stores a run's figures, replacing those of the same cells and removing those of a different host.
     ///
     /// - Returns: a message for each trial that was skipped as incorrect or invalid.
-    package mutating func take(_ records: [TrialRecord], host newHost: HostFacts?, metrics: [Metric]) -> [String] {
+    public mutating func take(_ records: [TrialRecord], host newHost: HostFacts?, metrics: [Metric]) -> [String] {
         var leftOut: [String] = []
         var sound: [TrialRecord] = []
         for record in records {
@@ -122,7 +143,7 @@ package struct Baseline: Sendable, Equatable {
     private static func isOfToolchain(_ metric: String) -> Bool { Metric.named(metric)?.isOfToolchain ?? false }
 
     /// The figure of a cell that a condition refers to.
-    package func figure(
+    public func figure(
         _ metric: Metric, operation: String?, of subject: String, isExact: Bool
     ) -> Figure? {
         figures[
@@ -132,10 +153,12 @@ package struct Baseline: Sendable, Equatable {
 }
 
 /// The differences between two hosts, which decide whether their figures are comparable.
-package struct HostDistance: Sendable {
-    package let differences: [HostFacts.Difference]
+public struct HostDistance: Sendable {
+    /// The facts that differ, in a fixed order.
+    public let differences: [HostFacts.Difference]
 
-    package init(from old: HostFacts, to new: HostFacts) {
+    /// Compares two hosts.
+    public init(from old: HostFacts, to new: HostFacts) {
         differences = new.difference(from: old)
     }
 
@@ -149,11 +172,11 @@ package struct HostDistance: Sendable {
     /// - Parameters:
     ///   - synced: whether operations wait for disk syncs, so that the file system matters.
     ///   - isNormalised: whether the metric is a multiple of the machine's floor.
-    package func obstacles(synced: Bool, isNormalised: Bool) -> [HostFacts.Difference] {
+    public func obstacles(synced: Bool, isNormalised: Bool) -> [HostFacts.Difference] {
         let forbidden = isNormalised ? Self.structural : Self.hard + (synced ? ["file system"] : [])
         return differences.filter { forbidden.contains($0.fact) }
     }
 
     /// Whether figures are comparable without normalisation.
-    package func isNear(synced: Bool) -> Bool { obstacles(synced: synced, isNormalised: false).isEmpty }
+    public func isNear(synced: Bool) -> Bool { obstacles(synced: synced, isNormalised: false).isEmpty }
 }

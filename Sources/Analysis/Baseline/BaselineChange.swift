@@ -2,15 +2,16 @@ import Harness
 import Records
 
 /// One figure of a baseline that an update changes.
-package struct BaselineChange: Sendable, Hashable {
-    package var key: Baseline.Key
+public struct BaselineChange: Sendable, Hashable {
+    /// The figure that changed.
+    public var key: Baseline.Key
     /// Nil if the figure is new.
-    package var before: Baseline.Figure?
+    public var before: Baseline.Figure?
     /// Nil if the figure is gone.
-    package var now: Baseline.Figure?
+    public var now: Baseline.Figure?
 
     /// The relative change, or nil if the old value is zero or either number is missing.
-    package var relative: Double? {
+    public var relative: Double? {
         guard case .number(let before)? = before?.value, case .number(let now)? = now?.value, before != 0 else {
             return nil
         }
@@ -18,7 +19,7 @@ package struct BaselineChange: Sendable, Hashable {
     }
 
     /// The differences between two baselines, in order. Numbers count as equal if their formatted text is the same.
-    package static func between(_ old: Baseline, _ new: Baseline) -> [BaselineChange] {
+    public static func between(_ old: Baseline, _ new: Baseline) -> [BaselineChange] {
         Set(old.figures.keys).union(new.figures.keys).sorted().compactMap { key in
             let (before, now) = (old.figures[key], new.figures[key])
             if let before, let now, MetricText.text(of: before.value) == MetricText.text(of: now.value) { return nil }

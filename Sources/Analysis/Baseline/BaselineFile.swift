@@ -2,21 +2,22 @@ import Harness
 import Measurement
 import Records
 
-package enum BaselineError: Error, Hashable, Sendable, CustomStringConvertible {
+/// Why a baseline's file can't be used.
+public enum BaselineError: Error, Hashable, Sendable, CustomStringConvertible {
     case missing(path: String)
     case damaged(path: String, line: Int, reason: String)
     case otherSchema(path: String, found: String)
 
-    package var description: String {
+    /// The error and how to resolve it.
+    public var description: String {
         switch self {
         case .missing(let path):
             "there is no baseline \(path): make one with 'coordbench baseline update' and commit it"
         case .damaged(let path, let line, let reason):
-            "\(path):\(line): \(reason); restore the file from the repository, or remove it and recreate it with "
-                + "'coordbench baseline update'"
+            "\(path):\(line): \(reason); correct the line, or restore the file from the repository"
         case .otherSchema(let path, let found):
-            "\(path) has schema '\(found)', this program reads '\(Baseline.currentSchema)': recreate it with "
-                + "'coordbench baseline update'"
+            "\(path) has schema '\(found)', this program reads '\(Baseline.currentSchema)': use the coordbench that "
+                + "wrote it, or name another folder with --baseline"
         }
     }
 }
@@ -26,7 +27,7 @@ extension Baseline {
     static let columns = ["section", "subject", "operation", "metric", "value", "lowest", "highest", "repetitions"]
 
     /// The file's contents, which are deterministic.
-    package var text: String {
+    public var text: String {
         var rows = [Self.columns, ["schema", "", "", "", Self.currentSchema, "", "", ""]]
         if let host {
             rows += Self.facts(of: host).map { ["host", "", "", $0.fact, $0.value, "", "", ""] }
@@ -56,7 +57,7 @@ extension Baseline {
     /// Reads a file's text; `path` is used in error messages.
     ///
     /// - Throws: ``BaselineError``.
-    package init(parsing text: String, path: String) throws(BaselineError) {
+    public init(parsing text: String, path: String) throws(BaselineError) {
         self.init()
         var facts: [String: String] = [:]
         var built: [String: String] = [:]
@@ -134,7 +135,7 @@ extension Baseline {
     /// Reads the baseline of a folder.
     ///
     /// - Throws: ``BaselineError``, or `RecordError` if the file can't be read.
-    package static func load(folder: String) throws -> Baseline {
+    public static func load(folder: String) throws -> Baseline {
         let path = "\(folder)/\(fileName)"
         guard AtomicFile.exists(path) else { throw BaselineError.missing(path: path) }
         guard let text = String(validating: try AtomicFile.read(path), as: UTF8.self) else {
@@ -144,7 +145,7 @@ extension Baseline {
     }
 
     /// Writes the baseline into a folder, creating the folder if necessary.
-    package func write(folder: String) throws(RecordError) {
+    public func write(folder: String) throws(RecordError) {
         try AtomicFile.makeFolder(folder)
         try AtomicFile.write(text, to: "\(folder)/\(Self.fileName)")
     }
@@ -152,7 +153,7 @@ extension Baseline {
     // MARK: The machine
 
     /// The machine's facts in the order in which they are written.
-    package static func facts(of host: HostFacts) -> [(fact: String, value: String)] {
+    public static func facts(of host: HostFacts) -> [(fact: String, value: String)] {
         [
             ("processor", host.processorModel), ("processors", "\(host.processorCount)"),
             ("memory_bytes", "\(host.memoryBytes)"), ("kernel", host.kernel),

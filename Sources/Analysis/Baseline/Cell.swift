@@ -6,22 +6,29 @@ import Records
 /// Repetitions have the same cell. Default values are left out.
 ///
 ///     raft[batch=64], 3 nodes, synced, 16 × 1 closed, put=1, 5 s
-package struct Cell: Sendable, Hashable, Comparable, CustomStringConvertible {
-    package let description: String
+public struct Cell: Sendable, Hashable, Comparable, CustomStringConvertible {
+    /// The system and its settings, as baselines name them.
+    public let description: String
 
-    package init(_ plan: PlannedTrial) {
+    /// A cell with this text, as a baseline has it.
+    public init(text: String) { description = text }
+
+    /// The cell that a trial belongs to.
+    public init(_ plan: PlannedTrial) {
         let arm = plan.pairing.map { ["arm \($0.arm.rawValue)"] } ?? []
         description = ([plan.variant] + TrialSetting.cellWords(for: plan) + arm).joined(separator: ", ")
     }
 
-    package static func < (left: Cell, right: Cell) -> Bool { left.description < right.description }
+    /// Orders cells by their text.
+    public static func < (left: Cell, right: Cell) -> Bool { left.description < right.description }
 }
 
 /// The repetitions of one cell in a run.
-package struct CellTrials: Sendable {
-    package let cell: Cell
+public struct CellTrials: Sendable {
+    /// The settings that the trials share.
+    public let cell: Cell
     /// The cell's trials, in the order in which they ran.
-    package let records: [TrialRecord]
+    public let records: [TrialRecord]
     /// Each trial's rows, cached because they are expensive to compute.
     private let rows: [[MetricRow]]
 
@@ -32,26 +39,26 @@ package struct CellTrials: Sendable {
     }
 
     /// Groups trials by cell in order of first appearance, skipping warm-up trials.
-    package static func of(_ records: [TrialRecord]) -> [CellTrials] {
+    public static func of(_ records: [TrialRecord]) -> [CellTrials] {
         let measured = records.filter { $0.plan.pairing?.isWarmUp != true }
         return measured.orderedGroups { Cell($0.plan) }.map { CellTrials(cell: $0.key, records: $0.members) }
     }
 
     /// The operation kinds followed by their aggregate, or only the aggregate if there is one kind.
-    package var operations: [String] {
+    public var operations: [String] {
         let kinds = records.flatMap(\.operations).map(\.kind).uniqued()
         return kinds.count > 1 ? kinds + [OperationRecord.all] : [OperationRecord.all]
     }
 
     /// A metric's value in each trial that has it; a nil `operation` selects the aggregate of all kinds.
-    package func values(of metric: Metric, operation: String? = nil) -> [Metric.Value] {
+    public func values(of metric: Metric, operation: String? = nil) -> [Metric.Value] {
         rows.compactMap { rows in
             rows.last { $0.operation.kind == operation ?? OperationRecord.all }.flatMap(metric.value(in:))
         }
     }
 
     /// A metric's numeric values; empty for a text metric.
-    package func numbers(of metric: Metric, operation: String? = nil) -> [Double] {
+    public func numbers(of metric: Metric, operation: String? = nil) -> [Double] {
         values(of: metric, operation: operation).compactMap {
             if case .number(let number) = $0 { number } else { nil }
         }

@@ -2,13 +2,14 @@ import Harness
 import Records
 
 /// A metric of one kind of operation, or of all together: `throughput`, `p99`, `put.p99`.
-package struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
-    package let metric: Metric
+public struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
+    /// The metric in the registry.
+    public let metric: Metric
     /// The kind of operation; nil for the aggregate of all kinds.
-    package let operation: String?
+    public let operation: String?
 
     /// Creates a metric for one kind of operation, or for all kinds.
-    package init(_ metric: Metric, operation: String? = nil) {
+    public init(_ metric: Metric, operation: String? = nil) {
         self.metric = metric
         self.operation = operation
     }
@@ -16,7 +17,7 @@ package struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
     /// Parses a metric's name or alias, optionally prefixed with an operation kind and a dot.
     ///
     /// - Throws: ``ComparisonError`` if the metric is unknown or is not a numeric result.
-    package init(parsing text: String) throws(ComparisonError) {
+    public init(parsing text: String) throws(ComparisonError) {
         let dot = text.lastIndex(of: ".")
         let name = dot.map { String(text[text.index(after: $0)...]) } ?? text
         let kind = dot.map { String(text[..<$0]) }
@@ -30,14 +31,18 @@ package struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
     }
 
     /// The name in the registry, prefixed with the operation kind if there is one.
-    package var description: String { (operation.map { "\($0)." } ?? "") + metric.name }
+    public var description: String { (operation.map { "\($0)." } ?? "") + metric.name }
 
     /// Compares by name.
-    package static func == (left: ComparedMetric, right: ComparedMetric) -> Bool {
+    public static func == (left: ComparedMetric, right: ComparedMetric) -> Bool {
         left.description == right.description
     }
 
-    package func hash(into hasher: inout Hasher) { hasher.combine(description) }
+    /// Hashes the name.
+    public func hash(into hasher: inout Hasher) { hasher.combine(description) }
+
+    /// The value in a trial; nil if it was not measured.
+    public func value(in record: TrialRecord) -> Double? { value(in: MetricRow.rows(of: record)) }
 
     /// The value in a trial's rows; nil if it was not measured.
     func value(in rows: [MetricRow]) -> Double? {
@@ -49,7 +54,7 @@ package struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
     ///
     /// These are throughput for a closed loop, median and p99 latency for an open loop, or lookup time for a function,
     /// plus server CPU time and fairness. Metrics that weren't measured are dropped later.
-    package static func usual(for plan: PlannedTrial) -> [ComparedMetric] {
+    public static func usual(for plan: PlannedTrial) -> [ComparedMetric] {
         let load: [String]
         switch (plan.subject, plan.arrival) {
         case (.function, _): load = ["lookup_ns"]

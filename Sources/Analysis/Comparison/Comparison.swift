@@ -10,7 +10,7 @@ import Records
 /// whole interval lies beyond the margin on the worse side. Each bound has an error probability of at most level /
 /// (metrics × cells) (Bonferroni). The probability of any false `regressed` is therefore at most the level, and
 /// likewise for `improved`.
-package enum Comparison {
+public enum Comparison {
     /// Compares the arms of a paired design within their blocks.
     ///
     /// Uses the Hodges–Lehmann estimate of the paired log differences, with bounds from Wilcoxon's signed-rank test.
@@ -22,7 +22,7 @@ package enum Comparison {
     /// 30 pairs and 4 % for 60.
     ///
     /// Unpaired records and warm-up trials are only checked for correctness.
-    package static func paired(_ records: [TrialRecord], options: ComparisonOptions = .init()) -> ComparisonOutcome {
+    public static func paired(_ records: [TrialRecord], options: ComparisonOptions = .init()) -> ComparisonOutcome {
         var outcome = PairedAnalysis(records, options).result
         outcome.invalidTrials = InvalidTrials(records.filter { ($0.plan.pairing?.block ?? 0) > 0 }).words
         return outcome
@@ -35,7 +35,7 @@ package enum Comparison {
     /// single variant, the two are compared even if they differ.
     ///
     /// - Throws: ``ComparisonError`` if there is nothing in common, or hosts differ.
-    package static func unpaired(
+    public static func unpaired(
         _ a: LoadedResults, _ b: LoadedResults, options: ComparisonOptions = .init()
     ) throws(ComparisonError) -> ComparisonOutcome {
         try UnpairedAnalysis(a, b, options).result

@@ -28,7 +28,8 @@ extension ComparisonOutcome {
         guard estimate > 1 || estimate < -0.5 else { return "\(difference)." }
         // Large differences are easier to read as ratios.
         let (more, less) = estimate > 0 ? (b, a) : (a, b)
-        let ratios = [estimate, bounds.lower, bounds.upper].map { estimate > 0 ? 1 + $0 : 1 / (1 + $0) }
+        let factors: [Double] = [estimate, bounds.lower, bounds.upper].map { 1 + $0 }
+        let ratios = estimate > 0 ? factors : factors.map { 1 / $0 }
         let range = ratios.dropFirst().sorted().map(Self.multiple).joined(separator: " to ")
         return "The \(name) of \(more) is \(Self.multiple(ratios[0])) times that of \(less) (\(range))."
     }

@@ -1,6 +1,7 @@
 import Measurement
 
-package enum ComparisonError: Error, Hashable, Sendable, CustomStringConvertible {
+/// Why two sets of results can't be compared.
+public enum ComparisonError: Error, Hashable, Sendable, CustomStringConvertible {
     case unknownMetric(String, nearest: String?)
     /// The metric is a setting or a text.
     case notAFigure(String)
@@ -15,7 +16,8 @@ package enum ComparisonError: Error, Hashable, Sendable, CustomStringConvertible
     /// The results don't record their host.
     case unknownHost(String)
 
-    package var description: String {
+    /// The error and how to resolve it.
+    public var description: String {
         switch self {
         case .unknownMetric(let name, let nearest):
             "no metric '\(name)'" + (nearest.map { "; did you mean \($0)?" } ?? "")

@@ -2,7 +2,7 @@ import Harness
 import Records
 
 /// The result of a comparison, which decides the exit code. The worst case is listed first.
-package enum ComparisonVerdict: String, Sendable, Codable, CaseIterable {
+public enum ComparisonVerdict: String, Sendable, Codable, CaseIterable {
     /// A checker found a violation in a trial of either side.
     case violated
     /// The control differs from A, trials are missing or invalid, or a metric is inconclusive.
@@ -15,43 +15,89 @@ package enum ComparisonVerdict: String, Sendable, Codable, CaseIterable {
     case improved
     /// No difference beyond the margin was shown.
     case noChangeShown = "no change shown"
+
+    /// Whether B may take A's place.
+    public var isPass: Bool {
+        switch self {
+        case .violated, .inconclusive, .regressed: false
+        case .changed, .improved, .noChangeShown: true
+        }
+    }
 }
 
 /// A and B under one combination of settings.
-package struct CellComparison: Sendable, Codable, Hashable {
-    package var title: String
+public struct CellComparison: Sendable, Codable, Hashable {
+    /// The settings, in a line.
+    public var title: String
     /// The number of pairs, or of trials on the smaller side of an unpaired comparison.
-    package var samples: Int
+    public var samples: Int
     /// How B differs from A, metric by metric.
-    package var shifts: [MetricShift]
+    public var shifts: [MetricShift]
     /// How the control, a second instance of A, differs from A; empty if nothing is paired.
-    package var control: [MetricShift]
+    public var control: [MetricShift]
     /// The reasons why the cell is inconclusive: missing, invalid or violated trials.
-    package var problems: [String] = []
+    public var problems: [String] = []
     /// Reasons that prevent a pass but leave the estimates usable, such as unchecked correctness.
-    package var doubts: [String] = []
+    public var doubts: [String] = []
     /// The finding in a sentence or two.
-    package var sentence: String
+    public var sentence: String
+
+    /// Creates the comparison of a cell.
+    public init(
+        title: String, samples: Int, shifts: [MetricShift], control: [MetricShift], problems: [String] = [],
+        doubts: [String] = [], sentence: String
+    ) {
+        self.title = title
+        self.samples = samples
+        self.shifts = shifts
+        self.control = control
+        self.problems = problems
+        self.doubts = doubts
+        self.sentence = sentence
+    }
 }
 
 /// The result of a comparison, as stored in `comparison.json`.
-package struct ComparisonOutcome: RecordFile, Hashable {
-    package static let currentSchema = "coordbench.comparison/1"
+public struct ComparisonOutcome: RecordFile, Hashable {
+    /// The name and version of the file format.
+    public static let currentSchema = "coordbench.comparison/1"
 
-    package var schema = ComparisonOutcome.currentSchema
-    package var a: String
-    package var b: String
+    /// The file format that the record was written in.
+    public var schema = ComparisonOutcome.currentSchema
+    /// The name of the side that B is compared with.
+    public var a: String
+    /// The name of the side under test.
+    public var b: String
     /// Whether A and B were interleaved in blocks, rather than measured in two separate runs.
-    package var isPaired: Bool
+    public var isPaired: Bool
     /// Relative differences up to this size are ignored.
-    package var margin: Double
+    public var margin: Double
     /// The chance of any false `regressed` in the whole comparison.
-    package var level: Double
-    package var cells: [CellComparison]
+    public var level: Double
+    /// A comparison for each combination of settings.
+    public var cells: [CellComparison]
     /// Further remarks for the reader, a sentence each.
-    package var notes: [String] = []
-    package var verdict: ComparisonVerdict
-    package var sentence: String
+    public var notes: [String] = []
+    /// The verdict over all cells.
+    public var verdict: ComparisonVerdict
+    /// The verdict in a sentence.
+    public var sentence: String
     /// In a paired comparison: how many of the analysed trials aren't valid, and why; nil if all are valid.
     package var invalidTrials: String?
+
+    /// Creates an outcome.
+    public init(
+        a: String, b: String, isPaired: Bool, margin: Double, level: Double, cells: [CellComparison],
+        notes: [String] = [], verdict: ComparisonVerdict, sentence: String
+    ) {
+        self.a = a
+        self.b = b
+        self.isPaired = isPaired
+        self.margin = margin
+        self.level = level
+        self.cells = cells
+        self.notes = notes
+        self.verdict = verdict
+        self.sentence = sentence
+    }
 }

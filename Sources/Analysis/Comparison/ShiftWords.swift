@@ -3,9 +3,10 @@ import Harness
 import Records
 import Statistics
 
-package enum ShiftWords {
+/// Formats relative differences.
+public enum ShiftWords {
     /// Formats a fraction as a percentage: `0.31 %`, `4.1 %`, `38 %`.
-    package static func percent(_ share: Double) -> String {
+    public static func percent(_ share: Double) -> String {
         let value = abs(share) * 100
         guard value < 1e12 else { return "far more than 100 %" }
         let scale = value < 0.995 ? 100.0 : value < 9.95 ? 10 : 1
@@ -14,18 +15,18 @@ package enum ShiftWords {
     }
 
     /// Formats a fraction as a signed percentage: `+4.1 %`, `−0.31 %`.
-    package static func signed(_ share: Double) -> String {
+    public static func signed(_ share: Double) -> String {
         let text = percent(share)
         return text == "0 %" ? text : (share < 0 ? "−" : "+") + text
     }
 
     /// A relative difference: `4.1 % lower`, `0.31 % higher`.
-    package static func difference(_ share: Double) -> String {
+    public static func difference(_ share: Double) -> String {
         "\(percent(share)) \(share < 0 ? "lower" : "higher")"
     }
 
     /// Bounds of a relative difference: `2.9 % to 5.3 % lower`, `1.2 % lower to 0.9 % higher`.
-    package static func bounds(_ interval: ConfidenceInterval) -> String {
+    public static func bounds(_ interval: ConfidenceInterval) -> String {
         let (low, high) = (interval.lower, interval.upper)
         if low >= 0 { return "\(percent(low)) to \(difference(high))" }
         if high <= 0 { return "\(percent(high)) to \(difference(low))" }

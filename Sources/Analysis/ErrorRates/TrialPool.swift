@@ -55,7 +55,7 @@ package struct TrialPoolError: Error, Hashable, Sendable, CustomStringConvertibl
     package var reason: String
 
     package var description: String {
-        "\(path):\(line): \(reason); remove the line, or begin with another --output"
+        "\(path):\(line): \(reason); correct the line, or begin with another --output"
     }
 }
 

@@ -10,9 +10,10 @@ package struct Gate: Sendable {
     package var checks: [GateCheck]
 }
 
-package struct GateCheck: Sendable {
+/// One check of a gate.
+public struct GateCheck: Sendable {
     /// The kinds of comparison, from the strictest to the most lenient.
-    package enum Kind: String, Sendable, Codable, CaseIterable {
+    public enum Kind: String, Sendable, Codable, CaseIterable {
         /// Figures of the simulator, which are equal on every machine and in every run.
         case exact
         /// Two builds on one machine in one run, in interleaved pairs.
@@ -84,11 +85,13 @@ package struct StoredCheck: Sendable {
     package var needsBaseline: Bool { conditions.contains { $0.bound.isReference } }
 }
 
-/// Metrics that must not regress by more than a margin between two builds.
+/// Metrics that must not regress by more than a margin between two builds or servers.
 package struct PairedCheck: Sendable {
     /// The load that both builds are put under.
     package var scenario: Scenario
     package var metrics: [Metric]
+    /// The commands that start the two sides; nil if two builds of coordbench are compared.
+    package var servers: (a: ServerCommand, b: ServerCommand)?
     /// The tolerated relative change: 0.02 for 2 %.
     package var margin = 0.02
     /// The length of the comparison, excluding builds; five minutes by default.

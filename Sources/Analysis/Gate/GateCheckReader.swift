@@ -8,7 +8,9 @@ struct GateCheckReader {
     static let keys: [GateCheck.Kind: [String]] = [
         .exact: ["name", "kind", "require", "systems", "nodes", "seeds", "operations"],
         .stored: ["name", "kind", "require", "scenario", "trials"],
-        .paired: ["name", "kind", "scenario", "trials", "metrics", "margin", "resolution", "budget", "blocks"],
+        .paired: [
+            "name", "kind", "scenario", "trials", "servers", "metrics", "margin", "resolution", "budget", "blocks",
+        ],
     ]
 
     let file: GateFile
@@ -100,7 +102,10 @@ struct GateCheckReader {
     }
 
     func paired() throws(ScenarioError) -> PairedCheck {
-        guard let scenario = try scenario() else { throw missing("scenario", "a scenario file, or trials:") }
+        let servers = try servers()
+        guard let scenario = try scenario(onServers: servers != nil) else {
+            throw missing("scenario", "a scenario file, or trials:")
+        }
         var metrics: [Metric] = []
         var texts = try strings("metrics")
         if texts.isEmpty { texts = PairedCheck.usualMetrics.map { Placed($0, at: place) } }
@@ -115,7 +120,7 @@ struct GateCheckReader {
             }
             metrics.append(metric)
         }
-        var check = PairedCheck(scenario: scenario, metrics: metrics)
+        var check = PairedCheck(scenario: scenario, metrics: metrics, servers: servers)
         if let margin = try share("margin") { check.margin = margin }
         check.resolution = try share("resolution")
         if let length = try length() { check.length = length }
@@ -124,15 +129,17 @@ struct GateCheckReader {
 
     // MARK: Parts
 
-    func scenario() throws(ScenarioError) -> Scenario? {
+    /// - Parameter onServers: whether the load is for the servers that the check starts.
+    func scenario(onServers: Bool = false) throws(ScenarioError) -> Scenario? {
         let trials = pairs.first { $0.key.value == "trials" }
         let name = try file.yaml.word(pairs, "name") ?? "gate"
-        let scenario: Scenario
+        var scenario: Scenario
         if let path = try single("scenario") {
             guard trials == nil else {
                 throw ScenarioError("scenario: and trials: exclude each other", at: path.place)
             }
-            let full = path.value.hasPrefix("/") ? path.value : Self.folder(of: file.path) + path.value
+            let isShipped = Distribution.current.scenarios[path.value] != nil
+            let full = isShipped || path.value.hasPrefix("/") ? path.value : Self.folder(of: file.path) + path.value
             do throws(ScenarioError) {
                 scenario = try ScenarioFile.read(full)
             } catch {
@@ -147,9 +154,12 @@ struct GateCheckReader {
             }
             guard !matrices.isEmpty else { throw ScenarioError("trials is an empty list", at: trials.key.place) }
             scenario = Scenario(name: name, matrices: matrices)
+        } else if onServers {
+            scenario = Scenario(name: name, matrices: [TrialMatrix(at: place)])
         } else {
             return nil
         }
+        if onServers { try aimAtServers(&scenario) }
         _ = try Plan([scenario], catalogue: file.catalogue)
         return scenario
     }

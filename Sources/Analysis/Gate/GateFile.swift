@@ -1,5 +1,6 @@
 import Harness
 import ProtocolKit
+import Records
 import Yams
 
 /// Reads gate files in YAML.
@@ -37,11 +38,17 @@ package struct GateFile {
         yaml = ScenarioFile(path: path)
     }
 
-    /// Reads a file from disk.
+    /// Reads a file from disk, or the shipped gate of that name.
     ///
     /// - Throws: `ScenarioError` if it can't be read or is wrong, with line and column.
     package static func read(_ path: String, catalogue: SystemCatalogue) throws(ScenarioError) -> Gate {
-        try parse(try ScenarioFile.text(of: path), path: path, catalogue: catalogue)
+        let text = try isShipped(path) ? Distribution.current.gates[path] : ScenarioFile.text(of: path)
+        return try parse(text ?? "", path: path, catalogue: catalogue)
+    }
+
+    /// Whether a path is the name of a shipped gate. A file of that name comes first.
+    package static func isShipped(_ path: String) -> Bool {
+        Distribution.current.gates[path] != nil && AtomicFile.size(of: path) == nil
     }
 
     /// Reads a file's text; `path` is used in error messages and to resolve scenario paths.

@@ -2,7 +2,7 @@ import Harness
 import Measurement
 
 /// How a check, a condition or a whole gate ended.
-package enum GateOutcome: String, Sendable, Codable, CaseIterable, Comparable {
+public enum GateOutcome: String, Sendable, Codable, CaseIterable, Comparable {
     case passed
     /// Data is missing, invalid or from too different a machine. This is not a pass.
     case inconclusive
@@ -19,27 +19,31 @@ package enum GateOutcome: String, Sendable, Codable, CaseIterable, Comparable {
         }
     }
 
-    package static func < (left: GateOutcome, right: GateOutcome) -> Bool { left.rank < right.rank }
+    /// Orders outcomes from the best to the worst.
+    public static func < (left: GateOutcome, right: GateOutcome) -> Bool { left.rank < right.rank }
 }
 
 /// The result of one condition on one subject.
-package struct GateFinding: Sendable, Codable, Hashable {
+public struct GateFinding: Sendable, Codable, Hashable {
     /// The cell, or the system and its number of nodes.
-    package var subject: String
+    public var subject: String
     /// The condition as it was written; for a paired check the metric and the margin.
-    package var condition: String
+    public var condition: String
     /// The kind of operation, if the condition names none and is judged for each kind.
     package var operation: String?
-    package var outcome: GateOutcome
+    /// Whether the condition holds.
+    public var outcome: GateOutcome
     /// The value found, as text in the metric's unit; nil if there is none.
-    package var value: String?
+    public var value: String?
     /// The bound, as text.
-    package var bound: String?
+    public var bound: String?
     /// The outcome in a sentence with its numbers.
-    package var reason: String
-    package var shift: MetricShift?
+    public var reason: String
+    /// The measured difference, in a paired check.
+    public var shift: MetricShift?
 
-    package init(
+    /// Creates a finding.
+    public init(
         subject: String, condition: String, outcome: GateOutcome, value: String? = nil, bound: String? = nil,
         reason: String, shift: MetricShift? = nil
     ) {
@@ -53,38 +57,59 @@ package struct GateFinding: Sendable, Codable, Hashable {
     }
 }
 
-package struct CheckReport: Sendable, Codable {
-    package var name: String
-    package var kind: GateCheck.Kind
+/// The results of one check.
+public struct CheckReport: Sendable, Codable {
+    /// The check's name.
+    public var name: String
+    /// The kind of check.
+    public var kind: GateCheck.Kind
     /// The check's findings, in order; a check without any is inconclusive.
-    package var findings: [GateFinding]
-    package var notes: [String] = []
+    public var findings: [GateFinding]
+    /// Remarks that don't change the outcome.
+    public var notes: [String] = []
     /// How many of the trials behind the findings aren't valid, and why; nil if all are valid.
     package var invalidTrials: String?
 
+    /// Creates the results of a check.
+    public init(
+        name: String, kind: GateCheck.Kind, findings: [GateFinding], notes: [String] = [], invalidTrials: String? = nil
+    ) {
+        self.invalidTrials = invalidTrials
+        self.name = name
+        self.kind = kind
+        self.findings = findings
+        self.notes = notes
+    }
+
     /// The worst outcome among the findings; inconclusive if there are none.
-    package var outcome: GateOutcome { findings.map(\.outcome).max() ?? .inconclusive }
+    public var outcome: GateOutcome { findings.map(\.outcome).max() ?? .inconclusive }
 
     /// The findings that aren't passes, the worst first.
-    package var objections: [GateFinding] {
+    public var objections: [GateFinding] {
         GateOutcome.allCases.sorted(by: >).flatMap { outcome in
             outcome == .passed ? [] : findings.filter { $0.outcome == outcome }
         }
     }
 }
 
-package struct GateReport: Sendable, Codable {
-    package static let currentSchema = "coordbench.gate/1"
+/// The results of a gate's checks.
+public struct GateReport: Sendable, Codable {
+    /// The name and version of the file format.
+    public static let currentSchema = "coordbench.gate/1"
 
-    package var schema = GateReport.currentSchema
-    package var gate: String
-    package var summary: String
+    /// The file format that the record was written in.
+    public var schema = GateReport.currentSchema
+    /// The gate's name.
+    public var gate: String
+    /// The gate's description.
+    public var summary: String
     /// The worst outcome among the gate's checks.
-    package private(set) var outcome: GateOutcome
-    package let checks: [CheckReport]
+    public private(set) var outcome: GateOutcome
+    /// The checks, in the file's order.
+    public let checks: [CheckReport]
 
     /// Creates a report. A gate without checks is inconclusive.
-    package init(gate: String, summary: String = "", checks: [CheckReport]) {
+    public init(gate: String, summary: String = "", checks: [CheckReport]) {
         self.gate = gate
         self.summary = summary
         self.checks = checks
@@ -96,7 +121,8 @@ package struct GateReport: Sendable, Codable {
         checks.compactMap { check in check.invalidTrials.map { " In '\(check.name)', \($0)." } }.joined()
     }
 
-    package var sentence: String {
+    /// The outcome in a sentence.
+    public var sentence: String {
         func list(_ outcome: GateOutcome) -> String {
             let names = checks.filter { $0.outcome == outcome }.map { "'\($0.name)'" }
             return names.joined(separator: ", ")

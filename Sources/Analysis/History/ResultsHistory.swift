@@ -5,59 +5,71 @@ import Statistics
 import Workload
 
 /// A time series of one metric for each cell, with its change points.
-package struct ResultsHistory: Sendable {
-    package struct Point: Sendable, Codable, Hashable {
-        package var run: String
-        package var started: WallTime
+public struct ResultsHistory: Sendable {
+    /// One run's figure in a series.
+    public struct Point: Sendable, Codable, Hashable {
+        /// The run's folder.
+        public var run: String
+        /// When the run began.
+        public var started: WallTime
         /// The median over the cell's valid repetitions, in the metric's unit.
-        package var value: Double
-        package var repetitions: Int
+        public var value: Double
+        /// The number of trials behind the figure.
+        public var repetitions: Int
         /// The host's differences from the previous run in the series.
-        package var hostChanges: [String]
+        public var hostChanges: [String]
     }
 
-    package struct Change: Sendable, Codable, Hashable {
+    /// A lasting change of a series.
+    public struct Change: Sendable, Codable, Hashable {
         /// The index of the first point after the change.
-        package var index: Int
-        package var run: String
+        public var index: Int
+        /// The folder of the first run after the change.
+        public var run: String
         /// The medians before and after, up to the neighbouring changes.
-        package var before: Double, after: Double
+        public var before: Double, after: Double
         /// The fraction of random permutations that split at least as well.
-        package var pValue: Double
-        package var sentence: String
+        public var pValue: Double
+        /// The change in a sentence.
+        public var sentence: String
     }
 
     /// One cell's values across the runs that include the cell.
-    package struct Series: Sendable, Codable {
-        package var cell: String
-        package var points: [Point]
+    public struct Series: Sendable, Codable {
+        /// The cell's text.
+        public var cell: String
+        /// The points, oldest first.
+        public var points: [Point]
         /// The changes in order; also empty if there are too few points.
-        package var changes: [Change]
+        public var changes: [Change]
         /// Whether there are enough points for a change to be found.
-        package var isJudged: Bool
+        public var isJudged: Bool
 
         /// The relative change between the last two points; nil if there are fewer or the earlier one is zero.
-        package var lastStep: Double? {
+        public var lastStep: Double? {
             guard points.count >= 2, points[points.count - 2].value != 0 else { return nil }
             return points[points.count - 1].value / points[points.count - 2].value - 1
         }
     }
 
-    package let metric: Metric
+    /// The metric that is followed.
+    public let metric: Metric
     /// The kind of operation; nil for the aggregate of all kinds.
-    package let operation: String?
+    public let operation: String?
     /// The significance level for each series.
-    package let alpha: Double
-    package let runs: Int
-    package let series: [Series]
+    public let alpha: Double
+    /// The number of runs.
+    public let runs: Int
+    /// A series for each cell.
+    public let series: [Series]
     /// The number of trials skipped as incorrect or invalid.
-    package let leftOut: Int
+    public let leftOut: Int
 
     /// The minimum number of points on each side of a change.
     static let fewestOnASide = 3
 
     /// The minimum length of a series for which a perfect split is significant at `alpha`.
-    package static func fewestPoints(alpha: Double) -> Int {
+    public static func fewestPoints(alpha: Double) -> Int {
         // For segments of m = n points, two of the (m + n)! / (m! · n!) arrangements give a perfect split.
         var count = 2 * fewestOnASide
         while count < 1_000 {
@@ -70,7 +82,7 @@ package struct ResultsHistory: Sendable {
     }
 
     /// Builds the history of a metric, sorting the runs by start time.
-    package init(of results: [LoadedResults], metric: Metric, operation: String? = nil, alpha: Double = 0.01) {
+    public init(of results: [LoadedResults], metric: Metric, operation: String? = nil, alpha: Double = 0.01) {
         self.metric = metric
         self.operation = operation
         self.alpha = alpha
@@ -146,7 +158,7 @@ package struct ResultsHistory: Sendable {
     }
 
     /// The finding in a sentence or two.
-    package var sentence: String {
+    public var sentence: String {
         let needed = Self.fewestPoints(alpha: alpha)
         let judged = series.count(where: \.isJudged)
         let changes = series.reduce(0) { $0 + $1.changes.count }

@@ -1,12 +1,13 @@
 import ProtocolKit
 
 extension PlannedTrial {
-    package var systemName: String {
+    /// The variant's system, without options.
+    public var systemName: String {
         (try? Variant(parsing: variant))?.system ?? variant
     }
 
     /// How the subject runs, in a word: `sockets`, `threads`, `function` or `external`.
-    package var runtimeName: String {
+    public var runtimeName: String {
         switch subject {
         case .cluster: "sockets"
         case .threads: "threads"
@@ -16,7 +17,7 @@ extension PlannedTrial {
     }
 
     /// How operations arrive, in a word: `closed`, `constant`, `poisson`, `burst:100` or `trace`.
-    package var arrivalName: String {
+    public var arrivalName: String {
         switch arrival {
         case .closed: "closed"
         case .constant: "constant"
@@ -27,7 +28,7 @@ extension PlannedTrial {
     }
 
     /// The requested rate in operations per second; nil for a closed loop or a trace of simultaneous arrivals.
-    package var offeredPerSecond: Double? {
+    public var offeredPerSecond: Double? {
         switch arrival {
         case .closed: nil
         case .constant(let rate), .poisson(let rate), .burst(_, let rate): rate

@@ -1,6 +1,6 @@
 extension Metric {
     /// Deterministic metrics that only the simulator produces, for exact gates. They are not CSV columns.
-    package static let simulated: [Metric] = [
+    public static let simulated: [Metric] = [
         .number(
             "message_delays", .number, .lower, .counted,
             "Message delays from the client's request to its reply, one after the other, both counted."
@@ -24,10 +24,10 @@ extension Metric {
     private static let stepAllocations = "step_allocated_bytes_per_op"
 
     /// Whether the value depends on the compiler and build configuration.
-    package var isOfToolchain: Bool { name == Self.stepAllocations }
+    public var isOfToolchain: Bool { name == Self.stepAllocations }
 
     /// Whether papers state this metric, so that it can be used with `== audit`.
-    package var isAudited: Bool {
+    public var isAudited: Bool {
         ["message_delays", "messages_per_op", "sync_delays", "syncs_per_op"].contains(name)
     }
 }

@@ -3,9 +3,9 @@ import ProtocolKit
 
 /// A figure or setting of a result row, with its metadata for CSV, thresholds, gates, reports and documentation.
 /// ``all`` is the registry.
-package struct Metric: Sendable {
+public struct Metric: Sendable {
     /// The unit of a metric, which decides the units that a threshold may use.
-    package enum Unit: String, Sendable, Hashable, CaseIterable {
+    public enum Unit: String, Sendable, Hashable, CaseIterable {
         case number = "number"
         case share = "share of 1"
         case nanoseconds = "ns"
@@ -16,14 +16,15 @@ package struct Metric: Sendable {
         case text = "text"
     }
 
-    package enum Direction: String, Sendable, Hashable {
+    /// Whether higher or lower is better.
+    public enum Direction: String, Sendable, Hashable {
         case higher = "higher is better"
         case lower = "lower is better"
         case neither = ""
     }
 
     /// Where a value comes from, and so how it may be gated.
-    package enum Nature: String, Sendable, Hashable {
+    public enum Nature: String, Sendable, Hashable {
         /// Asked for in the plan.
         case setting
         /// Counted: deterministic in the simulator, and gated exactly.
@@ -33,22 +34,27 @@ package struct Metric: Sendable {
         case judged
     }
 
-    package enum Value: Sendable, Hashable {
+    /// A number or a text.
+    public enum Value: Sendable, Hashable {
         /// A number in the metric's unit.
         case number(Double)
         case text(String)
     }
 
     /// The stable name: CSV column, gate files, `--fail-if`. It carries the unit.
-    package let name: String
-    package let unit: Unit
-    package let direction: Direction
-    package let nature: Nature
+    public let name: String
+    /// The unit of its values.
+    public let unit: Unit
+    /// Whether higher or lower is better.
+    public let direction: Direction
+    /// Whether it is a setting, a count or a measurement.
+    public let nature: Nature
     /// Short names that thresholds also take.
-    package let aliases: [String]
+    public let aliases: [String]
     /// The possible values of an enumerated text metric; otherwise empty.
-    package let words: [String]
-    package let summary: String
+    public let words: [String]
+    /// A description of one line.
+    public let summary: String
     let extraction: @Sendable (MetricRow) -> Value?
 
     static func number(
@@ -70,43 +76,50 @@ package struct Metric: Sendable {
     }
 
     /// The value in a row; nil if it was not measured or does not apply.
-    package func value(in row: MetricRow) -> Value? { extraction(row) }
+    public func value(in row: MetricRow) -> Value? { extraction(row) }
 
     /// The value as a number; nil if it is missing or a text.
-    package func number(in row: MetricRow) -> Double? {
+    public func number(in row: MetricRow) -> Double? {
         if case .number(let number)? = value(in: row) { number } else { nil }
     }
 
+    /// Whether the metric is counted, and so has no noise.
+    public var isExact: Bool { nature == .counted }
+
     /// Every metric, in the order of the CSV's columns.
-    package static let all: [Metric] =
+    public static let all: [Metric] =
         settings + outcome + latencies + transactions + isolation + fairness + costs + judgements + [storage]
 
     /// The metric of this name or alias, of a measured row or of the simulator.
-    package static func named(_ name: String) -> Metric? {
+    public static func named(_ name: String) -> Metric? {
         let known = all + simulated
         return known.first { $0.name == name } ?? known.first { $0.aliases.contains(name) }
     }
 }
 
 /// A trial and one kind of its operations, or all kinds together.
-package struct MetricRow: Sendable {
-    package let record: TrialRecord
-    package let operation: OperationRecord
+public struct MetricRow: Sendable {
+    /// The trial.
+    public let record: TrialRecord
+    /// One kind of operation, or all together.
+    public let operation: OperationRecord
     /// Whether this row includes trial-wide figures, as the aggregate row and the row of a trial's only kind do.
-    package let standsForTrial: Bool
+    public let standsForTrial: Bool
 
-    package static func whole(_ record: TrialRecord) -> MetricRow {
+    /// The row of all kinds of operation together.
+    public static func whole(_ record: TrialRecord) -> MetricRow {
         MetricRow(record: record, operation: record.allOperations, standsForTrial: true)
     }
 
     /// A trial's rows: one per operation kind, then the aggregate.
-    package static func rows(of record: TrialRecord) -> [MetricRow] {
+    public static func rows(of record: TrialRecord) -> [MetricRow] {
         record.operations.map {
             MetricRow(record: record, operation: $0, standsForTrial: record.operations.count == 1)
         } + [whole(record)]
     }
 
-    package var plan: PlannedTrial { record.plan }
+    /// The trial's plan.
+    public var plan: PlannedTrial { record.plan }
 
     /// Returns a trial-wide figure if this row includes them.
     func ofTrial<Value>(_ value: @autoclosure () -> Value?) -> Value? {
@@ -122,7 +135,7 @@ package struct MetricRow: Sendable {
     /// The lower bound on an operation's latency, from the paper's delays and the machine floor.
     ///
     /// Nil if either is unknown, or if the row mixes kinds with different costs.
-    package var floorNanoseconds: Double? {
+    public var floorNanoseconds: Double? {
         guard let floor = record.floor else { return nil }
         let kinds =
             operation.kind == OperationRecord.all ? record.operations.map(\.kind) : [operation.kind]

@@ -2,8 +2,9 @@
 /// `verdict != correct`.
 ///
 /// A prefix such as `put.` selects the row of that operation kind. The default is the aggregate row.
-package struct Threshold: Sendable, CustomStringConvertible {
-    package enum Comparison: String, Sendable, Hashable, CaseIterable {
+public struct Threshold: Sendable, CustomStringConvertible {
+    /// A relation between metric and bound.
+    public enum Comparison: String, Sendable, Hashable, CaseIterable {
         case atMost = "<="
         case atLeast = ">="
         case equal = "=="
@@ -12,7 +13,8 @@ package struct Threshold: Sendable, CustomStringConvertible {
         case above = ">"
     }
 
-    package enum Bound: Sendable, Hashable {
+    /// What the metric is compared with.
+    public enum Bound: Sendable, Hashable {
         /// A number in the metric's own unit.
         case number(Double)
         case word(String)
@@ -22,7 +24,7 @@ package struct Threshold: Sendable, CustomStringConvertible {
         case audit
 
         /// Whether the bound must be resolved from a baseline or a paper before use.
-        package var isReference: Bool {
+        public var isReference: Bool {
             switch self {
             case .number, .word: false
             case .baseline, .audit: true
@@ -30,19 +32,24 @@ package struct Threshold: Sendable, CustomStringConvertible {
         }
     }
 
-    package let text: String
+    /// The condition as it was written.
+    public let text: String
     /// The kind of operation; nil for all together.
-    package let operation: String?
-    package let metric: Metric
-    package let comparison: Comparison
-    package let bound: Bound
+    public let operation: String?
+    /// The metric that the condition is about.
+    public let metric: Metric
+    /// The relation between metric and bound.
+    public let comparison: Comparison
+    /// What the metric is compared with.
+    public let bound: Bound
 
-    package var description: String { text }
+    /// The condition as it was written.
+    public var description: String { text }
 
     /// Resolves ``bound`` with a reference value.
     ///
     /// A literal bound is returned unchanged. The result is nil if a factor or offset is applied to a text.
-    package func bound(from reference: Metric.Value) -> Bound? {
+    public func bound(from reference: Metric.Value) -> Bound? {
         switch (bound, reference) {
         case (.number, _), (.word, _): bound
         case (.baseline(let factor, let offset), .number(let number)): .number(number * factor + offset)
@@ -53,10 +60,10 @@ package struct Threshold: Sendable, CustomStringConvertible {
     }
 
     /// Whether the condition holds for a value; nil if the types differ or ``bound`` is unresolved.
-    package func holds(for value: Metric.Value) -> Bool? { holds(for: value, against: bound) }
+    public func holds(for value: Metric.Value) -> Bool? { holds(for: value, against: bound) }
 
     /// Whether the condition holds for a value and a resolved bound; nil if their types differ.
-    package func holds(for value: Metric.Value, against bound: Bound) -> Bool? {
+    public func holds(for value: Metric.Value, against bound: Bound) -> Bool? {
         switch (value, bound) {
         case (.number(let value), .number(let bound)):
             switch comparison {
@@ -85,7 +92,8 @@ package struct Threshold: Sendable, CustomStringConvertible {
         }
     }
 
-    package enum Purpose: Sendable, Hashable {
+    /// What a threshold is used for.
+    public enum Purpose: Sendable, Hashable {
         /// The condition must not hold, as in `--fail-if`.
         case failIf
         /// The condition must hold, as in a gate file.
@@ -96,20 +104,22 @@ package struct Threshold: Sendable, CustomStringConvertible {
     ///
     /// A figure may fall among operations that were not served. If its lower bound leaves the answer open, the trial
     /// fails: an operation that is never served takes longer than any limit.
-    package func judge(_ record: TrialRecord, as purpose: Purpose) -> ThresholdResult {
+    public func judge(_ record: TrialRecord, as purpose: Purpose) -> ThresholdResult {
+        let kind = operation ?? OperationRecord.all
+        let row = MetricRow.rows(of: record).last { $0.operation.kind == kind }
+        let figure = row.flatMap { metric.value(in: $0) }
         func result(_ holds: Bool?, _ words: String) -> ThresholdResult {
             ThresholdResult(
-                threshold: text, hasPassed: holds.map { purpose == .require ? $0 : !$0 } ?? false,
+                threshold: text, trial: record.plan.number, variant: record.plan.variant, value: figure,
+                hasPassed: holds.map { purpose == .require ? $0 : !$0 } ?? false,
                 words: "trial \(record.plan.number) (\(record.plan.variant)): \(words)")
         }
         func ending(_ holds: Bool) -> String { "'\(text)' \(holds ? "holds" : "does not hold")" }
-        let kind = operation ?? OperationRecord.all
-        guard let row = MetricRow.rows(of: record).last(where: { $0.operation.kind == kind }) else {
+        guard let row else {
             let kinds = record.operations.map(\.kind).joined(separator: ", ")
             return result(nil, "no operation '\(kind)' here (there are \(kinds)), so '\(text)' fails")
         }
         let unit = metric.unit == .text || metric.unit == .number ? "" : " \(metric.unit.rawValue)"
-        let figure = metric.value(in: row)
         if case .number(let number) = figure, metric.isLowerBound(in: row) {
             let holds = holds(forAtLeast: number, against: bound)
             return result(
@@ -134,16 +144,25 @@ package struct Threshold: Sendable, CustomStringConvertible {
 }
 
 /// The result of a threshold on one trial.
-package struct ThresholdResult: Sendable, Hashable {
-    package var threshold: String
-    package var hasPassed: Bool
-    package var words: String
+public struct ThresholdResult: Sendable, Hashable {
+    /// The threshold as it was written.
+    public var threshold: String
+    /// The trial's number.
+    public var trial: Int
+    /// The trial's system with its options.
+    public var variant: String
+    /// The metric's value; nil if it is missing.
+    public var value: Metric.Value?
+    /// Whether the trial passes.
+    public var hasPassed: Bool
+    /// The outcome in words.
+    public var words: String
 }
 
 /// Formats values for CSV cells and messages.
-package enum MetricText {
+public enum MetricText {
     /// A text as it is, a number without a unit.
-    package static func text(of value: Metric.Value) -> String {
+    public static func text(of value: Metric.Value) -> String {
         switch value {
         case .text(let text): text
         case .number(let number): self.number(number)
@@ -152,7 +171,7 @@ package enum MetricText {
 
     /// Formats integers in full and other numbers with six significant digits and at most nine decimals, independently
     /// of the locale.
-    package static func number(_ number: Double) -> String {
+    public static func number(_ number: Double) -> String {
         if number == number.rounded(), abs(number) < 1e15 { return "\(Int64(number))" }
         guard number.isFinite, abs(number) < 1e15 else { return "\(number)" }
         let size = abs(number)

@@ -1,4 +1,5 @@
-package enum ThresholdError: Error, Hashable, Sendable, CustomStringConvertible {
+/// Why a threshold can't be read.
+public enum ThresholdError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Not of the form `metric < value`.
     case malformed(text: String)
     case unknownMetric(name: String, nearest: String?, text: String)
@@ -17,7 +18,8 @@ package enum ThresholdError: Error, Hashable, Sendable, CustomStringConvertible 
     case wrongReference(metric: String, text: String)
     case notAudited(metric: String, valid: [String], text: String)
 
-    package var description: String {
+    /// The error and how to resolve it.
+    public var description: String {
         switch self {
         case .malformed(let text):
             "'\(text)' is not a threshold: write metric, comparison and value, as in 'p99 > 5ms'"
@@ -52,7 +54,7 @@ extension Threshold {
     /// Reads a condition. Spaces around the comparison may be left out.
     ///
     /// - Parameter purpose: the condition's use. Only `.require` allows `baseline` and `audit`.
-    package init(parsing text: String, for purpose: Purpose = .failIf) throws(ThresholdError) {
+    public init(parsing text: String, for purpose: Purpose = .failIf) throws(ThresholdError) {
         let characters = Array(text)
         guard let start = characters.firstIndex(where: { "<>=!".contains($0) }) else { throw .malformed(text: text) }
         var end = start + 1

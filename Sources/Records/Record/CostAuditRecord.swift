@@ -2,29 +2,34 @@ import Measurement
 import ProtocolKit
 
 /// The cost of one kind of operation in a simulation without faults, beside the paper's.
-package struct CostAuditRecord: Sendable, Codable, Hashable {
-    package var variant: String
-    package var nodes: Int
-    package var expected: OperationCost
+public struct CostAuditRecord: Sendable, Codable, Hashable {
+    /// The system with its options.
+    public var variant: String
+    /// The number of nodes.
+    public var nodes: Int
+    /// The costs according to the paper.
+    public var expected: OperationCost
     /// Message delays from request to reply; nil if no operation was seen or it waited for a timer.
-    package var messageDelays: Int?
+    public var messageDelays: Int?
     /// Messages between nodes; nil if no operation was seen.
-    package var messages: Int?
+    public var messages: Int?
     /// Syncs on the critical path, one after the other.
-    package var syncDelays: Int?
-    package var syncs: Int?
+    public var syncDelays: Int?
+    /// Syncs on all disks.
+    public var syncs: Int?
     /// Bytes between nodes for each operation, frames included, on average; nil if none was seen or counted.
-    package var messageBytes: Double?
+    public var messageBytes: Double?
     /// Bytes to and from the client for each operation, on average; nil if none was seen or counted.
-    package var clientBytes: Double?
+    public var clientBytes: Double?
     /// Bytes that the nodes' steps allocate for an operation, the median of those seen; nil if nothing counts them.
-    package var allocatedBytes: Double?
-    package var samples: Int
+    public var allocatedBytes: Double?
+    /// The number of audited operations.
+    public var samples: Int
     /// Whether every operation seen cost exactly what the paper says.
-    package var isEqual: Bool
+    public var isEqual: Bool
 
     /// Creates an audit record, setting `isEqual` if all counts match the expected cost.
-    package init(
+    public init(
         variant: String, nodes: Int, expected: OperationCost, messageDelays: Int?, messages: Int?, syncDelays: Int?,
         syncs: Int?, samples: Int
     ) {
@@ -42,16 +47,18 @@ package struct CostAuditRecord: Sendable, Codable, Hashable {
     }
 
     /// The cluster sizes to audit, if the system supports them.
-    package static let nodeCounts = [3, 5, 7]
+    public static let nodeCounts = [3, 5, 7]
 }
 
-package enum AuditTable {
-    package static let titles = [
+/// Formats the audits of several systems.
+public enum AuditTable {
+    /// The headings of ``rows(of:)``.
+    public static let titles = [
         "system", "nodes", "operation", "message delays", "messages", "sync delays", "syncs", "samples", "equal",
     ]
 
     /// Returns the rows, merging kinds with equal costs and showing both values for a mismatch with the paper.
-    package static func rows(of audits: [CostAuditRecord]) -> [[String]] {
+    public static func rows(of audits: [CostAuditRecord]) -> [[String]] {
         var rows: [[String]] = []
         var kinds: [[String]] = []
         for audit in audits {
@@ -83,12 +90,13 @@ package enum AuditTable {
         ]
     }
 
-    package static func text(of audits: [CostAuditRecord]) -> String {
+    /// The table as text.
+    public static func text(of audits: [CostAuditRecord]) -> String {
         TextTable(header: titles, rows: rows(of: audits)).text
     }
 
     /// One sentence: how many rows, and how many differ.
-    package static func sentence(of audits: [CostAuditRecord]) -> String {
+    public static func sentence(of audits: [CostAuditRecord]) -> String {
         let wrong = audits.count { !$0.isEqual }
         let all = "\(audits.count) \(audits.count == 1 ? "cost" : "costs") audited"
         return wrong == 0 ? "\(all): all as the papers say, exactly" : "\(all): \(wrong) differ from the papers"

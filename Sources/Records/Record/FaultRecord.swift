@@ -1,12 +1,13 @@
 import Workload
 
-package struct FaultRecord: Sendable, Codable, Hashable {
+/// A fault that was injected into a trial.
+public struct FaultRecord: Sendable, Codable, Hashable {
     /// The fault, with the nodes' numbers.
-    package var fault: String
+    public var fault: String
     /// The time of injection, relative to the window's start.
-    package var afterNanoseconds: UInt64
+    public var afterNanoseconds: UInt64
     /// The reason why the fault didn't happen; nil if it did.
-    package var failure: String?
+    public var failure: String?
     /// The role of the node that the fault hit, such as `leader` or `participant`; nil if it isn't known.
     package var role: String?
     /// Whether the node reached the crash point of `kill N at POINT`; nil for other faults, or if it isn't known.
@@ -14,7 +15,8 @@ package struct FaultRecord: Sendable, Codable, Hashable {
     /// When the node was seen to have died at its crash point, relative to the window's start.
     package var reachedAfterNanoseconds: UInt64?
 
-    package init(fault: String, afterNanoseconds: UInt64, failure: String? = nil) {
+    /// Creates the record of a fault.
+    public init(fault: String, afterNanoseconds: UInt64, failure: String? = nil) {
         self.fault = fault
         self.afterNanoseconds = afterNanoseconds
         self.failure = failure
@@ -42,22 +44,24 @@ package struct IncidentRecord: Sendable, Codable, Hashable {
 }
 
 /// How available a system was to the clients on one side of a partition, between one fault and the next.
-package struct AvailabilityRecord: Sendable, Codable, Hashable {
+public struct AvailabilityRecord: Sendable, Codable, Hashable {
     /// Which side: `majority` or `minority`, by the number of nodes there; `all` if nothing separates clients.
-    package var side: String
+    public var side: String
     /// The fault that began the period; empty before the first one.
-    package var since: String
+    public var since: String
     /// The start of the period, relative to the window's start.
-    package var fromNanoseconds: UInt64
-    package var toNanoseconds: UInt64
-    package var clients: Int
+    public var fromNanoseconds: UInt64
+    /// The end of the period.
+    public var toNanoseconds: UInt64
+    /// The number of clients on this side.
+    public var clients: Int
     /// Outcomes of the operations that began in the period, for each kind that occurred.
-    package var kinds: [KindAvailability]
+    public var kinds: [KindAvailability]
     /// The longest time in the period in which no client of the side was served, in nanoseconds. An abort is no service.
-    package var longestSilenceNanoseconds: UInt64
+    public var longestSilenceNanoseconds: UInt64
     /// The share of the period's 20 ms slots in which a client of the side got an answer, 0...1; nil if the period is
     /// shorter than that. Unlike the share of operations it doesn't depend on how fast users try again.
-    package var servedShare: Double?
+    public var servedShare: Double?
     /// What the side's users asked for in the period: nanoseconds of all users together in a closed loop, operations in
     /// an open one.
     package var demand: UInt64?
@@ -74,7 +78,8 @@ package struct AvailabilityRecord: Sendable, Codable, Hashable {
         return demand > 0 ? max(0, 1 - unmet / demand) : nil
     }
 
-    package init(
+    /// Creates the record of a period.
+    public init(
         side: String, since: String, fromNanoseconds: UInt64, toNanoseconds: UInt64, clients: Int,
         kinds: [KindAvailability], longestSilenceNanoseconds: UInt64, servedShare: Double?
     ) {
@@ -90,16 +95,20 @@ package struct AvailabilityRecord: Sendable, Codable, Hashable {
 }
 
 /// Outcomes of the operations of one kind.
-package struct KindAvailability: Sendable, Codable, Hashable {
-    package var kind: String
-    package var attempted: UInt64
-    package var answered: UInt64
+public struct KindAvailability: Sendable, Codable, Hashable {
+    /// The kind of operation.
+    public var kind: String
+    /// Operations that began.
+    public var attempted: UInt64
+    /// Operations that were answered.
+    public var answered: UInt64
     /// Operations that definitely had no effect.
-    package var refused: UInt64
+    public var refused: UInt64
     /// Operations that may have taken effect.
-    package var indeterminate: UInt64
+    public var indeterminate: UInt64
 
-    package init(
+    /// Creates the counts of one kind.
+    public init(
         kind: String, attempted: UInt64 = 0, answered: UInt64 = 0, refused: UInt64 = 0, indeterminate: UInt64 = 0
     ) {
         self.kind = kind
@@ -110,7 +119,7 @@ package struct KindAvailability: Sendable, Codable, Hashable {
     }
 
     /// The share answered, 0...1; nil when nothing was tried.
-    package var availability: Double? { attempted == 0 ? nil : Double(answered) / Double(attempted) }
+    public var availability: Double? { attempted == 0 ? nil : Double(answered) / Double(attempted) }
 }
 
 // Older records lack these fields, so the lists default to empty and the shape to steady.

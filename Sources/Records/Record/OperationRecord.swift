@@ -6,26 +6,26 @@ import Verification
 ///
 /// The population is every operation whose *intended* start lies in the window, also those that end in the drain after
 /// it: leaving these out would hide the slowest.
-package struct OperationRecord: Sendable, Codable {
+public struct OperationRecord: Sendable, Codable {
     /// The kind that stands for all kinds together in rows.
-    package static let all = "all"
+    public static let all = "all"
 
     /// The kind's name, as the service has it.
-    package var kind: String
+    public var kind: String
     /// Operations of the population that succeeded; ``latency`` has as many values.
-    package var completed: UInt64
+    public var completed: UInt64
     /// Successes that ended inside the window; nil if equal to ``completed``.
-    package var completedInWindow: UInt64?
+    public var completedInWindow: UInt64?
     /// The part of ``completedInWindow`` that counts as throughput; see ``usefulCount``.
     package var usefulInWindow: UInt64?
     /// Whether the kind only completes other operations, as a release does; see ``addsToThroughput``.
     package var isFollowUp: Bool?
     /// Operations of the population that did not succeed, by what went wrong, sorted by name.
-    package var errors: [NamedCount]
+    public var errors: [NamedCount]
     /// From the intended start to the answer, successes only.
-    package var latency: LatencyHistogram
+    public var latency: LatencyHistogram
     /// From the actual send to the answer, successes only; nil if nothing is sent.
-    package var service: LatencyHistogram?
+    public var service: LatencyHistogram?
     /// The part of ``latency`` for declined operations, such as aborted transactions; nil if there were none.
     package var declined: LatencyHistogram?
     /// Lower bounds on the latency of operations that were never served; nil if all were served.
@@ -35,7 +35,7 @@ package struct OperationRecord: Sendable, Codable {
     /// have started.
     package var unserved: LatencyHistogram?
     /// The effective sample size for percentile intervals of ``latency``, one entry a quantile.
-    package var effectiveSamples: [EffectiveSample]
+    public var effectiveSamples: [EffectiveSample]
     /// For all kinds together under faults: the share of the trial's demand that was met in time. Not stored.
     var timelyShare: Double?
 
@@ -44,7 +44,8 @@ package struct OperationRecord: Sendable, Codable {
         case unserved, effectiveSamples
     }
 
-    package init(
+    /// Creates the record of one kind of operation.
+    public init(
         kind: String, completed: UInt64, completedInWindow: UInt64? = nil, errors: [NamedCount] = [],
         latency: LatencyHistogram, service: LatencyHistogram? = nil, declined: LatencyHistogram? = nil,
         unserved: LatencyHistogram? = nil, effectiveSamples: [EffectiveSample] = []
@@ -61,13 +62,13 @@ package struct OperationRecord: Sendable, Codable {
     }
 
     /// Operations that did not succeed, whatever went wrong.
-    package var errorCount: UInt64 { errors.reduce(0) { $0 &+ $1.count } }
+    public var errorCount: UInt64 { errors.reduce(0) { $0 &+ $1.count } }
 
     /// The confidence interval of a latency percentile in nanoseconds, or the reason why there is none.
     ///
     /// A sample that is too small for one percentile is also too small for higher ones, so a row never has p99.9
     /// without p99.
-    package func interval(ofQuantile quantile: Double, level: Double = 0.95) -> PercentileEstimate {
+    public func interval(ofQuantile quantile: Double, level: Double = 0.95) -> PercentileEstimate {
         if latency(atQuantile: quantile)?.isLowerBound == true { return .unbounded }
         let needed = samplesNeeded(forQuantile: quantile, level: level)
         let lower = effectiveSamples.filter { $0.quantile >= 0.5 && $0.quantile < quantile }
@@ -88,7 +89,8 @@ package struct OperationRecord: Sendable, Codable {
     }
 }
 
-package enum PercentileEstimate: Sendable, Equatable {
+/// A percentile's confidence interval, or why it has none.
+public enum PercentileEstimate: Sendable, Equatable {
     /// The true percentile lies in these bounds, nanoseconds. The upper one is infinite if it falls among operations
     /// that were not served.
     case interval(ConfidenceInterval)
@@ -101,16 +103,24 @@ package enum PercentileEstimate: Sendable, Equatable {
 }
 
 /// The number of independent samples equivalent to a window's correlated samples, for one quantile.
-package struct EffectiveSample: Sendable, Codable, Hashable {
-    package var quantile: Double
+public struct EffectiveSample: Sendable, Codable, Hashable {
+    /// The quantile, such as 0.99.
+    public var quantile: Double
     /// The number of independent samples, at least 1.
-    package var size: Double
+    public var size: Double
 
-    package static let reportedQuantiles = [0.5, 0.9, 0.99, 0.999, 0.9999]
+    /// Creates the effective sample size of a quantile.
+    public init(quantile: Double, size: Double) {
+        self.quantile = quantile
+        self.size = size
+    }
+
+    /// The quantiles that reports show.
+    public static let reportedQuantiles = [0.5, 0.9, 0.99, 0.999, 0.9999]
 
     /// Estimates each quantile's effective sample size from the variance of its exceedances across intervals. Quantiles
     /// without an estimate are omitted.
-    package static func sizes(of timeline: Timeline, quantiles: [Double] = reportedQuantiles) -> [EffectiveSample] {
+    public static func sizes(of timeline: Timeline, quantiles: [Double] = reportedQuantiles) -> [EffectiveSample] {
         var whole = LatencyHistogram(layout: .timeline)
         for index in 0..<timeline.count { whole.add(timeline.histogram(ofInterval: index)) }
         guard let values = whole.values(atPercentiles: quantiles.map { $0 * 100 }) else { return [] }
@@ -132,7 +142,7 @@ package struct EffectiveSample: Sendable, Codable, Hashable {
 
 extension TrialRecord {
     /// All kinds together: counts added up, histograms merged, percentile intervals from the timeline.
-    package var allOperations: OperationRecord {
+    public var allOperations: OperationRecord {
         func merged(_ part: (OperationRecord) -> LatencyHistogram?) -> LatencyHistogram? {
             let parts = operations.compactMap(part)
             return parts.first.map { first in parts.dropFirst().reduce(into: first) { $0.add($1) } }
@@ -153,5 +163,5 @@ extension TrialRecord {
     }
 
     /// The properties' verdicts together; unknown if none was judged.
-    package var verdict: Verdict { Verdict.combined(verdicts.map(\.verdict)) }
+    public var verdict: Verdict { Verdict.combined(verdicts.map(\.verdict)) }
 }

@@ -1,6 +1,7 @@
 /// A trial's position in a paired comparison, which lets it be analysed from its record alone.
-package struct PairedPlace: Sendable, Hashable, Codable {
-    package enum Arm: String, Sendable, Hashable, Codable, CaseIterable {
+public struct PairedPlace: Sendable, Hashable, Codable {
+    /// One side of a comparison.
+    public enum Arm: String, Sendable, Hashable, Codable, CaseIterable {
         /// The side that the other is compared with: the earlier variant, build or state.
         case a = "A"
         case b = "B"
@@ -8,18 +9,20 @@ package struct PairedPlace: Sendable, Hashable, Codable {
         case control = "A'"
     }
 
-    package var arm: Arm
+    /// The side that the trial belongs to.
+    public var arm: Arm
     /// The side in words: a variant, or a build.
-    package var label: String
+    public var label: String
     /// The block, from 1; block 0 warms the machine up and is left out of the analysis. Trials of one block and cell
     /// are neighbours in time and are compared with each other.
-    package var block: Int
+    public var block: Int
     /// The combination of settings, from 1.
-    package var cell: Int
+    public var cell: Int
     /// The number of turns in which the trial was measured, or nil if it ran alone.
-    package var turns: Int?
+    public var turns: Int?
 
-    package init(arm: Arm, label: String, block: Int, cell: Int, turns: Int? = nil) {
+    /// Creates a place.
+    public init(arm: Arm, label: String, block: Int, cell: Int, turns: Int? = nil) {
         self.arm = arm
         self.label = label
         self.block = block
@@ -28,5 +31,5 @@ package struct PairedPlace: Sendable, Hashable, Codable {
     }
 
     /// Whether the trial only warmed the machine up.
-    package var isWarmUp: Bool { block == 0 }
+    public var isWarmUp: Bool { block == 0 }
 }

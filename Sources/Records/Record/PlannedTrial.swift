@@ -3,21 +3,24 @@ import Workload
 
 /// One trial as planned: one subject under one load, once. A plan is a list of these, and a trial record has the
 /// results of one.
-package struct PlannedTrial: Sendable, Hashable, Codable {
-    package enum Subject: String, Sendable, Hashable, Codable {
+public struct PlannedTrial: Sendable, Hashable, Codable {
+    /// The kind of a system, which decides how it is measured.
+    public enum Subject: String, Sendable, Hashable, Codable {
         case cluster
         case threads
         case function
         case external
     }
 
-    package enum Isolation: String, Sendable, Hashable, Codable, CaseIterable {
+    /// How a cluster's nodes run.
+    public enum Isolation: String, Sendable, Hashable, Codable, CaseIterable {
         case processes
         /// All nodes run in the generator's process, each with an event loop of its own.
         case shared
     }
 
-    package enum Arrival: Sendable, Hashable, Codable {
+    /// How operations arrive.
+    public enum Arrival: Sendable, Hashable, Codable {
         /// Each user starts an operation a think time after the previous one ends. With ``PlannedTrial/thinkLaw``, the
         /// value is the mean.
         case closed(thinkNanoseconds: UInt64)
@@ -32,17 +35,20 @@ package struct PlannedTrial: Sendable, Hashable, Codable {
     }
 
     /// The path of an arrival trace, and its properties when the trial was planned.
-    package struct TraceReference: Sendable, Hashable, Codable {
-        package var path: String
-        package var arrivals: Int
+    public struct TraceReference: Sendable, Hashable, Codable {
+        /// The file.
+        public var path: String
+        /// The number of arrivals in the file.
+        public var arrivals: Int
         /// Its mean rate as it is replayed, operations a second; 0 if all arrivals come at once.
-        package var perSecond: Double
+        public var perSecond: Double
         /// Whether the trace is rescaled to a requested rate.
-        package var isScaled: Bool
+        public var isScaled: Bool
         /// `ArrivalTrace.fingerprint` of the file's contents.
-        package var fingerprint: UInt64
+        public var fingerprint: UInt64
 
-        package init(path: String, arrivals: Int, perSecond: Double, isScaled: Bool, fingerprint: UInt64) {
+        /// Creates a reference.
+        public init(path: String, arrivals: Int, perSecond: Double, isScaled: Bool, fingerprint: UInt64) {
             self.path = path
             self.arrivals = arrivals
             self.perSecond = perSecond
@@ -52,55 +58,62 @@ package struct PlannedTrial: Sendable, Hashable, Codable {
     }
 
     /// The position in the plan, from 1.
-    package var number = 1
+    public var number = 1
     /// Which repetition of the same settings it is, from 1.
-    package var repetition = 1
+    public var repetition = 1
     /// A heading to group rows under in reports.
-    package var group = ""
+    public var group = ""
     /// The system and its options, as `Variant` reads them.
-    package var variant: String
-    package var subject: Subject
-    package var family: SystemDescriptor.Family
+    public var variant: String
+    /// The kind of system.
+    public var subject: Subject
+    /// The system's family.
+    public var family: SystemDescriptor.Family
     /// Number of nodes (cluster) or threads' peers; for functions the number of placed nodes.
-    package var nodes: Int
-    package var isolation = Isolation.processes
-    package var durability = Durability.memory
+    public var nodes: Int
+    /// How the nodes run.
+    public var isolation = Isolation.processes
+    /// How durable the nodes' logs are.
+    public var durability = Durability.memory
     /// True if external servers don't report ``durability``, or differ in it; otherwise nil.
     package var isDurabilityUnknown: Bool?
-    package var arrival = Arrival.closed(thinkNanoseconds: 0)
+    /// How operations arrive.
+    public var arrival = Arrival.closed(thinkNanoseconds: 0)
     /// How an open loop's rate moves over the window.
-    package var shape = RateShape.steady
+    public var shape = RateShape.steady
     /// The distribution of a closed loop's think time, or nil if it is constant.
-    package var thinkLaw: ThinkTime?
+    public var thinkLaw: ThinkTime?
     /// The groups that a closed loop's clients come in; nil if all are alike.
-    package var population: [UserGroup]?
+    public var population: [UserGroup]?
     /// The search that the trial is a step of; nil outside of one.
-    package var search: SaturationRequest?
+    public var search: SaturationRequest?
     /// Number of client connections, or of threads.
-    package var clients = TrialDefaults.clients
+    public var clients = TrialDefaults.clients
     /// The maximum number of operations in flight per client.
-    package var inFlight = TrialDefaults.inFlight
-    package var workload: WorkloadOptions
+    public var inFlight = TrialDefaults.inFlight
+    /// The operations, keys and values of the load.
+    public var workload: WorkloadOptions
     /// Time before the window, excluded from all figures, in nanoseconds.
-    package var warmUpNanoseconds = TrialDefaults.warmUpNanoseconds
-    package var windowNanoseconds = TrialDefaults.windowNanoseconds
+    public var warmUpNanoseconds = TrialDefaults.warmUpNanoseconds
+    /// The length of the measured window.
+    public var windowNanoseconds = TrialDefaults.windowNanoseconds
     /// The number of operations after which the trial ends early, if set.
-    package var requests: Int?
+    public var requests: Int?
     /// Time after which an operation counts as timed out, in nanoseconds.
-    package var timeoutNanoseconds = TrialDefaults.timeoutNanoseconds
+    public var timeoutNanoseconds = TrialDefaults.timeoutNanoseconds
     /// Whether the history is recorded and checked.
-    package var isJudged = true
+    public var isJudged = true
     /// The seed of all random choices in the trial.
-    package var seed: UInt64 = 1
+    public var seed: UInt64 = 1
     /// Faults during the window, by time.
-    package var faults: [TimedFault] = []
+    public var faults: [TimedFault] = []
     /// Addresses (`host:port`) of servers that already run; empty to start a cluster.
-    package var connect: [String] = []
+    public var connect: [String] = []
     /// The position in a paired comparison, if any.
-    package var pairing: PairedPlace?
+    public var pairing: PairedPlace?
 
     /// Creates a trial with defaults for all other settings.
-    package init(
+    public init(
         variant: String, subject: Subject, family: SystemDescriptor.Family, nodes: Int, workload: WorkloadOptions
     ) {
         self.variant = variant
@@ -111,13 +124,13 @@ package struct PlannedTrial: Sendable, Hashable, Codable {
     }
 
     /// The pause between a user's operations; none in an open loop.
-    package var think: ThinkTime {
+    public var think: ThinkTime {
         guard case .closed(let nanoseconds) = arrival else { return .constant(0) }
         return thinkLaw ?? .constant(nanoseconds)
     }
 
     /// The same trial at another rate; a closed loop or a trace has none to change.
-    package func offering(perSecond rate: Double) -> PlannedTrial {
+    public func offering(perSecond rate: Double) -> PlannedTrial {
         var trial = self
         switch arrival {
         case .constant: trial.arrival = .constant(perSecond: rate)

@@ -1,7 +1,7 @@
 import Foundation
 
 /// A record that is kept as a JSON file of a versioned schema.
-package protocol RecordFile: Codable, Sendable {
+public protocol RecordFile: Codable, Sendable {
     /// The schema that is written, `name/version`; the file's `schema` field.
     static var currentSchema: String { get }
 }
@@ -12,7 +12,7 @@ extension RecordFile {
     /// The record as JSON: keys sorted, indented, the same bytes for the same record.
     ///
     /// - Throws: ``RecordError/wrongField(path:field:reason:)`` if a number is not finite.
-    package func encoded() throws(RecordError) -> [UInt8] {
+    public func encoded() throws(RecordError) -> [UInt8] {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
         do {
@@ -23,16 +23,17 @@ extension RecordFile {
     }
 
     /// Writes the record atomically.
-    package func write(to path: String) throws(RecordError) {
+    public func write(to path: String) throws(RecordError) {
         try AtomicFile.write(try encoded(), to: path)
     }
 
-    package static func load(from path: String) throws(RecordError) -> Self {
+    /// Reads a record from a file.
+    public static func load(from path: String) throws(RecordError) -> Self {
         try decode(try AtomicFile.read(path), path: path)
     }
 
     /// Reads a record from bytes; `path` is named in errors.
-    package static func decode(_ bytes: [UInt8], path: String) throws(RecordError) -> Self {
+    public static func decode(_ bytes: [UInt8], path: String) throws(RecordError) -> Self {
         if RecordParsing.isCutOff(bytes) { throw .truncated(path: path) }
         let data = Data(bytes)
         let decoder = JSONDecoder()

@@ -1,5 +1,5 @@
 /// Why a record or a results folder can't be read or written.
-package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
+public enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The file or folder can't be opened or read.
     case unreadable(path: String, reason: String)
     case truncated(path: String)
@@ -23,7 +23,8 @@ package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A trial that the run lists is not there.
     case trialMissing(path: String)
 
-    package var description: String {
+    /// The error and how to resolve it.
+    public var description: String {
         switch self {
         case .unreadable(let path, let reason): "can't read \(path): \(reason)"
         case .truncated(let path):
@@ -40,7 +41,7 @@ package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
         case .cannotCreate(let path, let reason):
             "can't create results in \(path): \(reason); choose another folder or change its permissions"
         case .alreadyThere(let path):
-            "\(path) holds the results of another run: choose another folder or remove it"
+            "\(path) holds the results of another run: choose another folder"
         case .inUse(let path): "another run is writing to \(path): choose another folder, or wait until it has ended"
         case .notOurs(let path):
             "\(path) wasn't written by coordbench, or was changed since: move it away or choose another folder"
@@ -54,14 +55,14 @@ package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Whether the error is in creating (exit code 73), writing (74) or reading (65).
-    package enum Trouble: Sendable, Hashable {
+    public enum Trouble: Sendable, Hashable {
         case reading
         case creating
         case writing
     }
 
     /// The category that determines the exit code.
-    package var trouble: Trouble {
+    public var trouble: Trouble {
         switch self {
         case .cannotCreate, .alreadyThere, .inUse, .notOurs: .creating
         case .cannotWrite: .writing

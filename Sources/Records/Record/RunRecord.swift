@@ -1,28 +1,37 @@
 import Measurement
 
 /// The contents of `run.json`: the command, the plan and the trials that ended.
-package struct RunRecord: RecordFile {
-    package static let currentSchema = "coordbench.run/1"
+public struct RunRecord: RecordFile {
+    /// The name and version of the file format.
+    public static let currentSchema = "coordbench.run/1"
 
-    package var schema = RunRecord.currentSchema
-    package var programVersion: String
+    /// The file format that the record was written in.
+    public var schema = RunRecord.currentSchema
+    /// The version of the program that wrote the record.
+    public var programVersion: String
     /// The command line that reproduces the run.
-    package var commandLine: [String]
-    package var plannedTrials: Int
-    package var host: HostFacts?
-    package var floor: MachineFloor?
-    package var started: WallTime
+    public var commandLine: [String]
+    /// The number of planned trials.
+    public var plannedTrials: Int
+    /// The machine and build.
+    public var host: HostFacts?
+    /// The machine's lower bounds for messages, syncs and timers.
+    public var floor: MachineFloor?
+    /// When the run began.
+    public var started: WallTime
     /// The end time; nil while the run is in progress or if it crashed.
-    package var ended: WallTime?
-    package var isInterrupted = false
+    public var ended: WallTime?
+    /// Whether the run was stopped before its end.
+    public var isInterrupted = false
     /// The files of the trials that ended, relative to the folder, in order.
-    package var trials: [String] = []
+    public var trials: [String] = []
     /// The costs of operations of the measured systems in a simulation without faults, beside the papers'.
-    package var audits: [CostAuditRecord] = []
+    public var audits: [CostAuditRecord] = []
     /// The results of the measured lock services in the known failure cases; nil if there were none.
     package var lockFailures: [LockFailureRecord]?
 
-    package init(
+    /// Creates the record of a run that begins.
+    public init(
         programVersion: String, commandLine: [String], plannedTrials: Int, host: HostFacts? = nil,
         floor: MachineFloor? = nil, started: WallTime
     ) {
@@ -34,5 +43,6 @@ package struct RunRecord: RecordFile {
         self.started = started
     }
 
-    package var isComplete: Bool { !isInterrupted && ended != nil && trials.count >= plannedTrials }
+    /// Whether every planned trial ended.
+    public var isComplete: Bool { !isInterrupted && ended != nil && trials.count >= plannedTrials }
 }

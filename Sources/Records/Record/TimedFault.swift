@@ -4,16 +4,16 @@ import ProtocolKit
 ///
 /// A role can stand in place of a node, and `restart` without a node starts the one that was killed last;
 /// `FaultResolver` chooses these nodes when the fault is due.
-package struct TimedFault: Sendable, Hashable, Codable {
+public struct TimedFault: Sendable, Hashable, Codable {
     /// The time of injection, relative to the window's start.
-    package var afterNanoseconds: UInt64
+    public var afterNanoseconds: UInt64
     /// The fault in the syntax of ``Fault``; a role may be used in place of a node.
-    package var text: String
+    public var text: String
 
     /// Reads a time and a fault.
     ///
     /// - Throws: `FaultTextError`, which lists the valid forms.
-    package init(parsing text: String) throws(FaultTextError) {
+    public init(parsing text: String) throws(FaultTextError) {
         let parts = text.split(separator: " ", maxSplits: 1)
         guard parts.count == 2, let time = Quantity.duration(String(parts[0])) else {
             // If the fault itself is invalid, report that instead of the missing time.
@@ -26,7 +26,7 @@ package struct TimedFault: Sendable, Hashable, Codable {
     }
 
     /// Returns the fault's form, with `leader` in place of every role and of the node that a bare `restart` starts.
-    package func fault(leader: NodeID) throws(FaultTextError) -> Fault {
+    public func fault(leader: NodeID) throws(FaultTextError) -> Fault {
         if text.split(separator: " ") == ["restart"] { return .restart(leader) }
         return try Fault(parsing: text) { _ in leader }
     }
@@ -40,5 +40,6 @@ package struct TimedFault: Sendable, Hashable, Codable {
 
 extension TimedFault: CustomStringConvertible {
     /// The text form, which ``init(parsing:)`` accepts: `2s partition leader|rest`.
-    package var description: String { "\(DurationText.write(afterNanoseconds)) \(text)" }
+    /// The fault as `--fault` takes it.
+    public var description: String { "\(DurationText.write(afterNanoseconds)) \(text)" }
 }

@@ -1,21 +1,22 @@
 import Measurement
 
 /// The outcomes of all operations that the schedule offered in the window: none is left out.
-package struct ArrivalAccount: Sendable, Codable, Hashable {
+public struct ArrivalAccount: Sendable, Codable, Hashable {
     /// Operations whose intended start lies in the window.
-    package var offered: UInt64 = 0
+    public var offered: UInt64 = 0
     /// Offered operations that succeeded.
-    package var completed: UInt64 = 0
+    public var completed: UInt64 = 0
     /// Offered operations that got an error or lost their connection.
-    package var failed: UInt64 = 0
+    public var failed: UInt64 = 0
     /// Offered operations that weren't answered in time.
-    package var timedOut: UInt64 = 0
+    public var timedOut: UInt64 = 0
     /// Offered operations that were never sent because they waited too long for a slot.
-    package var dropped: UInt64 = 0
+    public var dropped: UInt64 = 0
     /// Offered operations still in flight when the drain ended.
-    package var inFlightAtEnd: UInt64 = 0
+    public var inFlightAtEnd: UInt64 = 0
 
-    package init(
+    /// Creates an account.
+    public init(
         offered: UInt64 = 0, completed: UInt64 = 0, failed: UInt64 = 0, timedOut: UInt64 = 0, dropped: UInt64 = 0,
         inFlightAtEnd: UInt64 = 0
     ) {
@@ -28,14 +29,15 @@ package struct ArrivalAccount: Sendable, Codable, Hashable {
     }
 
     /// Offered operations with no recorded outcome; 0 unless the generator has a bug.
-    package var unaccounted: Int64 {
+    public var unaccounted: Int64 {
         Int64(clamping: offered) - Int64(clamping: completed &+ failed &+ timedOut &+ dropped &+ inFlightAtEnd)
     }
 
-    package var isBalanced: Bool { unaccounted == 0 }
+    /// Whether every offered operation is accounted for.
+    public var isBalanced: Bool { unaccounted == 0 }
 
     /// The sum in words: `1,000 offered = 990 completed + 5 failed + ...`.
-    package var sentence: String {
+    public var sentence: String {
         let sum =
             "\(offered) offered = \(completed) completed + \(failed) failed + \(timedOut) timed out"
             + " + \(dropped) dropped + \(inFlightAtEnd) in flight at the end"
@@ -44,37 +46,54 @@ package struct ArrivalAccount: Sendable, Codable, Hashable {
 }
 
 /// Delays against the schedule, split into those caused by the generator and by the system.
-package struct GeneratorHealth: Sendable, Codable {
+public struct GeneratorHealth: Sendable, Codable {
     /// How late the generator woke for an operation, a delay caused by the generator; nil for a closed loop.
-    package var wakeLateness: LatencyHistogram?
+    public var wakeLateness: LatencyHistogram?
     /// How long an operation waited for a free slot or socket, a delay caused by the system; nil for a closed loop.
-    package var backPressureWait: LatencyHistogram?
+    public var backPressureWait: LatencyHistogram?
     /// The share of the window that the busiest of the generator's loops spent on a processor, 0...1.
-    package var busiestLoopShare: Double?
+    public var busiestLoopShare: Double?
     /// How long the generator's process was stopped during the window, as by a signal; nil if the kernel doesn't report
     /// it.
     package var stoppedNanoseconds: UInt64?
+
+    /// Creates the figures of a generator.
+    public init(
+        wakeLateness: LatencyHistogram? = nil, backPressureWait: LatencyHistogram? = nil,
+        busiestLoopShare: Double? = nil
+    ) {
+        self.wakeLateness = wakeLateness
+        self.backPressureWait = backPressureWait
+        self.busiestLoopShare = busiestLoopShare
+    }
 }
 
 /// The machine's resources that processes used over the window.
-package struct ProcessCost: Sendable, Codable, Hashable {
-    package var userNanoseconds: UInt64?
-    package var systemNanoseconds: UInt64?
+public struct ProcessCost: Sendable, Codable, Hashable {
+    /// Processor time in user mode.
+    public var userNanoseconds: UInt64?
+    /// Processor time in the kernel.
+    public var systemNanoseconds: UInt64?
     /// Processor time in all, nanoseconds, from the scheduler's exact clock.
-    package var processorNanoseconds: UInt64?
+    public var processorNanoseconds: UInt64?
     /// The number of times a thread blocked.
-    package var voluntarySwitches: UInt64?
+    public var voluntarySwitches: UInt64?
     /// The number of times a thread was preempted.
-    package var involuntarySwitches: UInt64?
-    package var allocations: UInt64?
-    package var allocatedBytes: UInt64?
+    public var involuntarySwitches: UInt64?
+    /// The number of allocations.
+    public var allocations: UInt64?
+    /// Bytes allocated.
+    public var allocatedBytes: UInt64?
     /// The peak resident memory; the maximum if there are several processes.
-    package var peakResidentBytes: UInt64?
+    public var peakResidentBytes: UInt64?
 
-    package init() {}
+    /// Creates a cost of which nothing is known.
+    public init() {}
 
     /// The difference between two readings of one process.
-    package init(_ usage: ResourceUsage) {
+    public init(_ usage: ResourceUsage, allocations counts: AllocationCounts? = nil) {
+        allocations = counts?.allocations
+        allocatedBytes = counts?.bytes
         userNanoseconds = usage.userNanoseconds
         systemNanoseconds = usage.systemNanoseconds
         processorNanoseconds = usage.processorNanoseconds
@@ -84,7 +103,7 @@ package struct ProcessCost: Sendable, Codable, Hashable {
     }
 
     /// Adds another process's costs, taking the larger peak. A field becomes nil if either value is unknown.
-    package mutating func add(_ other: ProcessCost) {
+    public mutating func add(_ other: ProcessCost) {
         func sum(_ field: WritableKeyPath<ProcessCost, UInt64?>) {
             self[keyPath: field] = Self.both(self[keyPath: field], other[keyPath: field], &+)
         }
@@ -104,24 +123,30 @@ package struct ProcessCost: Sendable, Codable, Hashable {
     }
 
     /// Voluntary and involuntary switches together; nil unless both are known.
-    package var contextSwitches: UInt64? {
+    public var contextSwitches: UInt64? {
         Self.both(voluntarySwitches, involuntarySwitches, &+)
     }
 }
 
 /// Messages and bytes that the nodes sent and wrote over the window, all nodes together.
-package struct TrafficCounters: Sendable, Codable, Hashable {
-    package var messages: UInt64?
+public struct TrafficCounters: Sendable, Codable, Hashable {
+    /// Messages between nodes.
+    public var messages: UInt64?
     /// Bytes of messages between nodes, frames included.
-    package var messageBytes: UInt64?
+    public var messageBytes: UInt64?
     /// Requests that the nodes received from clients, retries included.
     package var requests: UInt64?
-    package var clientBytes: UInt64?
-    package var logWrites: UInt64?
-    package var logBytes: UInt64?
-    package var syncs: UInt64?
+    /// Bytes to and from clients.
+    public var clientBytes: UInt64?
+    /// Writes to log files.
+    public var logWrites: UInt64?
+    /// Bytes written to log files.
+    public var logBytes: UInt64?
+    /// Syncs of log files.
+    public var syncs: UInt64?
 
-    package init(
+    /// Creates counters; nil stands for unknown.
+    public init(
         messages: UInt64? = nil, messageBytes: UInt64? = nil, requests: UInt64? = nil, clientBytes: UInt64? = nil,
         logWrites: UInt64? = nil, logBytes: UInt64? = nil, syncs: UInt64? = nil
     ) {
@@ -136,9 +161,9 @@ package struct TrafficCounters: Sendable, Codable, Hashable {
 }
 
 /// Whether a trial's figures may be relied upon, and why not.
-package struct Validity: Sendable, Codable, Hashable {
+public struct Validity: Sendable, Codable, Hashable {
     /// Reasons to distrust a trial, by the word that its note begins with.
-    package enum Reason: String, Sendable, Codable, CaseIterable {
+    public enum Reason: String, Sendable, Codable, CaseIterable {
         /// The generator woke late or was CPU-bound, so the figures measure the generator.
         case generatorLimited = "generator-limited"
         /// A server exited or restarted without a planned fault.
@@ -162,12 +187,16 @@ package struct Validity: Sendable, Codable, Hashable {
         case nothingCompleted = "nothing completed"
     }
 
-    package private(set) var isValid = true
+    /// Whether the figures may be relied upon.
+    public private(set) var isValid = true
     /// Reasons for invalidity and other caveats, each prefixed with a ``Reason``.
-    package private(set) var notes: [String] = []
+    public private(set) var notes: [String] = []
+
+    /// Creates the validity of a trial without any objection.
+    public init() {}
 
     /// Marks the trial as not valid for this reason.
-    package mutating func refuse(_ reason: Reason, _ detail: String) {
+    public mutating func refuse(_ reason: Reason, _ detail: String) {
         isValid = false
         note(reason, detail)
     }
@@ -191,7 +220,7 @@ package struct Validity: Sendable, Codable, Hashable {
     package func has(_ reason: Reason) -> Bool { notes.contains { $0.hasPrefix("\(reason.rawValue):") } }
 
     /// Adds a caveat that leaves the trial valid.
-    package mutating func note(_ reason: Reason, _ detail: String) {
+    public mutating func note(_ reason: Reason, _ detail: String) {
         notes.append("\(reason.rawValue): \(detail)")
     }
 }

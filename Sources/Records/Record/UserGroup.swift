@@ -2,18 +2,22 @@ import ProtocolKit
 import Workload
 
 /// A group of closed-loop clients with its own workload: `12 mix get keys zipfian:0.99 think 1ms`.
-package struct UserGroup: Sendable, Hashable, Codable {
-    package var clients: Int
-    package var mix: OperationMix
+public struct UserGroup: Sendable, Hashable, Codable {
+    /// The number of clients.
+    public var clients: Int
+    /// The group's operations.
+    public var mix: OperationMix
     /// The key distribution, or nil to use the trial's.
-    package var keys: KeyDistribution?
-    package var think: ThinkTime?
+    public var keys: KeyDistribution?
+    /// The pause between a user's operations; nil for none.
+    public var think: ThinkTime?
     /// The lock hold time, or nil to use the trial's.
     package var holdNanoseconds: UInt64?
 
     /// The maximum number of clients that a trial may have, all groups together.
-    package static let mostClients = 4096
-    package static let validForms = [
+    public static let mostClients = 4096
+    /// The text forms, for messages.
+    public static let validForms = [
         "12 mix get", "4 mix put=3,delete=1 keys zipfian:0.99 think exponential:5ms",
         "1 mix acquire hold 1ms",
     ]
@@ -21,7 +25,7 @@ package struct UserGroup: Sendable, Hashable, Codable {
     /// Parses a number of clients followed by name-value pairs.
     ///
     /// - Throws: `WorkloadError.unreadable` with the valid forms, or an error from parsing a value.
-    package init(parsing text: String) throws(WorkloadError) {
+    public init(parsing text: String) throws(WorkloadError) {
         func refuse(_ reason: String) -> WorkloadError {
             .unreadable(subject: "group of users", text: text, reason: reason, validForms: Self.validForms)
         }
@@ -56,7 +60,7 @@ package struct UserGroup: Sendable, Hashable, Codable {
 
 extension UserGroup: CustomStringConvertible {
     /// The text form; reading it gives the same group.
-    package var description: String {
+    public var description: String {
         "\(clients) mix \(mix)" + (keys.map { " keys \($0)" } ?? "") + (think.map { " think \($0)" } ?? "")
             + (holdNanoseconds.map { " hold \(ThinkTime.constant($0))" } ?? "")
     }

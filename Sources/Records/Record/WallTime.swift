@@ -3,27 +3,32 @@ import Glibc
 /// A moment by the wall clock, to the millisecond, in records as ISO 8601 in UTC: `2025-03-01T12:30:05.250Z`.
 ///
 /// Use it only for timestamps. Durations come from the monotonic clock.
-package struct WallTime: Sendable, Hashable, Comparable, CustomStringConvertible {
-    package let millisecondsSince1970: Int64
+public struct WallTime: Sendable, Hashable, Comparable, CustomStringConvertible {
+    /// Milliseconds since 1970.
+    public let millisecondsSince1970: Int64
 
-    package init(millisecondsSince1970: Int64) {
+    /// Creates a time.
+    public init(millisecondsSince1970: Int64) {
         self.millisecondsSince1970 = millisecondsSince1970
     }
 
-    package static func now() -> WallTime {
+    /// The current time.
+    public static func now() -> WallTime {
         var time = timespec()
         clock_gettime(CLOCK_REALTIME, &time)
         return WallTime(millisecondsSince1970: Int64(time.tv_sec) * 1_000 + Int64(time.tv_nsec) / 1_000_000)
     }
 
-    package static func < (left: WallTime, right: WallTime) -> Bool {
+    /// Orders times, earliest first.
+    public static func < (left: WallTime, right: WallTime) -> Bool {
         left.millisecondsSince1970 < right.millisecondsSince1970
     }
 
     /// Nanoseconds since 1970, as histogram logs take it; 0 before that.
-    package var nanosecondsSince1970: UInt64 { UInt64(max(0, millisecondsSince1970)) * 1_000_000 }
+    public var nanosecondsSince1970: UInt64 { UInt64(max(0, millisecondsSince1970)) * 1_000_000 }
 
-    package var description: String {
+    /// ISO 8601 in UTC.
+    public var description: String {
         let (seconds, rest) = millisecondsSince1970.quotientAndRemainder(dividingBy: 1_000)
         var time = time_t(rest < 0 ? seconds - 1 : seconds)
         var parts = tm()
@@ -41,7 +46,7 @@ package struct WallTime: Sendable, Hashable, Comparable, CustomStringConvertible
     }
 
     /// Reads ``description``'s form and no other; nil for anything else.
-    package init?(parsing text: String) {
+    public init?(parsing text: String) {
         let characters = Array(text.utf8)
         let template = Array("0000-00-00T00:00:00.000Z".utf8)
         guard characters.count == template.count else { return nil }
@@ -66,7 +71,8 @@ package struct WallTime: Sendable, Hashable, Comparable, CustomStringConvertible
 }
 
 extension WallTime: Codable {
-    package init(from decoder: any Decoder) throws {
+    /// Reads the text form.
+    public init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         let text = try container.decode(String.self)
         guard let time = WallTime(parsing: text) else {
@@ -76,7 +82,8 @@ extension WallTime: Codable {
         self = time
     }
 
-    package func encode(to encoder: any Encoder) throws {
+    /// Writes the text form.
+    public func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         try container.encode(description)
     }

@@ -6,9 +6,11 @@ import Measurement
 ///     var folder = try ResultsFolder.create(at: "results/latest", run: run, replacing: true)
 ///     try folder.append(record)
 ///     try folder.finish(at: .now(), isInterrupted: false)
-package struct ResultsFolder {
-    package let path: String
-    package private(set) var run: RunRecord
+public struct ResultsFolder {
+    /// The folder's path.
+    public let path: String
+    /// The current contents of `run.json`.
+    public private(set) var run: RunRecord
 
     private var files: OwnFiles
     /// Notified when a trial is saved.
@@ -28,7 +30,7 @@ package struct ResultsFolder {
     ///
     /// - Throws: ``RecordError/cannotCreate(path:reason:)`` if it can't be created or written to,
     ///   ``RecordError/alreadyThere(path:)`` if there is a run in it.
-    package static func create(
+    public static func create(
         at path: String, run: RunRecord, replacing: Bool
     ) throws(RecordError) -> ResultsFolder {
         try AtomicFile.makeFolder(path)
@@ -66,15 +68,16 @@ package struct ResultsFolder {
     package mutating func setMachine(host: HostFacts, floor: MachineFloor) { (run.host, run.floor) = (host, floor) }
 
     /// The subfolder for drawings of violations.
-    package static let counterexamples = "counterexamples"
+    public static let counterexamples = "counterexamples"
 
-    package static let curves = "curves"
+    /// The subfolder for the pictures of the Markdown report.
+    public static let curves = "curves"
 
     /// Writes a trial that ended, and notes it in `run.json`.
     ///
     /// - Returns: the file's path.
     @discardableResult
-    package mutating func append(_ record: TrialRecord) throws(RecordError) -> String {
+    public mutating func append(_ record: TrialRecord) throws(RecordError) -> String {
         if !hasBegun { try begin() }
         let name = "trials/\(Self.fileStem(of: record.plan)).json"
         try files.write(try record.encoded(), to: name)
@@ -115,7 +118,7 @@ package struct ResultsFolder {
     }
 
     /// A trial's file name without its extension: `001-raft-batch-64-n3-synced-c16x16-r1`; letters, digits and dashes.
-    package static func fileStem(of plan: PlannedTrial) -> String {
+    public static func fileStem(of plan: PlannedTrial) -> String {
         let number = String(plan.number)
         let padded = String(repeating: "0", count: max(0, 3 - number.count)) + number
         var words: [Substring] = plan.variant.prefix(60).split { !($0.isASCII && ($0.isLetter || $0.isNumber)) }
@@ -127,14 +130,19 @@ package struct ResultsFolder {
     }
 }
 
-package struct LoadedResults: Sendable {
-    package var path: String
-    package var run: RunRecord
+/// The contents of a results folder.
+public struct LoadedResults: Sendable {
+    /// The folder.
+    public var path: String
+    /// The contents of `run.json`.
+    public var run: RunRecord
     /// The trials that could be read, in the order of their files.
-    package var records: [TrialRecord]
-    package var problems: [RecordError]
+    public var records: [TrialRecord]
+    /// What is missing or damaged, in order.
+    public var problems: [RecordError]
 
-    package init(path: String, run: RunRecord, records: [TrialRecord], problems: [RecordError] = []) {
+    /// Creates results from records in memory.
+    public init(path: String, run: RunRecord, records: [TrialRecord], problems: [RecordError] = []) {
         self.path = path
         self.run = run
         self.records = records
@@ -153,7 +161,7 @@ package struct LoadedResults: Sendable {
     ///
     /// - Throws: the first of ``problems``. Comparisons and gates use this method because they must not judge a partial
     ///   run. Reports instead show the available trials and list the problems.
-    package func complete() throws(RecordError) -> [TrialRecord] {
+    public func complete() throws(RecordError) -> [TrialRecord] {
         if let problem = problems.first { throw problem }
         return records
     }
@@ -166,7 +174,7 @@ extension ResultsFolder {
     /// ignored.
     ///
     /// - Throws: ``RecordError/notResults(path:)`` if `run.json` is missing, or the error from reading it.
-    package static func load(from path: String) throws(RecordError) -> LoadedResults {
+    public static func load(from path: String) throws(RecordError) -> LoadedResults {
         guard AtomicFile.exists("\(path)/run.json") else { throw .notResults(path: path) }
         let run = try RunRecord.load(from: "\(path)/run.json")
         let found = AtomicFile.names(in: "\(path)/trials").filter { $0.hasSuffix(".json") }.map { "trials/\($0)" }

@@ -1,13 +1,14 @@
 /// The conditions that a rate must meet: one or several, as `p99 < 5ms and error_share < 1%`.
-package struct SaturationObjective: Sendable, CustomStringConvertible {
-    package let thresholds: [Threshold]
+public struct SaturationObjective: Sendable, CustomStringConvertible {
+    /// The conditions; all must hold.
+    public let thresholds: [Threshold]
 
     private init(_ thresholds: [Threshold]) { self.thresholds = thresholds }
 
     /// Reads conditions joined by `and`.
     ///
     /// - Throws: `ThresholdError` at the condition that can't be read.
-    package init(parsing text: String) throws(ThresholdError) {
+    public init(parsing text: String) throws(ThresholdError) {
         var thresholds: [Threshold] = []
         for part in text.split(separator: " and ", omittingEmptySubsequences: false) {
             thresholds.append(try Threshold(parsing: String(part)))
@@ -15,28 +16,33 @@ package struct SaturationObjective: Sendable, CustomStringConvertible {
         self.init(thresholds)
     }
 
-    package func and(_ other: SaturationObjective) -> SaturationObjective {
+    /// Both objectives together.
+    public func and(_ other: SaturationObjective) -> SaturationObjective {
         SaturationObjective(thresholds + other.thresholds)
     }
 
-    package var description: String { thresholds.map(\.text).joined(separator: " and ") }
+    /// The objective as it was written.
+    public var description: String { thresholds.map(\.text).joined(separator: " and ") }
 
     /// The result of each condition on a trial. A missing metric fails.
-    package func judge(_ record: TrialRecord) -> [ThresholdResult] {
+    public func judge(_ record: TrialRecord) -> [ThresholdResult] {
         thresholds.map { $0.judge(record, as: .require) }
     }
 }
 
 extension SaturationObjective: Hashable {
-    package static func == (left: SaturationObjective, right: SaturationObjective) -> Bool {
+    /// Whether the objectives have the same text.
+    public static func == (left: SaturationObjective, right: SaturationObjective) -> Bool {
         left.description == right.description
     }
 
-    package func hash(into hasher: inout Hasher) { hasher.combine(description) }
+    /// Hashes the text.
+    public func hash(into hasher: inout Hasher) { hasher.combine(description) }
 }
 
 extension SaturationObjective: Codable {
-    package init(from decoder: any Decoder) throws {
+    /// Reads the text form.
+    public init(from decoder: any Decoder) throws {
         let text = try decoder.singleValueContainer().decode(String.self)
         do throws(ThresholdError) {
             try self.init(parsing: text)
@@ -46,7 +52,8 @@ extension SaturationObjective: Codable {
         }
     }
 
-    package func encode(to encoder: any Encoder) throws {
+    /// Writes the text form.
+    public func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         try container.encode(description)
     }

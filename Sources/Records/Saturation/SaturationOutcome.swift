@@ -1,30 +1,33 @@
 import Statistics
 
 /// The result of a saturation search: its trials, in order, and the answer; a pure function of the records.
-package struct SaturationOutcome: Sendable {
-    package struct Step: Sendable {
-        package var record: TrialRecord
+public struct SaturationOutcome: Sendable {
+    /// One trial of a search.
+    public struct Step: Sendable {
+        /// The trial.
+        public var record: TrialRecord
         /// The trial's measurement of its rate; nil if it was interrupted.
-        package var measured: SaturationStep?
+        public var measured: SaturationStep?
         /// Whether another trial at its rate passed.
         package var hasPassedAgain: Bool
     }
 
-    package let request: SaturationRequest
+    /// The search's objective and limits.
+    public let request: SaturationRequest
     /// The trials, in the order in which they were run.
-    package let steps: [Step]
+    public let steps: [Step]
     /// The answer, which is provisional if the search was interrupted.
-    package let answer: SaturationAnswer
+    public let answer: SaturationAnswer
     /// The rate that each finished search found, in operations per second.
     package let rates: [Double]
     /// The range in which another answer falls nine times out of ten; nil unless several searches have each found one.
     package let bounds: ClosedRange<Double>?
     /// Whether the search was interrupted before it finished.
-    package let isBrokenOff: Bool
+    public let isBrokenOff: Bool
     private let search: SaturationSearch
 
     /// The searches that some records belong to, in order.
-    package static func all(in records: [TrialRecord]) -> [SaturationOutcome] {
+    public static func all(in records: [TrialRecord]) -> [SaturationOutcome] {
         let searched = records.filter { $0.plan.search != nil }
         return searched.orderedGroups { Self.key(of: $0.plan) }.compactMap { SaturationOutcome($0.members) }
     }
@@ -56,16 +59,17 @@ package struct SaturationOutcome: Sendable {
     }
 
     /// Whether a trial by itself met the objective.
-    package func passed(_ step: Step) -> Bool { step.measured.map(search.passes) ?? false }
+    public func passed(_ step: Step) -> Bool { step.measured.map(search.passes) ?? false }
 
     /// The last passing trial at the answer's rate.
-    package var best: TrialRecord? {
+    public var best: TrialRecord? {
         guard let rate = answer.rate else { return nil }
         return steps.last { $0.measured?.offeredPerSecond == rate && passed($0) }?.record
     }
 
-    package var neverMet: Bool { if case .never = answer { true } else { false } }
+    /// Whether no rate met the objective.
+    public var neverMet: Bool { if case .never = answer { true } else { false } }
 
     /// Whether the search found the maximum, rather than only a lower bound.
-    package var foundMaximum: Bool { if case .maximum = answer { true } else { false } }
+    public var foundMaximum: Bool { if case .maximum = answer { true } else { false } }
 }

@@ -2,25 +2,28 @@ import Statistics
 import Workload
 
 /// The parameters of a search for the highest rate that meets an objective, stored in each trial of the search.
-package struct SaturationRequest: Sendable, Hashable, Codable {
+public struct SaturationRequest: Sendable, Hashable, Codable {
     /// The default starting rate, in operations per second.
-    package static let usualStart = 1_000.0
+    public static let usualStart = 1_000.0
     /// The default window, which is short because a search runs many trials and repeats rates.
     package static let usualWindowNanoseconds: UInt64 = 1_000_000_000
     package static let usualWarmUpNanoseconds: UInt64 = 300_000_000
     /// The default number of searches: the fewest whose spread gives a usable interval.
     package static let usualSearches = 3
 
-    package var objective: SaturationObjective
-    package var startPerSecond: Double
+    /// The conditions that a rate must meet.
+    public var objective: SaturationObjective
+    /// The first rate, in operations per second.
+    public var startPerSecond: Double
     /// How far apart the bounds of the answer may be, as a share of the rate.
-    package var tolerance = 0.1
+    public var tolerance = 0.1
     /// The most trials of one search.
-    package var mostSteps = 30
+    public var mostSteps = 30
     /// How often the search is made; once if nil.
     package var searches: Int?
 
-    package init(objective: SaturationObjective, startPerSecond: Double) {
+    /// Creates a request.
+    public init(objective: SaturationObjective, startPerSecond: Double) {
         self.objective = objective
         self.startPerSecond = startPerSecond
     }
@@ -59,7 +62,7 @@ extension SaturationStep {
     /// A trial's measurement of its rate; nil for one that was interrupted or had no rate.
     ///
     /// Achieved operations are counted inside the window, as a share of those that the schedule really offered in it.
-    package init?(_ record: TrialRecord, _ objective: SaturationObjective) {
+    public init?(_ record: TrialRecord, _ objective: SaturationObjective) {
         guard let rate = record.plan.offeredPerSecond, !record.isInterrupted, record.windowNanoseconds > 0 else {
             return nil
         }

@@ -2,7 +2,7 @@ import ProtocolKit
 
 extension PlannedTrial {
     /// The load in a few words: `16 × 1 closed`, `16 × 4 at 5000/s poisson`.
-    package var loadText: String {
+    public var loadText: String {
         if let population {
             return "\(population.map { "\($0)" }.joined(separator: " + ")), × \(inFlight) closed"
         }
@@ -18,7 +18,7 @@ extension PlannedTrial {
     }
 
     /// `exponential ` or `uniform ` before a drawn think time, nothing before a fixed one.
-    package var thinkLawName: String {
+    public var thinkLawName: String {
         switch thinkLaw {
         case .constant, nil: ""
         case .exponential: "exponential "
@@ -26,7 +26,8 @@ extension PlannedTrial {
         }
     }
 
-    package var line: String {
+    /// The trial in one line, for progress.
+    public var line: String {
         switch subject {
         case .cluster: "\(variant), \(nodes) \(nodes == 1 ? "node" : "nodes"), \(durability.rawValue), \(loadText)"
         case .external: "\(variant) at \(connect.joined(separator: ", ")), \(loadText)"

@@ -1,11 +1,11 @@
 /// Parses numbers with units, returning nil for invalid input instead of trapping.
-package enum Quantity {
+public enum Quantity {
     static let timeUnits: [(name: String, nanoseconds: Double)] = [
         ("ns", 1), ("us", 1e3), ("µs", 1e3), ("ms", 1e6), ("s", 1e9), ("m", 60e9), ("h", 3600e9),
     ]
 
     /// `500ms`, `1.5s`, `2m` as nanoseconds. A unit is needed, except for `0`.
-    package static func duration(_ text: String) -> UInt64? {
+    public static func duration(_ text: String) -> UInt64? {
         let (number, unit) = split(text)
         guard let value = number, value >= 0 else { return nil }
         if unit.isEmpty { return value == 0 ? 0 : nil }
@@ -14,7 +14,7 @@ package enum Quantity {
     }
 
     /// `5000`, `20k/s`, `1.5M/s` as operations a second.
-    package static func rate(_ text: String) -> Double? {
+    public static func rate(_ text: String) -> Double? {
         let bare = text.hasSuffix("/s") ? String(text.dropLast(2)) : text
         let (number, unit) = split(bare)
         guard let value = number, let scale = decimalScale(unit), value > 0, (value * scale).isFinite else {
@@ -24,14 +24,14 @@ package enum Quantity {
     }
 
     /// `1000`, `10k`, `1M` as a count.
-    package static func count(_ text: String) -> Int? {
+    public static func count(_ text: String) -> Int? {
         let (number, unit) = split(text)
         guard let value = number, let scale = decimalScale(unit), let result = whole(value * scale) else { return nil }
         return Int(exactly: result)
     }
 
     /// `256`, `64B`, `4KiB`, `1kB`, `1MiB` as bytes.
-    package static func bytes(_ text: String) -> Int? {
+    public static func bytes(_ text: String) -> Int? {
         let (number, unit) = split(text)
         let scales: [(String, Double)] = [
             ("", 1), ("B", 1), ("kB", 1e3), ("KB", 1e3), ("KiB", 1024), ("MB", 1e6), ("MiB", 1_048_576),
@@ -43,7 +43,7 @@ package enum Quantity {
     }
 
     /// A duration as people write it, rounded to three digits or so: `1.5 s`, `250 ms`, `2 min 5 s`.
-    package static func describe(nanoseconds: UInt64) -> String {
+    public static func describe(nanoseconds: UInt64) -> String {
         switch nanoseconds {
         case 60_000_000_000...:
             let seconds = (nanoseconds + 500_000_000) / 1_000_000_000

@@ -1,16 +1,18 @@
 /// Columns of text, padded with spaces to line up.
-package struct TextTable: Sendable {
-    package var header: [String]
+public struct TextTable: Sendable {
+    /// The headings.
+    public var header: [String]
     /// The rows, each as long as the header.
-    package var rows: [[String]]
+    public var rows: [[String]]
 
-    package init(header: [String], rows: [[String]]) {
+    /// Creates a table.
+    public init(header: [String], rows: [[String]]) {
         self.header = header
         self.rows = rows
     }
 
     /// The header and rows as newline-terminated lines, with numbers right-aligned.
-    package var text: String {
+    public var text: String {
         let columns = header.indices
         let widths = columns.map { column in ([header] + rows).map { $0[column].count }.max() ?? 0 }
         let isNumeric = columns.map { column in

@@ -2,9 +2,9 @@ import Analysis
 import Records
 
 /// Formats a baseline and its changes as text.
-package enum BaselineText {
+public enum BaselineText {
     /// The machine, then a line for each figure.
-    package static func text(of baseline: Baseline, in style: TextStyle = TextStyle(width: 1_000)) -> String {
+    public static func text(of baseline: Baseline, in style: TextStyle = TextStyle(width: 1_000)) -> String {
         var facts: [Sentence] = []
         if let host = baseline.host {
             let words = Baseline.facts(of: host).map { "\($0.fact): \($0.value)" }
@@ -26,7 +26,7 @@ package enum BaselineText {
     }
 
     /// A line for each figure that was added, removed or changed.
-    package static func text(of changes: [BaselineChange], in style: TextStyle = TextStyle(width: 1_000)) -> String {
+    public static func text(of changes: [BaselineChange], in style: TextStyle = TextStyle(width: 1_000)) -> String {
         guard !changes.isEmpty else { return "nothing changed\n" }
         let rows = changes.map { change in
             let relative = change.relative.map { ($0 < 0 ? "−" : "+") + HumanUnits.fixed(abs($0) * 100, 1) + " %" }

@@ -2,26 +2,28 @@ import Analysis
 import Records
 
 /// Renders a comparison in each output format.
-package enum ComparisonReport {
-    package static let names = (markdown: "comparison.md", json: "comparison.json", drawing: "comparison.svg")
+public enum ComparisonReport {
+    /// The names of the files in a comparison's folder.
+    public static let names = (markdown: "comparison.md", json: "comparison.json", drawing: "comparison.svg")
 
     /// Writes `comparison.html`, `comparison.md` with its picture, and `comparison.json` into a folder.
     ///
     /// - Returns: the path of `comparison.html`.
     @discardableResult
-    package static func write(_ result: ComparisonOutcome, to folder: String) throws(RecordError) -> String {
+    public static func write(_ result: ComparisonOutcome, to folder: String) throws(RecordError) -> String {
         try AtomicFile.makeFolder(folder)
         var files = try OwnFiles(in: folder)
         try files.write(try result.encoded(), to: names.json)
         return try files.write(document(of: result), as: "comparison", to: folder)
     }
 
-    package static func markdown(of result: ComparisonOutcome) -> String {
+    /// The comparison as Markdown.
+    public static func markdown(of result: ComparisonOutcome) -> String {
         MarkdownRenderer().text(document(of: result))
     }
 
     /// The comparison for a terminal.
-    package static func text(of result: ComparisonOutcome, in style: TextStyle) -> String {
+    public static func text(of result: ComparisonOutcome, in style: TextStyle) -> String {
         TextRenderer(style: style).text(document(of: result))
     }
 

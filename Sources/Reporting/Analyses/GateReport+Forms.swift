@@ -3,7 +3,7 @@ import Foundation
 import Records
 
 /// An output format for a gate's report.
-package enum GateFormat: String, Sendable, Hashable, CaseIterable {
+public enum GateFormat: String, Sendable, Hashable, CaseIterable {
     /// For a terminal.
     case human
     /// For programs.
@@ -16,7 +16,7 @@ package enum GateFormat: String, Sendable, Hashable, CaseIterable {
 
 extension GateReport {
     /// Renders the report; `style` applies only to terminal output.
-    package func text(_ format: GateFormat, in style: TextStyle = TextStyle()) throws(RecordError) -> String {
+    public func text(_ format: GateFormat, in style: TextStyle = TextStyle()) throws(RecordError) -> String {
         switch format {
         case .human: TextRenderer(style: style).text(document)
         case .json: try JSONText.of(self, path: gate)
@@ -26,7 +26,7 @@ extension GateReport {
     }
 
     /// Writes `gate.html`, `gate.md`, `gate.json` and `junit.xml` into a folder.
-    package func write(to folder: String) throws(RecordError) {
+    public func write(to folder: String) throws(RecordError) {
         try AtomicFile.makeFolder(folder)
         var files = try OwnFiles(in: folder)
         _ = try files.write(document, as: "gate", to: folder)

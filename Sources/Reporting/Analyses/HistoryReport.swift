@@ -2,7 +2,7 @@ import Analysis
 import Records
 
 /// An output format for a history.
-package enum HistoryFormat: String, Sendable, Hashable, CaseIterable {
+public enum HistoryFormat: String, Sendable, Hashable, CaseIterable {
     /// A table for a terminal.
     case human
     /// For programs.
@@ -16,9 +16,9 @@ package enum HistoryFormat: String, Sendable, Hashable, CaseIterable {
 }
 
 /// Renders the history of a metric.
-package enum HistoryReport {
+public enum HistoryReport {
     /// Renders the history; `style` applies only to terminal output.
-    package static func text(
+    public static func text(
         of history: ResultsHistory, format: HistoryFormat, in style: TextStyle = TextStyle()
     ) throws(RecordError) -> String {
         switch format {

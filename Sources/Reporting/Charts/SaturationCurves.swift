@@ -4,9 +4,9 @@ import Statistics
 
 /// Presents a saturation search as a sentence, a table, and a latency-throughput chart with the knee and objective
 /// marked.
-package enum SaturationCurves {
+public enum SaturationCurves {
     /// The answer in a sentence.
-    package static func sentence(of outcome: SaturationOutcome) -> String {
+    public static func sentence(of outcome: SaturationOutcome) -> String {
         let objective = "\(outcome.request.objective)"
         let ending = outcome.isBrokenOff ? " The search was interrupted." : ""
         switch outcome.answer {

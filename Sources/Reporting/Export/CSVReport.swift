@@ -3,11 +3,12 @@ import Harness
 
 /// Records as comma-separated values (RFC 4180): a column for each metric of the registry, a row for each trial and
 /// kind of operation, then one with all kinds together.
-package enum CSVReport {
-    package static var columns: [String] { Metric.all.map(\.name) }
+public enum CSVReport {
+    /// The names of the columns.
+    public static var columns: [String] { Metric.all.map(\.name) }
 
     /// The header and all rows; lines end with CR LF.
-    package static func text(of records: [TrialRecord]) -> String {
+    public static func text(of records: [TrialRecord]) -> String {
         let rows = records.flatMap(MetricRow.rows).map { row in
             Metric.all.map { metric in metric.value(in: row).map(MetricText.text) ?? "" }
         }

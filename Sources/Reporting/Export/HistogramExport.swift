@@ -3,15 +3,18 @@ import Harness
 import Measurement
 
 /// Exports latency histograms in HdrHistogram's file formats.
-package enum HistogramExport {
-    package struct File: Sendable, Hashable {
-        package var name: String
-        package var text: String
+public enum HistogramExport {
+    /// A file in one of HdrHistogram's formats.
+    public struct File: Sendable, Hashable {
+        /// The file's name.
+        public var name: String
+        /// The file's contents.
+        public var text: String
     }
 
     /// A trial's files: an interval log (`.hlog`) with a tag for each kind of operation, for latency from the intended
     /// start and for service time, and a percentile spectrum in milliseconds (`.hgrm`) of all kinds together.
-    package static func files(of record: TrialRecord) -> [File] {
+    public static func files(of record: TrialRecord) -> [File] {
         let stem = ResultsFolder.fileStem(of: record.plan)
         let seconds = Double(record.windowNanoseconds) / 1e9
         var log = HistogramLog(

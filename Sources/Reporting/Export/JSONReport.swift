@@ -2,8 +2,9 @@ import Records
 
 /// Records as one JSON document: `rows` as in the CSV, by column name and without what was not measured, and the full
 /// `records`.
-package enum JSONReport {
-    package static let currentSchema = "coordbench.report/1"
+public enum JSONReport {
+    /// The name and version of the file format.
+    public static let currentSchema = "coordbench.report/1"
 
     private struct Document: Encodable {
         var schema = JSONReport.currentSchema
@@ -33,7 +34,7 @@ package enum JSONReport {
     /// The document, keys sorted and indented.
     ///
     /// - Throws: `RecordError.wrongField` if a record holds a number that is not finite.
-    package static func text(of results: LoadedResults) throws(RecordError) -> String {
+    public static func text(of results: LoadedResults) throws(RecordError) -> String {
         let rows = results.records.flatMap(MetricRow.rows).map { row in
             var cells: [String: Cell] = [:]
             for metric in Metric.all { cells[metric.name] = metric.value(in: row).map(Cell.init) }

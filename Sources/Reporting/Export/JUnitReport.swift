@@ -5,8 +5,9 @@ import Analysis
 ///
 /// Each check is a suite, with a case per condition and subject. A failed condition is a `failure`, and an inconclusive
 /// one is an `error`. There are no timestamps, so identical results give identical files.
-package enum JUnitReport {
-    package static func text(of report: GateReport) -> String {
+public enum JUnitReport {
+    /// The report as JUnit XML.
+    public static func text(of report: GateReport) -> String {
         let suites = report.checks.map {
             (name: XMLText.escaped($0.name), findings: findings(of: $0), notes: $0.remarks)
         }

@@ -3,24 +3,24 @@ import Foundation
 import Harness
 
 /// Numbers as people like to read them: three digits and a unit.
-package enum HumanUnits {
+public enum HumanUnits {
     /// Nanoseconds as `845 ns`, `12.3 µs`, `1.25 ms`, `2.50 s`.
-    package static func duration(_ nanoseconds: Double) -> String {
+    public static func duration(_ nanoseconds: Double) -> String {
         scaled(nanoseconds, [(1e9, "s"), (1e6, "ms"), (1e3, "µs"), (1, "ns")])
     }
 
     /// Events a second as `950 /s`, `12.3 k/s`, `1.25 M/s`.
-    package static func rate(_ perSecond: Double) -> String {
+    public static func rate(_ perSecond: Double) -> String {
         scaled(perSecond, [(1e6, "M/s"), (1e3, "k/s"), (1, "/s")])
     }
 
     /// Bytes as `512 B`, `1.50 KiB`, `64.0 MiB`.
-    package static func bytes(_ bytes: Double) -> String {
+    public static func bytes(_ bytes: Double) -> String {
         scaled(bytes, [(1_073_741_824, "GiB"), (1_048_576, "MiB"), (1_024, "KiB"), (1, "B")])
     }
 
     /// A number with three significant digits, whole ones in full with commas.
-    package static func number(_ number: Double) -> String {
+    public static func number(_ number: Double) -> String {
         number == number.rounded() && abs(number) < 1e15 ? count(Int64(number)) : significant(number)
     }
 
@@ -33,7 +33,7 @@ package enum HumanUnits {
     }
 
     /// A whole number with commas: `1,204,331`.
-    package static func count(_ number: some BinaryInteger) -> String {
+    public static func count(_ number: some BinaryInteger) -> String {
         var text = ""
         let digits = String(number.magnitude)
         for (index, digit) in digits.enumerated() {
@@ -44,7 +44,7 @@ package enum HumanUnits {
     }
 
     /// A metric's number with its unit.
-    package static func text(_ number: Double, of metric: Metric) -> String {
+    public static func text(_ number: Double, of metric: Metric) -> String {
         switch metric.unit {
         case .nanoseconds: duration(number)
         case .microseconds: duration(number * 1e3)

@@ -1,18 +1,19 @@
 /// The capabilities of a terminal.
-package struct TextStyle: Sendable, Hashable {
+public struct TextStyle: Sendable, Hashable {
     /// The width in columns.
-    package var width: Int
+    public var width: Int
     /// Whether ANSI colours are used.
-    package var isColoured: Bool
+    public var isColoured: Bool
     /// Whether it shows characters beyond ASCII; without, `µs` is written `us`.
-    package var isUnicode: Bool
+    public var isUnicode: Bool
     /// Whether long lines are wrapped. This is off for files and pipes, so that text stays searchable.
-    package var isWrapped: Bool
+    public var isWrapped: Bool
 
     /// The narrowest terminal that text is laid out for.
     package static let narrowest = 30
 
-    package init(width: Int = 120, isColoured: Bool = false, isUnicode: Bool = true, isWrapped: Bool = true) {
+    /// Creates a style.
+    public init(width: Int = 120, isColoured: Bool = false, isUnicode: Bool = true, isWrapped: Bool = true) {
         self.width = max(Self.narrowest, width)
         self.isColoured = isColoured
         self.isUnicode = isUnicode

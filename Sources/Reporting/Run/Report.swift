@@ -2,7 +2,7 @@ import Harness
 import Records
 
 /// An output format for results.
-package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
+public enum ReportFormat: String, Sendable, Hashable, CaseIterable {
     /// For pull requests.
     case markdown
     /// A page with charts.
@@ -14,9 +14,9 @@ package enum ReportFormat: String, Sendable, Hashable, CaseIterable {
 }
 
 /// Renders results in each output format, from the records alone.
-package enum Report {
+public enum Report {
     /// Renders results that are in memory.
-    package static func render(_ results: LoadedResults, format: ReportFormat) throws(RecordError) -> String {
+    public static func render(_ results: LoadedResults, format: ReportFormat) throws(RecordError) -> String {
         switch format {
         case .markdown: MarkdownRenderer().text(RunDocument.document(of: results))
         case .html: HTMLRenderer().text(RunDocument.document(of: results))
@@ -26,7 +26,7 @@ package enum Report {
     }
 
     /// The answers and the tables for a terminal.
-    package static func summary(of results: LoadedResults, in style: TextStyle) -> String {
+    public static func summary(of results: LoadedResults, in style: TextStyle) -> String {
         TextRenderer(style: style).text(RunDocument.summary(of: results))
     }
 
@@ -35,7 +35,7 @@ package enum Report {
     ///
     /// - Returns: the path of `report.html`.
     @discardableResult
-    package static func write(_ results: LoadedResults, to folder: String) throws(RecordError) -> String {
+    public static func write(_ results: LoadedResults, to folder: String) throws(RecordError) -> String {
         try AtomicFile.makeFolder("\(folder)/histograms")
         var files = try OwnFiles(in: folder)
         for record in results.records {

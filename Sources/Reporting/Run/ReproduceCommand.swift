@@ -1,9 +1,9 @@
 import Records
 
 /// The command that runs a trial again.
-package enum ReproduceCommand {
+public enum ReproduceCommand {
     /// The command of one trial: its subject and load in full, the rest if it is not the default, the seed always.
-    package static func text(of plan: PlannedTrial) -> String {
+    public static func text(of plan: PlannedTrial) -> String {
         ShellText.text(of: ["coordbench", "run", plan.variant] + TrialSetting.commandWords(for: plan))
     }
 }

@@ -133,8 +133,7 @@ enum TrialDetails {
     private static func drawing(of example: Counterexample, against property: String, _ record: TrialRecord) -> [Block]
     {
         guard !example.events.isEmpty else { return [] }
-        let word = String(property.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" })
-        let name = "\(ResultsFolder.fileStem(of: record.plan))-\(word).svg"
+        let name = CounterexampleExport.name(of: property, in: record)
         return [
             .chart(
                 Chart(

@@ -24,17 +24,13 @@ struct GatePageTests {
         #expect(Set(gate.checks.map(\.kind)) == Set(GateCheck.Kind.allCases))
     }
 
-    @Test("the gating page has two valid CI workflows that run the gate and publish the JUnit file or the summary")
-    func workflows() throws {
-        let workflows = try blocks().dropFirst()
-        #expect(workflows.count == 2)
-        for workflow in workflows {
-            let root = try ScenarioFile(path: "workflow.yaml").compose(workflow)
-            let top = try ScenarioFile(path: "workflow.yaml").mapping(root, what: "a workflow").map(\.key.value)
-            #expect(top.contains("jobs") || top.contains("gate"))
-            #expect(workflow.contains("coordbench gate gate.yaml --output gate"))
-            #expect(workflow.contains("--candidate git:HEAD"))
-            #expect(workflow.contains("junit: gate/junit.xml") || workflow.contains("GITHUB_STEP_SUMMARY"))
+    @Test("the gating page shows a valid gate file whose commands start the servers")
+    func servers() throws {
+        let gate = try GateFile.parse(try #require(try blocks().last), path: "ci/gate.yaml")
+        guard case .paired(let check)? = gate.checks.first?.subject else {
+            Issue.record("the check isn't paired")
+            return
         }
+        #expect(check.servers?.b.text.hasPrefix("./server") == true && check.servers?.b.folder == "./ci/")
     }
 }
