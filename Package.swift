@@ -1,10 +1,9 @@
-// swift-tools-version: 6.1
+// swift-tools-version: 6.2
 import PackageDescription
 
 // The targets form layers: imports go downwards only, and must match the dependency lists below.
 let package = Package(
     name: "coordbench",
-    platforms: [.macOS(.v15)],
     products: [
         .executable(name: "coordbench", targets: ["coordbench"]),
         .library(
@@ -69,8 +68,12 @@ let package = Package(
         .target(name: "Commit", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"]),
 
         // running
-        .target(name: "Simulation", dependencies: ["RESP", "ByteCoding", "ProtocolKit", "Workload", "Verification"]),
+        .target(
+            name: "Simulation",
+            dependencies: ["RESP", "ByteCoding", "Measurement", "ProtocolKit", "Workload", "Verification"]),
         .target(name: "LoopbackRuntime", dependencies: ["CLinux", "ByteCoding", "RESP", "ProtocolKit", "Measurement"]),
+        // Brings the data folders of released revisions to the current format.
+        .target(name: "Migration", dependencies: ["ByteCoding", "LoopbackRuntime", "ProtocolKit", "RESP"]),
 
         // measuring
         .target(
@@ -81,7 +84,8 @@ let package = Package(
         .target(
             name: "Harness",
             dependencies: [
-                "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "Records", "Simulation",
+                "LoopbackRuntime", "Measurement", "Migration", "Placement", "ProtocolKit", "RESP", "Records",
+                "Simulation",
                 "Statistics", "ThreadLocks", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ]),
 
@@ -116,15 +120,19 @@ let package = Package(
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
         // parallel with each other and with the command, which depends on no system.
         .target(name: "ConsensusRuntimes", dependencies: ["Consensus", "Harness", "ProtocolKit", "Records"]),
-        .target(name: "LockRuntimes", dependencies: ["Harness", "LockServices", "Locks"]),
+        .target(name: "LockRuntimes", dependencies: ["Harness", "Locks"]),
+        .target(name: "LockServiceRuntimes", dependencies: ["Harness", "LockServices"]),
         .target(name: "CommitRuntimes", dependencies: ["Commit", "Harness"]),
         .target(
             name: "Systems",
             dependencies: [
-                "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Harness", "LockRuntimes", "LockServices",
+                "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Harness", "LockRuntimes",
+                "LockServiceRuntimes", "LockServices",
                 "Locks", "Placement", "ProtocolKit", "ThreadLocks",
             ]),
-        .executableTarget(name: "coordbench", dependencies: ["CoordbenchCommand", "Systems"]),
+        .executableTarget(
+            name: "coordbench", dependencies: ["CoordbenchCommand", "Harness", "Systems"], plugins: ["Distribute"]),
+        .plugin(name: "Distribute", capability: .buildTool()),
 
         // fuzzing
         .target(
@@ -179,6 +187,8 @@ let package = Package(
                 "RESP",
             ]),
         .testTarget(
+            name: "MigrationTests", dependencies: ["ByteCoding", "LoopbackRuntime", "Migration", "ProtocolKit"]),
+        .testTarget(
             name: "HarnessTests",
             dependencies: [
                 "ByteCoding", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP",
@@ -209,7 +219,7 @@ let package = Package(
             dependencies: [
                 "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Harness", "KeyValue",
                 "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics",
-                "Systems", "Verification", "Workload",
+                "Systems", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ]),
     ],
     swiftLanguageModes: [.v6]
@@ -227,17 +237,38 @@ for target in package.targets where target.type != .test {
     target.dependencies += all.subtracting(direct).sorted().map { .target(name: $0) }
 }
 
-// `Tests/run` optimises the targets in which the tests spend half of their time. Assertions stay on. This isn't the
-// default, because it hinders a debugger, and SwiftPM refuses a dependency that has unsafe flags.
+let swiftTargets = package.targets.filter {
+    [.regular, .executable].contains($0.type) && $0.name != "CLinux"
+}
+
+// Protocol, runtime and load generator are modules of their own, and a step is only fast when it is optimised across
+// them. Checks of exclusive access would cost a tenth of the throughput; debug builds and tests keep them. Code that is
+// never timed isn't optimised, which shortens the build. Since Swift 6.2, a dependency may have such flags.
+//
+// `Benchmarks/run` passes -Onone to all targets, which is the only way to reach those of other packages. The flag for the
+// frontend comes after it, and so keeps the timed targets optimised.
+let untimed: Set = ["Records", "Migration", "Analysis", "Reporting", "Torture", "CoordbenchCommand", "coordbench"]
+let speed = ["-cross-module-optimization", "-enforce-exclusivity=unchecked", "-Xfrontend", "-O"]
+for target in swiftTargets {
+    target.swiftSettings = [
+        .unsafeFlags(untimed.contains(target.name) ? ["-Onone"] : speed, .when(configuration: .release))
+    ]
+}
+
+// `Tests/run` optimises as a release does, but keeps assertions and the checks of exclusive access. So one build serves
+// the tests and the gates of `.ci/run`. This isn't the default, because it hinders a debugger.
 if Context.environment["COORDBENCH_TEST_BUILD"] == "1" {
-    let optimised: Set = [
-        "ByteCoding", "Measurement", "Statistics", "Workload", "Verification", "RESP", "ProtocolKit", "KeyValue",
-        "Placement", "Simulation",
-    ]
-    let flags = [
-        "-O", "-assert-config", "Debug", "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2",
-    ]
-    for target in package.targets where optimised.contains(target.name) {
-        target.swiftSettings = [.unsafeFlags(flags, .when(configuration: .debug))]
+    let whole = ["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"]
+    let checked = ["-O", "-cross-module-optimization", "-assert-config", "Debug"]
+    for target in swiftTargets + package.targets.filter(\.isTest) {
+        // Optimising these two takes longer than it saves.
+        let isOptimised = !target.isTest && !untimed.union(["ThreadLocks", "FuzzTargets"]).contains(target.name)
+        let flags = SwiftSetting.unsafeFlags(whole + (isOptimised ? checked : []), .when(configuration: .debug))
+        target.swiftSettings = (target.swiftSettings ?? []) + [flags]
     }
+}
+
+// `.ci/run` allows no warning. A user's newer compiler may have new ones.
+if Context.environment["COORDBENCH_STRICT"] == "1" {
+    for target in swiftTargets { target.swiftSettings?.append(.treatAllWarnings(as: .error)) }
 }

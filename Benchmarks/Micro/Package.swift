@@ -1,10 +1,9 @@
-// swift-tools-version: 6.1
+// swift-tools-version: 6.2
 import PackageDescription
 
 // A separate package, so that users of coordbench's libraries don't inherit the benchmark framework.
 let package = Package(
     name: "coordbench-micro",
-    platforms: [.macOS(.v15)],
     dependencies: [
         .package(name: "coordbench", path: "../.."),
         // Disable its traits: they replace malloc and the runtime's reference counting with slower versions.

@@ -110,15 +110,11 @@ struct BaselineCommand: ParsableCommand {
             return !exact.baselineMetrics.isEmpty
         }
 
-        /// Loads the existing baseline, or returns an empty one if it is missing or has another schema.
+        /// Loads the existing baseline, or returns an empty one if it is missing.
         private func before() throws -> Baseline {
             do {
                 return try Baseline.load(folder: baseline)
             } catch BaselineError.missing {
-                return Baseline()
-            } catch let error as BaselineError {
-                guard case .otherSchema = error else { throw error }
-                Terminal.note("\(error)")
                 return Baseline()
             }
         }

@@ -173,7 +173,7 @@ struct CompareCommand: ParsableCommand {
     }
 
     private static func isScenario(_ subject: String) -> Bool {
-        subject.hasSuffix(".yaml") || subject.hasSuffix(".yml")
+        RunRequest.isFile(subject)
     }
 
     private func refuseMixture(_ folders: [String]) throws {

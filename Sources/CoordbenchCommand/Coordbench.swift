@@ -14,6 +14,7 @@ struct Coordbench: ParsableCommand {
             machine. Start with:
 
               coordbench list                            list the systems
+              coordbench run default                     measure a few of each family
               coordbench run raft --duration 2s          measure one system
               coordbench run raft unreplicated --durability memory,synced
               coordbench serve raft --client-port 7000   run a cluster for redis-cli
@@ -29,7 +30,7 @@ struct Coordbench: ParsableCommand {
             data; 69 a required resource is unavailable; 70 a bug in coordbench; 73 can't create a file; 74 can't \
             write; 130 interrupted, with partial results saved.
             """,
-        version: ProgramVersion.current,
+        version: Distribution.current.version,
         subcommands: [
             ListCommand.self, RunCommand.self, CompareCommand.self, GateCommand.self, BaselineCommand.self,
             HistoryCommand.self, ReportCommand.self, FloorCommand.self, ServeCommand.self, NodeCommand.self,

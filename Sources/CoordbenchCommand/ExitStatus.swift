@@ -68,11 +68,11 @@ enum ExitStatus: Int32, CaseIterable {
             case .nodeEnded(_, let status):
                 self = ExitStatus(rawValue: status).flatMap { $0 == .done ? nil : $0 } ?? .unavailable
             case .cannotWrite: self = .cannotWrite
-            case .cannotRead, .corrupt, .recordsLost, .foreignData: self = .unreadable
+            case .cannotRead, .corrupt, .recordsLost, .foreignData, .otherFormat, .mixedFormats: self = .unreadable
             }
         case ThreadLockError.threadRefused: self = .unavailable
         case is ThreadLockError, is PlacementError: self = .usage
-        case is MeasurementError, is TrialError: self = .unavailable
+        case is MeasurementError, is TrialError, is ServerCommandError: self = .unavailable
         default: return nil
         }
     }

@@ -3,7 +3,7 @@ import Analysis
 import Harness
 import Reporting
 
-/// Compares the builds of a gate's paired checks.
+/// Compares the builds or servers of a gate's paired checks.
 struct GateComparison {
     let base: String?
     let candidate: String?
@@ -12,21 +12,23 @@ struct GateComparison {
     let allowsDebugBuild: Bool
     let interruption: Interruption
 
-    /// Runs a paired comparison of the two builds, and saves its records and report in a folder named after the check.
+    /// Runs a paired comparison of the two sides, and saves its records and report in a folder named after the check.
     func outcome(_ name: String, _ check: PairedCheck) throws -> ComparisonOutcome {
         let trials = try trials(of: check)
         let sources = (
             base: try BuildSource(parsing: base ?? "current"),
             new: try candidate.map(BuildSource.init(parsing:)) ?? .current
         )
-        func side(_ source: BuildSource) -> PairedDesign.Side {
-            PairedDesign.Side(label: "\(source)", executable: Terminal.executable)
+        func side(_ source: BuildSource, _ server: ServerCommand?) -> PairedDesign.Side {
+            var side = PairedDesign.Side(label: server?.title ?? "\(source)", executable: Terminal.executable)
+            side.server = server
+            return side
         }
         // Validate the design before building anything.
         var design = try PairedDesign(
-            a: side(sources.base), trials, b: side(sources.new), trials,
+            a: side(sources.base, check.servers?.a), trials, b: side(sources.new, check.servers?.b), trials,
             length: quick == nil ? check.length : .blocks(PairedRequest.quickBlocks),
-            seed: trials.first?.seed ?? 1, comparesBuilds: true)
+            seed: trials.first?.seed ?? 1, comparesBuilds: check.servers == nil)
         var options = try ComparisonOptions(
             metrics: check.metrics.map { ComparedMetric($0) }, margin: check.margin)
         options.allowsDebugBuild = allowsDebugBuild
@@ -35,8 +37,10 @@ struct GateComparison {
         }
         let workshop = BuildWorkshop(
             repository: ".", executable: Terminal.executable, interruption: interruption, note: { Terminal.note($0) })
-        design.a = try PairedRequest.builtSide(sources.base, for: trials, in: workshop)
-        design.b = try PairedRequest.builtSide(sources.new, for: trials, in: workshop)
+        if design.comparesBuilds {
+            design.a = try PairedRequest.builtSide(sources.base, for: trials, in: workshop)
+            design.b = try PairedRequest.builtSide(sources.new, for: trials, in: workshop)
+        }
         let place = "\(folder)/\(GateMeasurement.folderName(name))"
         let run = try PairedRun(
             design: design, catalogue: .offered, folder: place,
@@ -44,6 +48,7 @@ struct GateComparison {
             allocations: JemallocCounter.allocationCounter
         ).run(interruption: interruption, progress: CompareProgress(isShown: Terminal.showsProgress))
         if let failure = run.failure {
+            guard design.comparesBuilds else { throw failure.error }
             let arm = failure.trial.pairing?.arm ?? .a
             throw BuildError.incompatible(title: design.side(of: arm).label, reason: "\(failure.error)")
         }

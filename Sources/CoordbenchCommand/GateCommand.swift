@@ -11,10 +11,11 @@ struct GateCommand: ParsableCommand {
         abstract: "Runs the checks in a gate file to decide whether a change may be merged.",
         discussion: """
             A gate file lists checks of three kinds, from most to least reliable: exact (simulator figures, identical \
-            on every machine and in every run), paired (two builds interleaved on one machine) and stored (a new run \
-            compared with a stored baseline or fixed bounds). Documentation/gating.md describes the format.
+            on every machine and in every run), paired (two builds of coordbench, or two servers that your commands \
+            start, interleaved on one machine) and stored (a new run compared with a stored baseline or fixed bounds). \
+            Documentation/gating.md describes the format.
 
-              coordbench gate Benchmarks/Gates/protocols.yaml
+              coordbench gate protocols
               coordbench gate gate.yaml --base git:origin/main
               coordbench gate gate.yaml --results results/latest --format markdown
 
@@ -28,7 +29,9 @@ struct GateCommand: ParsableCommand {
             missing data; 64 invalid gate file; 65 damaged baseline or results; 69 a required resource is unavailable.
             """)
 
-    @Argument(help: "The gate file.", completion: .file(extensions: ["yaml", "yml"]))
+    @Argument(
+        help: "The gate file, or a built-in gate of 'coordbench list gates'.",
+        completion: .file(extensions: ["yaml", "yml"]))
     var file: String
 
     @Option(
@@ -41,8 +44,10 @@ struct GateCommand: ParsableCommand {
     @Option(help: "Use these results for stored checks instead of measuring.", completion: .directory)
     var results: String?
 
-    @Option(help: "The stored baseline's folder.", completion: .directory)
-    var baseline = Baseline.usualFolder
+    @Option(
+        help: "The stored baseline's folder. The default is results/baseline; a built-in gate has its own.",
+        completion: .directory)
+    var baseline: String?
 
     @Option(
         name: [.short, .long],
@@ -76,7 +81,7 @@ struct GateCommand: ParsableCommand {
             interruption: interruption)
         let report = try GateRun(
             .init(
-                catalogue: .offered, baseline: try BaselineSource.read(folder: baseline),
+                catalogue: .offered, baseline: try baselineSource(),
                 allocatedBytes: JemallocCounter.allocatedBytes, interruption: interruption, quick: quick,
                 measure: measurement.results,
                 compare: comparison.outcome)
@@ -90,13 +95,21 @@ struct GateCommand: ParsableCommand {
         if report.outcome != .passed { throw EndedWith(status: ExitStatus(report.outcome)) }
     }
 
-    /// Rejects missing or superfluous options before anything is measured.
+    private func baselineSource() throws -> BaselineSource {
+        guard baseline == nil, GateFile.isShipped(file), let text = Distribution.current.baseline else {
+            return try BaselineSource.read(folder: baseline ?? Baseline.usualFolder)
+        }
+        return .loaded(try Baseline(parsing: text, path: "the built-in baseline"))
+    }
+
+    /// Rejects missing options before anything is measured. One CI workflow serves any gate, so it may name builds
+    /// that aren't needed.
     private func refuse(_ gate: Gate) throws {
-        let hasPaired = gate.checks.contains { if case .paired = $0.subject { true } else { false } }
-        if !hasPaired, let flag = base != nil ? "--base" : candidate != nil ? "--candidate" : nil {
-            throw ScenarioError(
-                "no check in the gate file compares builds (kind: paired); leave this out, or add one",
-                at: .commandLine(flag))
+        let comparesBuilds = gate.checks.contains {
+            if case .paired(let paired) = $0.subject { paired.servers == nil } else { false }
+        }
+        if !comparesBuilds, let flag = base != nil ? "--base" : candidate != nil ? "--candidate" : nil {
+            Terminal.note("note: \(flag) isn't used, since no check in the gate compares builds of coordbench")
         }
         for check in gate.checks {
             switch check.subject {
@@ -108,11 +121,11 @@ struct GateCommand: ParsableCommand {
                         "'\(check.name)' has neither scenario: nor trials:; it needs one, or --results", at: check.place
                     )
                 }
-            case .paired:
-                guard base != nil else {
+            case .paired(let paired):
+                guard base != nil || paired.servers != nil else {
                     throw ScenarioError(
                         "'\(check.name)' compares two builds: name the one to compare with, --base git:REVISION or --base "
-                            + "path:FILE",
+                            + "path:FILE; or give the commands that start two servers under servers:",
                         at: check.place)
                 }
             }

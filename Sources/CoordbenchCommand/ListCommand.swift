@@ -15,13 +15,20 @@ struct ListCommand: ParsableCommand {
               coordbench list
               coordbench list raft
               coordbench list faults
+              coordbench list scenarios
+              coordbench list gates
+              coordbench list default > mine.yaml
               coordbench list --family locks --format json
             """)
 
     /// The argument that lists the injectable faults instead of a system.
     private static let faults = "faults"
 
-    @Argument(help: "A system to describe in detail, or 'faults' to list the faults that can be injected.")
+    @Argument(
+        help: """
+            A system to describe in detail; 'faults', 'scenarios' or 'gates' to list those; or a built-in scenario or gate \
+            to print its file.
+            """)
     var system: String?
 
     @Option(help: "Only one family: consensus, locks, placement or commit.")
@@ -34,6 +41,13 @@ struct ListCommand: ParsableCommand {
         if system == Self.faults {
             let listing = FaultListing()
             return try Terminal.write(format == .json ? JSONText.of(listing) : listing.text)
+        }
+        if let listing = try ShippedListing(system) {
+            return try Terminal.write(format == .json ? JSONText.of(listing) : listing.text(width: Terminal.width))
+        }
+        if let system, let file = Distribution.current.scenarios[system] ?? Distribution.current.gates[system] {
+            guard format == .text else { throw ValidationError("'\(system)' is printed as YAML; leave --format out.") }
+            return try Terminal.write(file)
         }
         var listing = CatalogueListing(.offered, family: family)
         if let system {

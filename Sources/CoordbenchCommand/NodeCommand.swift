@@ -105,8 +105,9 @@ struct NodeCommand: ParsableCommand {
         configuration.plantedDelay = plantedDelay
         configuration.isReplacement = replacement
         configuration.allocations = JemallocCounter.allocationCounter
-        let reason = try entry.runNode(
-            NodeRequest(options: variant.options, configuration: configuration, mutation: mutation))
+        var request = NodeRequest(options: variant.options, configuration: configuration, mutation: mutation)
+        request.note = { Terminal.note($0) }
+        let reason = try entry.runNode(request)
         if let reason { throw RuntimeError.nodeFailed(node: id, reason: reason) }
     }
 }

@@ -9,13 +9,15 @@ struct RunCommand: ParsableCommand {
         commandName: "run",
         abstract: "Runs trials, judges them and writes a report.",
         discussion: """
-            Name systems, with options in brackets, or scenario files (.yaml). A flag with several values, separated \
-            by commas or repeated, runs one trial per value. Flags override scenario files.
+            Name systems, with options in brackets, or scenarios: files (.yaml) or the built-in ones of 'coordbench \
+            list scenarios'. A flag with several values, separated by commas or repeated, runs one trial per value. \
+            Flags override scenarios.
 
+              coordbench run default
               coordbench run raft --nodes 3 --durability synced --clients 16 --in-flight 16 --duration 10s
               coordbench run raft unreplicated --rate 5000 --arrival poisson
               coordbench run 'raft[batch=64]' raft --clients 1,16,64 --repetitions 3
-              coordbench run Benchmarks/Scenarios/consensus.yaml --dry-run
+              coordbench run consensus --dry-run
               coordbench run raft --fail-if 'p99 > 5ms' --fail-if 'throughput < 20k/s'
               coordbench run raft --find-max 'p99 < 5ms' --in-flight 16
               coordbench run --connect 127.0.0.1:6379 --clients 50
@@ -32,7 +34,7 @@ struct RunCommand: ParsableCommand {
             """)
 
     @Argument(
-        help: "Systems, as 'coordbench list' names them, or scenario files.", completion: .file(extensions: ["yaml"]))
+        help: "Systems, as 'coordbench list' names them, or scenarios.", completion: .file(extensions: ["yaml"]))
     var systems: [String] = []
 
     @OptionGroup(title: "Load")
@@ -72,6 +74,9 @@ struct RunCommand: ParsableCommand {
     @Flag(help: "Allow a debug build. Every row is marked as not valid.")
     var allowDebug = false
 
+    @Flag(help: "Don't exit with 5 for rows that are correct but not valid. The report still marks them.")
+    var allowInvalid = false
+
     func validate() throws {
         if resume != nil {
             guard systems.isEmpty, load.isEmpty, output == nil else {
@@ -82,7 +87,8 @@ struct RunCommand: ParsableCommand {
         }
         guard systems.isEmpty, load.values(of: .connect).isEmpty else { return }
         throw ValidationError(
-            "Name a system or a scenario file; 'coordbench list' shows the systems, 'coordbench run raft' runs one.")
+            "Name a system or a scenario; 'coordbench list' shows the systems, 'coordbench run raft' runs one, and "
+                + "'coordbench run default' a few of each family.")
     }
 
     func run() throws {
@@ -169,7 +175,8 @@ struct RunCommand: ParsableCommand {
         let audits = outcome.results.run.audits
         if audits.contains(where: { !$0.isEqual }) { Terminal.note(AuditTable.text(of: audits)) }
         let judgement = RunJudgement(
-            outcome.results.records, audits: audits, thresholds: judged, isInterrupted: outcome.isInterrupted)
+            outcome.results.records, audits: audits, thresholds: judged, isInterrupted: outcome.isInterrupted,
+            allowsInvalid: allowInvalid)
         if judgement != .passed { throw EndedWith(status: ExitStatus(judgement)) }
     }
 }

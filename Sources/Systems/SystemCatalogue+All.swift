@@ -4,6 +4,7 @@ import Consensus
 import ConsensusRuntimes
 import Harness
 import LockRuntimes
+import LockServiceRuntimes
 import LockServices
 import Locks
 import Placement
@@ -16,6 +17,7 @@ extension SystemCatalogue {
         var catalogue = SystemCatalogue()
         catalogue.addConsensus()
         catalogue.addLocks()
+        catalogue.addLockServices()
         catalogue.addCommit()
         for lock in ThreadLockCatalogue.entries { catalogue.add(CatalogueEntry(threadLock: lock)) }
         catalogue.add(.threadStack)

@@ -1,4 +1,7 @@
 import CoordbenchCommand
+import Harness
 import Systems
 
+// The plugin `Distribute` generates `distribution`.
+Distribution.current = distribution
 runCoordbench(.all)

@@ -250,7 +250,7 @@ struct BaselineCommandTests {
             let unkept = try await Command.run(["baseline", "update", "--gate", "gate.yaml"], in: folder)
             unkept.expect(status: 64, error: "nothing to store")
             let unpaired = try await Command.run(["gate", "gate.yaml", "--candidate", "path:/nowhere"], in: folder)
-            unpaired.expect(status: 64, error: "--candidate: no check")
+            unpaired.expect(status: 0, error: "--candidate isn't used")
             let missing = try await Command.run(["baseline", "show"], in: folder)
             missing.expect(status: 65, error: "make one with")
             let dry = try await Command.run(["baseline", "update", "run", "--dry-run"], in: folder)

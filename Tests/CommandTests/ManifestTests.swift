@@ -29,7 +29,7 @@ struct ManifestTests {
         }
         let targets = try JSONDecoder().decode(Manifest.self, from: Data(dump.output.utf8)).targets
         let names = Set(targets.map(\.name))
-        for target in targets where target.type != "system" {
+        for target in targets where target.type != "system" && target.type != "plugin" {
             let folder = Command.package
                 .appendingPathComponent(target.type == "test" ? "Tests" : "Sources").appendingPathComponent(target.name)
             let imported = try Self.imports(in: folder).intersection(names)

@@ -98,7 +98,7 @@ struct UsageTests {
             (["run", "raft", "--think", "normal:1ms", "--dry-run"], "exponential:1ms"),
             (["run", "raft", "nowhere.yaml"], "name one or the other"),
             (["run", "nowhere.yaml"], "nowhere.yaml:1:1: can't be opened"),
-            (["run"], "Name a system or a scenario file"),
+            (["run"], "Name a system or a scenario;"),
             (["run", "raft", "--dry-run", "--format", "csv"], "as text or json, not as csv"),
             (["run", "raft"], "This is a debug build"),
             (["list", "--family", "lock"], "is invalid for '--family"),
@@ -132,6 +132,7 @@ enum Snapshots {
         and real logs on this machine. Start with:
 
           coordbench list                            list the systems
+          coordbench run default                     measure a few of each family
           coordbench run raft --duration 2s          measure one system
           coordbench run raft unreplicated --durability memory,synced
           coordbench serve raft --client-port 7000   run a cluster for redis-cli

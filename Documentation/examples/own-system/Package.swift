@@ -1,15 +1,16 @@
-// swift-tools-version: 6.1
+// swift-tools-version: 6.2
 import PackageDescription
 
 let package = Package(
     name: "own-system",
-    platforms: [.macOS(.v15)],
     dependencies: [
         // From elsewhere: .package(url: "https://...", branch: "main")
         .package(name: "coordbench", path: "../../..")
     ],
     targets: [
         .executableTarget(
-            name: "own-system", dependencies: [.product(name: "CoordbenchCommand", package: "coordbench")])
+            name: "own-system", dependencies: [.product(name: "CoordbenchCommand", package: "coordbench")],
+            // As in coordbench's own modules, so that the figures can be compared with those of its systems.
+            swiftSettings: [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))])
     ]
 )

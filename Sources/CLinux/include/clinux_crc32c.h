@@ -1,4 +1,4 @@
-// CRC-32C (Castagnoli, RFC 3720 appendix B.4): the SSE 4.2 instruction where the processor has it, else a bitwise table.
+// CRC-32C (Castagnoli, RFC 3720 appendix B.4): the instruction of SSE 4.2 or ARMv8 if the processor has it, else a table.
 #ifndef CLINUX_CRC32C_H
 #define CLINUX_CRC32C_H
 #include <stddef.h>
@@ -38,6 +38,26 @@ __attribute__((target("sse4.2"))) static inline uint32_t clinux_crc32c_hardware(
     }
     return crc;
 }
+#elif defined(__aarch64__)
+// Whether the processor has the CRC instructions, which are optional before ARMv8.1.
+int clinux_has_crc32c(void);
+
+__attribute__((target("crc"))) static inline uint32_t clinux_crc32c_hardware(
+    uint32_t crc, const uint8_t *bytes, size_t count) {
+    while (count >= 8) {
+        uint64_t word;
+        memcpy(&word, bytes, 8);
+        crc = __builtin_arm_crc32cd(crc, word);
+        bytes += 8;
+        count -= 8;
+    }
+    while (count > 0) {
+        crc = __builtin_arm_crc32cb(crc, *bytes);
+        bytes++;
+        count--;
+    }
+    return crc;
+}
 #endif
 
 // Continues `crc` (0 at the start) over `count` bytes.
@@ -45,6 +65,8 @@ static inline uint32_t clinux_crc32c(uint32_t crc, const void *bytes, size_t cou
     crc = ~crc;
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("sse4.2")) return ~clinux_crc32c_hardware(crc, (const uint8_t *)bytes, count);
+#elif defined(__aarch64__)
+    if (clinux_has_crc32c()) return ~clinux_crc32c_hardware(crc, (const uint8_t *)bytes, count);
 #endif
     return ~clinux_crc32c_software(crc, (const uint8_t *)bytes, count);
 }

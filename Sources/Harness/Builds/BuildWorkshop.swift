@@ -121,10 +121,12 @@ package struct BuildWorkshop: Sendable {
     private func build(package: String, title: String, log: String) throws(BuildError) -> String {
         note("building \(title); it takes minutes, and nothing is measured meanwhile (output in \(log))")
         try? FileManager.default.createDirectory(atPath: "\(package)/.build", withIntermediateDirectories: true)
-        let flags = [
-            "-c", "release", "--product", "coordbench", "-Xswiftc", "-cross-module-optimization", "-Xswiftc",
-            "-enforce-exclusivity=unchecked",
-        ]
+        // These are the flags of each revision's `Benchmarks/run`. Those for speed weren't always in the manifest.
+        let speed = ["-cross-module-optimization", "-enforce-exclusivity=unchecked"]
+        let manifest = (try? String(contentsOfFile: "\(package)/Package.swift", encoding: .utf8)) ?? ""
+        let flags =
+            ["-c", "release", "--product", "coordbench", "-debug-info-format", "none"]
+            + (manifest.contains(#""-Xfrontend", "-O""#) ? ["-Onone"] : speed).flatMap { ["-Xswiftc", $0] }
         let ended = try ChildProgram.run(
             ["swift", "build", "--package-path", package] + flags, log: log, interruption: interruption)
         if interruption.isRequested { throw .interrupted }

@@ -1,5 +1,6 @@
 import LoopbackRuntime
 import Measurement
+import Migration
 import ProtocolKit
 import Records
 import Simulation
@@ -100,7 +101,8 @@ public struct ClusterEntry: Sendable {
             let system = try System(options: request.options, mutation: request.mutation)
             let model = system.faultModel(nodes: request.configuration.members.count)
             return try LostData.explained(System.descriptor.name, model) {
-                try NodeControl.run(system, configuration: request.configuration)
+                try request.migrate(System.descriptor.name)
+                return try NodeControl.run(system, configuration: request.configuration)
             }
         }
         startShared = { options, configuration, dataFolder, replaced in
@@ -118,7 +120,7 @@ public struct ClusterEntry: Sendable {
     ///
     /// - Parameters:
     ///   - announce: called with the nodes once they serve.
-    ///   - warn: called with the reason whenever a node exits.
+    ///   - warn: called with the reason whenever a node exits, and when a node's folder was migrated.
     /// - Throws: any error that keeps the cluster from starting, and `RuntimeError.allNodesEnded` once no node is left.
     package func serve(
         _ request: ServeRequest, _ interruption: Interruption, announce: ([ServedNode]) -> Void,
@@ -127,7 +129,9 @@ public struct ClusterEntry: Sendable {
         try checkReplacement(of: request.replaced, nodes: request.nodes, request.options, flag: "--replace")
         do {
             let model = try faultModel(request.options, request.nodes)
-            let cluster = try LostData.explained(descriptor.name, model) { try start(request, interruption) }
+            let cluster = try LostData.explained(descriptor.name, model) {
+                try start(request, interruption, note: warn)
+            }
             defer { cluster.stop() }
             try serve(cluster, interruption, announce, warn)
         } catch {
@@ -158,12 +162,19 @@ public struct ClusterEntry: Sendable {
     }
 
     /// Starts the cluster from the state in its folder.
-    private func start(_ request: ServeRequest, _ interruption: Interruption) throws -> any RunningCluster {
+    private func start(
+        _ request: ServeRequest, _ interruption: Interruption, note: (String) -> Void
+    ) throws -> any RunningCluster {
         guard request.durability != .memory else {
             return try start(request, interruption, number: MonotonicClock.wall())
         }
-        var record = try ClusterRecord.claim(
-            folder: request.dataFolder, system: descriptor.name, nodes: request.nodes, replaced: request.replaced)
+        let migration = ClusterMigration(
+            folder: request.dataFolder, variant: Variant(system: descriptor.name, options: request.options),
+            nodes: request.nodes, replaced: request.replaced)
+        var record =
+            try migration.run(note: note)
+            ?? ClusterRecord.claim(
+                folder: request.dataFolder, system: descriptor.name, nodes: request.nodes, replaced: request.replaced)
         let cluster = try start(request, interruption, number: record.number)
         record.hasRun = true
         do {

@@ -1,4 +1,5 @@
 import LoopbackRuntime
+import Migration
 import ProtocolKit
 import Records
 
@@ -8,11 +9,23 @@ package struct NodeRequest: Sendable {
     package var configuration: NodeConfiguration
     /// A planted fault of the protocol, for tests.
     package var mutation: String?
+    /// Tells the user what happened to the node's folder.
+    package var note: @Sendable (String) -> Void = { _ in }
 
     package init(options: VariantOptions, configuration: NodeConfiguration, mutation: String? = nil) {
         self.options = options
         self.configuration = configuration
         self.mutation = mutation
+    }
+
+    /// Migrates the node's folder if an earlier revision wrote it in another format.
+    func migrate(_ system: String) throws(RuntimeError) {
+        guard configuration.durability != .memory, !configuration.isReplacement, let folder = configuration.dataFolder
+        else { return }
+        let migration = NodeMigration(
+            folder: folder, system: system, nodes: configuration.members.count,
+            identity: LogFormat.Identity(cluster: configuration.cluster, node: configuration.id.rawValue))
+        if let kept = try migration.run() { note(NodeMigration.sentence(keptIn: kept)) }
     }
 }
 

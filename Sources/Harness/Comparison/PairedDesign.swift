@@ -15,6 +15,8 @@ package struct PairedDesign: Sendable, Codable {
         package var executable: String
         /// Extra arguments for its nodes, such as a planted slowdown.
         package var nodeArguments: [String]
+        /// The command that starts this side's server for each trial; nil if its nodes are coordbench's own.
+        package var server: ServerCommand?
 
         package init(label: String, executable: String, nodeArguments: [String] = []) {
             self.label = label
@@ -72,7 +74,7 @@ package struct PairedDesign: Sendable, Codable {
         if case .blocks(let blocks) = length, !(1...Self.mostBlocks).contains(blocks) { throw .blocks(blocks) }
         for (one, other) in zip(first, second) {
             if let setting = one.difference(from: other) { throw .otherLoad(one.line, other.line, setting.flag) }
-            guard one.connect.isEmpty else { throw .elsewhere }
+            guard one.connect.isEmpty || a.server != nil else { throw .elsewhere }
             guard one.search == nil, other.search == nil else { throw .search }
             let hasNodes = one.subject == .cluster && one.isolation == .processes
             if self.comparesBuilds, !hasNodes { throw .noProcesses(one.line) }
@@ -162,7 +164,8 @@ package enum PairedDesignError: Error, Hashable, Sendable, CustomStringConvertib
         case .blocks(let count): "\(count) blocks; 1 to \(PairedDesign.mostBlocks) are possible"
         case .elsewhere:
             "the control is A again, and a server that runs elsewhere can't be started twice: name one of coordbench's systems "
-                + "first, as in coordbench compare raft --connect 127.0.0.1:6379"
+                + "first, as in coordbench compare raft --connect 127.0.0.1:6379; in a gate file, give the commands "
+                + "that start both sides under servers:"
         case .search:
             "a search for the highest rate can't take turns; find it for each with 'coordbench run --find-max', and "
                 + "compare at a rate that both sustain"

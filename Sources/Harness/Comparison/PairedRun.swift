@@ -61,6 +61,7 @@ package struct PairedRun {
                 host: host, floor: floor, allocations: allocations, dataFolder: data.path,
                 executable: executables.path(of: arm), interruption: interruption)
             environment.nodeArguments = design.side(of: arm).nodeArguments
+            environment.server = design.side(of: arm).server
             environment.passwords = passwords
             return TurnTaking.Member(plan: trial, environment: environment)
         }

@@ -143,8 +143,10 @@ package enum RunJudgement: Sendable, Hashable {
     case inconclusive
     case passed
 
+    /// - Parameter allowsInvalid: whether trials that aren't valid can pass.
     package init(
-        _ records: [TrialRecord], audits: [CostAuditRecord] = [], thresholds: [ThresholdResult], isInterrupted: Bool
+        _ records: [TrialRecord], audits: [CostAuditRecord] = [], thresholds: [ThresholdResult], isInterrupted: Bool,
+        allowsInvalid: Bool = false
     ) {
         let searches = SaturationOutcome.all(in: records)
         // A search deliberately overloads the system, so only the trial behind its result must be valid.
@@ -156,7 +158,7 @@ package enum RunJudgement: Sendable, Hashable {
         } else if thresholds.contains(where: { !$0.hasPassed }) || searches.contains(where: \.neverMet) {
             self = .thresholdFailed
         } else if records.isEmpty || searches.contains(where: { !$0.foundMaximum })
-            || relied.contains(where: { !$0.verdict.isCorrect || !$0.validity.isValid })
+            || relied.contains(where: { !$0.verdict.isCorrect || !($0.validity.isValid || allowsInvalid) })
         {
             self = .inconclusive
         } else {

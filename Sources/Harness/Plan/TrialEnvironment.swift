@@ -16,6 +16,8 @@ package struct TrialEnvironment: Sendable {
     package var live: LiveTrial?
     /// Extra arguments for node processes, such as a planted slowdown.
     package var nodeArguments: [String] = []
+    /// The command that starts the server of an external trial; nil if the server already runs.
+    package var server: ServerCommand?
     package var interruption: Interruption
     /// Shows the user a warning that belongs to no record.
     package var note: @Sendable (String) -> Void = { _ in }

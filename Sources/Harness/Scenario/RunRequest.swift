@@ -8,7 +8,7 @@ package struct RunRequest: Sendable {
     /// Reads the request.
     ///
     /// - Parameters:
-    ///   - arguments: names of systems, or paths of scenario files (`.yaml`, `.yml`); not both.
+    ///   - arguments: names of systems, or scenarios: paths of files (`.yaml`, `.yml`) or names of shipped ones; not both.
     ///   - flags: the texts given for each field; they override a file's values.
     /// - Throws: ``ScenarioError``.
     package init(
@@ -21,7 +21,7 @@ package struct RunRequest: Sendable {
         }
         if let system = arguments.first(where: { !Self.isFile($0) }) {
             throw ScenarioError(
-                "'\(system)' is a system and '\(files[0])' a scenario file; name one or the other",
+                "'\(system)' is a system and '\(files[0])' a scenario; name one or the other",
                 at: .commandLine("arguments"))
         }
         scenarios = []
@@ -48,17 +48,19 @@ package struct RunRequest: Sendable {
         return try Plan(scenarios, catalogue: catalogue, servers: servers)
     }
 
-    private static func isFile(_ argument: String) -> Bool {
-        argument.hasSuffix(".yaml") || argument.hasSuffix(".yml")
+    /// Whether an argument names a scenario, and not a system.
+    package static func isFile(_ argument: String) -> Bool {
+        argument.hasSuffix(".yaml") || argument.hasSuffix(".yml") || Distribution.current.scenarios[argument] != nil
     }
 }
 
 extension ScenarioFile {
-    /// Reads a file from disk.
+    /// Reads a file from disk, or the shipped scenario of that name.
     ///
     /// - Throws: ``ScenarioError`` if it can't be read or is wrong.
     package static func read(_ path: String) throws(ScenarioError) -> Scenario {
-        try parse(try text(of: path), path: path)
+        if let shipped = Distribution.current.scenarios[path] { return try parse(shipped, path: path) }
+        return try parse(try text(of: path), path: path)
     }
 
     /// Reads a file's text, up to one byte more than ``largestBytes``.

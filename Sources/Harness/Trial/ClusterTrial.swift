@@ -20,6 +20,8 @@ final class ClusterTrial {
     private var record: TrialRecord
     private let folder: String
     private let cluster: (any RunningCluster)?
+    /// The server that a user's command has started for this trial.
+    private let server: StartedServer?
     /// Chooses the nodes for the faults' roles.
     private let resolver: FaultResolver
     let session: LoadSession
@@ -36,6 +38,9 @@ final class ClusterTrial {
         var plan = planned
         // The record keeps the original plan, because each run draws a new prefix.
         if plan.subject == .external { plan.workload.keyPrefix = NamePrefix.drawn(behind: planned.workload.keyPrefix) }
+        folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
+        server = try environment.server.map { [folder] in try Self.start($0, in: folder, environment) }
+        if let server { plan.connect = ["\(server.address)"] }
         self.plan = plan
         self.environment = environment
         variant = try Variant(parsing: plan.variant)
@@ -48,7 +53,6 @@ final class ClusterTrial {
         promise = try entry.promise(variant.options)
         record.promise = promise.name
         self.record = record
-        folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
         var started: (any RunningCluster)?
         do {
             let addresses: [SocketAddress]
@@ -78,6 +82,7 @@ final class ClusterTrial {
             resolver = FaultResolver(roles, firstLeader: preferred)
         } catch {
             started?.stop()
+            server?.stop()
             FileTree.remove(folder)
             throw error
         }
@@ -128,6 +133,17 @@ final class ClusterTrial {
         return try entry.start(launch, variant.options, plan.isolation, environment.interruption)
     }
 
+    private static func start(
+        _ command: ServerCommand, in folder: String, _ environment: TrialEnvironment
+    ) throws -> StartedServer {
+        do {
+            return try StartedServer(command, in: folder, interruption: environment.interruption)
+        } catch {
+            FileTree.remove(folder)
+            throw error
+        }
+    }
+
     /// The servers under `--connect`. If a single server redirects writes (`MOVED`, as in Redis Cluster), the
     /// redirect's target is used instead.
     private static func reachable(
@@ -176,7 +192,7 @@ final class ClusterTrial {
     ///
     /// - Returns: the command that removes the data that is left; nil if nothing is left.
     private func removeWrites() -> String? {
-        guard plan.subject == .external, !hasRemovedWrites else { return nil }
+        guard plan.subject == .external, !hasRemovedWrites, server?.isRunning != false else { return nil }
         hasRemovedWrites = true
         var end = Self.removalNanoseconds.usually
         var isAsked = false
@@ -187,7 +203,9 @@ final class ClusterTrial {
             }
             return passed >= end || silence >= Self.removalNanoseconds.silent
         }
-        guard !left.isEmpty, let text = plan.connect.first, let address = try? ServerAddress(parsing: text) else {
+        guard server == nil, !left.isEmpty, let text = plan.connect.first,
+            let address = try? ServerAddress(parsing: text)
+        else {
             return nil
         }
         let client = "redis-cli -c \(address.clientArguments)"
@@ -244,12 +262,14 @@ extension ClusterTrial {
         } else {
             cluster?.stop()
         }
+        server?.stop()
         FileTree.remove(folder)
     }
 
     /// Generates load without a pause on the calling thread.
     func takeStretch(_ turn: LoadTurn) throws -> Bool {
         guard phases.wait(for: .rest, inTurn: turns) else {
+            try server?.checkRunning("under load")
             if let failure = session.loop.queue.sync(execute: { session.failure }) { throw failure }
             return false
         }
@@ -271,6 +291,7 @@ extension ClusterTrial {
         watch.end(session.loop)
         turns += 1
         _ = phases.wait(for: .rest, inTurn: turns)
+        try server?.checkRunning("under load")
         return session.loop.ask { [session] in session.recorder.windowNanoseconds } > 0
     }
 

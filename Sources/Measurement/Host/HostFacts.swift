@@ -5,7 +5,7 @@ import Glibc
 public struct HostFacts: Sendable, Codable, Equatable {
     /// The processor's name.
     public var processorModel: String
-    /// How many processors this process may use.
+    /// How many processors this process may use, within its affinity mask and its control group's quota.
     public var processorCount: Int
     /// The memory of the machine, bytes.
     public var memoryBytes: UInt64
@@ -46,20 +46,12 @@ public struct HostFacts: Sendable, Codable, Equatable {
         let governor = try? ProcFile.text("/sys/devices/system/cpu/cpu0/cpufreq/scaling_governor")
         return HostFacts(
             processorModel: ProcFile.field("model name", separator: ":", in: processors) ?? "unknown",
-            processorCount: usableProcessors(),
+            processorCount: Processors.usable,
             memoryBytes: (ProcFile.number("MemTotal", in: memory) ?? 0) * 1024,
             kernel: ProcFile.trimmed((try? ProcFile.text("/proc/sys/kernel/osrelease"))?[...] ?? "unknown"),
             operatingSystem: ProcFile.field("PRETTY_NAME", separator: "=", in: release) ?? "unknown",
             frequencyGovernor: governor.map { ProcFile.trimmed($0[...]) },
             fileSystem: try fileSystemType(of: folder), toolchain: .current)
-    }
-
-    private static func usableProcessors() -> Int {
-        // Hexadecimal digits with commas between them, a bit for each processor.
-        guard let status = try? ProcFile.text("/proc/self/status"),
-            let mask = ProcFile.field("Cpus_allowed", separator: ":", in: status)
-        else { return sysconf(Int32(_SC_NPROCESSORS_ONLN)) }
-        return mask.reduce(0) { $0 + ($1.hexDigitValue ?? 0).nonzeroBitCount }
     }
 
     /// The name of the file system that holds `folder`, by the magic numbers of statfs(2).

@@ -43,23 +43,13 @@ public struct MachineState: Sendable, Codable, Equatable {
         getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &files)
         let clock = try? ProcFile.text("/sys/devices/system/clocksource/clocksource0/current_clocksource")
         return MachineState(
-            processors: host.processorCount, processorQuota: quota(),
+            processors: Processors.allowed, processorQuota: Processors.quota(),
             busyShare: 1 - Double(activity.idleNanoseconds + activity.stealNanoseconds) / total,
             stealShare: activity.stealShare, frequencyGovernor: host.frequencyGovernor,
             clockSource: clock.map { ProcFile.trimmed($0[...]) },
             freeDiskBytes: UInt64(disk.f_bavail) * UInt64(disk.f_frsize), fileSystem: host.fileSystem,
             freeMemoryBytes: FreeMemory.bytes(), openFiles: UInt64(files.rlim_cur),
             isOptimizedBuild: host.isOptimizedBuild, missingPrograms: ["git", "redis-cli"].filter { !isInPath($0) })
-    }
-
-    /// `cpu.max` holds the CPU quota and the period.
-    private static func quota() -> Double? {
-        guard let text = try? ProcFile.text("/sys/fs/cgroup/cpu.max") else { return nil }
-        let words = text.split(whereSeparator: \.isWhitespace)
-        guard words.count == 2, let time = Double(words[0]), let period = Double(words[1]), period > 0 else {
-            return nil
-        }
-        return time / period
     }
 
     private static func isInPath(_ program: String) -> Bool {

@@ -41,7 +41,7 @@ public struct Toolchain: Sendable, Codable, Hashable {
     #if DEBUG
         private static let isOptimized = false
     #else
-        private static let isOptimized = true
+        private static let isOptimized = !_isDebugAssertConfiguration()
     #endif
 
     #if arch(x86_64)
@@ -58,9 +58,7 @@ public struct Toolchain: Sendable, Codable, Hashable {
         private static let compilerVersion = "6.3.1 or a later 6.3"
     #elseif compiler(>=6.3)
         private static let compilerVersion = "6.3.0"
-    #elseif compiler(>=6.2)
-        private static let compilerVersion = "6.2"
     #else
-        private static let compilerVersion = "6.1"
+        private static let compilerVersion = "6.2"
     #endif
 }

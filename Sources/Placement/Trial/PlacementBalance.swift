@@ -48,9 +48,10 @@ public struct PlacementBalance: Sendable, Equatable, Codable {
         self.keysByNode = keysByNode
         measured = Spread(keysByNode: keysByNode, fair: fair)
         byChance = Spread(keysByNode: Self.thrown(keysByNode.reduce(0, +), at: weights, seed: seed), fair: fair)
-        let chiSquare = zip(zip(keysByNode, fair), factors).reduce(0) { sum, node in
+        let chiSquare = zip(zip(keysByNode, fair), factors).reduce(0.0) { sum, node in
             let ((count, fair), factor) = node
-            return sum + (Double(count) - fair) * (Double(count) - fair) / (fair * factor)
+            let excess = Double(count) - fair
+            return sum + excess * excess / (fair * factor)
         }
         scaledChiSquare = chiSquare
         degreesOfFreedom = keysByNode.count - 1

@@ -1,6 +1,7 @@
 import Dispatch
 import Foundation
 import Glibc
+import Measurement
 import ProtocolKit
 import Synchronization
 
@@ -88,7 +89,7 @@ public enum SimulationCampaign {
     ) throws(OptionError) -> Summary {
         let simulation = try Simulation(system, options: options)
         let ledger = Ledger(seeds: seeds)
-        let count = max(1, workers ?? activeCores())
+        let count = max(1, workers ?? Processors.usable)
         let begin = DispatchTime.now().uptimeNanoseconds
         onThreads(count) {
             while !isCancelled(), let seed = ledger.nextSeed() {
@@ -161,9 +162,4 @@ func onThreads(_ count: Int, _ body: @escaping @Sendable () -> Void) {
     }
     body()
     group.wait()
-}
-
-/// Number of cores that are online.
-func activeCores() -> Int {
-    max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
 }

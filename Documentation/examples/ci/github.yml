@@ -1,0 +1,37 @@
+# .github/workflows/gate.yml
+name: gate
+on: pull_request
+permissions:
+  contents: read
+jobs:
+  gate:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    env:
+      # The address of the archive that Packaging/build made.
+      COORDBENCH_ARCHIVE: ${{ vars.COORDBENCH_ARCHIVE }}
+      BASE: ${{ github.event.pull_request.base.sha }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - name: Install coordbench
+        run: |
+          curl -fsSL "$COORDBENCH_ARCHIVE" -o "$RUNNER_TEMP/coordbench.tar.gz"
+          tar -xzf "$RUNNER_TEMP/coordbench.tar.gz" -C "$RUNNER_TEMP" --strip-components=1
+          echo "$RUNNER_TEMP/bin" >> "$GITHUB_PATH"
+      - name: Build both sides
+        run: |
+          git worktree add --force --detach base "$BASE"
+          make -C base
+          make
+      - name: Gate
+        run: coordbench gate gate.yaml --output gate
+      - name: Show the report
+        if: always()
+        run: if [ -f gate/gate.md ]; then cat gate/gate.md >> "$GITHUB_STEP_SUMMARY"; fi
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: gate
+          path: gate

@@ -1,0 +1,33 @@
+import Synchronization
+
+/// What a build of the program carries besides its code, so that it needs no checkout.
+package struct Distribution: Sendable {
+    /// The commit that was built; nil in another package's program.
+    package var revision: String?
+    /// The texts of the files in `Benchmarks/Scenarios` and `Benchmarks/Gates`, by name.
+    package var scenarios: [String: String]
+    package var gates: [String: String]
+    /// The text of the baseline that these gates refer to.
+    package var baseline: String?
+
+    package init(
+        revision: String? = nil, scenarios: [String: String] = [:], gates: [String: String] = [:],
+        baseline: String? = nil
+    ) {
+        self.revision = revision
+        self.scenarios = scenarios
+        self.gates = gates
+        self.baseline = baseline
+    }
+
+    private static let stored = Mutex(Distribution())
+
+    /// That of this program, which sets it once when it starts.
+    package static var current: Distribution {
+        get { stored.withLock { $0 } }
+        set { stored.withLock { $0 = newValue } }
+    }
+
+    /// The output of `--version`.
+    package var version: String { ProgramVersion.current + (revision.map { " (revision \($0))" } ?? "") }
+}

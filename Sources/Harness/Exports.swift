@@ -1,0 +1,2 @@
+// Records, metrics and results folders were released as parts of this module.
+@_exported import Records

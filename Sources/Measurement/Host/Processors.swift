@@ -1,0 +1,50 @@
+import Glibc
+
+/// The processors that this process may use.
+package enum Processors {
+    /// The processors of its affinity mask, or fewer if its control group's quota lasts for fewer.
+    package static var usable: Int { usable(allowed: allowed, quota: quota()) }
+
+    static func usable(allowed: Int, quota: Double?) -> Int {
+        max(1, Int(min(Double(allowed), quota?.rounded(.up) ?? .infinity)))
+    }
+
+    /// The processors of its affinity mask.
+    static var allowed: Int {
+        // Hexadecimal digits with commas between them, a bit for each processor.
+        guard let status = try? ProcFile.text("/proc/self/status"),
+            let mask = ProcFile.field("Cpus_allowed", separator: ":", in: status)
+        else { return sysconf(Int32(_SC_NPROCESSORS_ONLN)) }
+        return mask.reduce(0) { $0 + ($1.hexDigitValue ?? 0).nonzeroBitCount }
+    }
+
+    /// The lowest quota of its control group and those above it, in processors; nil without any.
+    ///
+    /// Version 2 of control groups has quota and period in `cpu.max`, version 1 has a file for each.
+    static func quota(read: (String) -> String? = { try? ProcFile.text($0) }) -> Double? {
+        func numbers(_ path: String) -> [Double?] {
+            (read(path) ?? "").split(whereSeparator: \.isWhitespace).map { Double($0) }
+        }
+        var quotas: [Double] = []
+        for line in (read("/proc/self/cgroup") ?? "").split(separator: "\n") {
+            let fields = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
+            guard fields.count == 3, fields[1].isEmpty || fields[1].split(separator: ",").contains("cpu") else {
+                continue
+            }
+            // A container may see only its own group, at the top.
+            let groups = fields[2].split(separator: "/")
+            for depth in 0...groups.count {
+                let path = groups[..<depth].map { "/\($0)" }.joined()
+                let found =
+                    fields[1].isEmpty
+                    ? numbers("/sys/fs/cgroup\(path)/cpu.max")
+                    : ["quota", "period"].flatMap { numbers("/sys/fs/cgroup/cpu\(path)/cpu.cfs_\($0)_us") }
+                guard found.count == 2, let time = found[0], let period = found[1], time > 0, period > 0 else {
+                    continue
+                }
+                quotas.append(time / period)
+            }
+        }
+        return quotas.min()
+    }
+}
