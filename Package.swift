@@ -244,11 +244,8 @@ let swiftTargets = package.targets.filter {
 // Protocol, runtime and load generator are modules of their own, and a step is only fast when it is optimised across
 // them. Checks of exclusive access would cost a tenth of the throughput; debug builds and tests keep them. Code that is
 // never timed isn't optimised, which shortens the build. Since Swift 6.2, a dependency may have such flags.
-//
-// `Benchmarks/run` passes -Onone to all targets, which is the only way to reach those of other packages. The flag for the
-// frontend comes after it, and so keeps the timed targets optimised.
 let untimed: Set = ["Records", "Migration", "Analysis", "Reporting", "Torture", "CoordbenchCommand", "coordbench"]
-let speed = ["-cross-module-optimization", "-enforce-exclusivity=unchecked", "-Xfrontend", "-O"]
+let speed = ["-cross-module-optimization", "-enforce-exclusivity=unchecked"]
 for target in swiftTargets {
     target.swiftSettings = [
         .unsafeFlags(untimed.contains(target.name) ? ["-Onone"] : speed, .when(configuration: .release))

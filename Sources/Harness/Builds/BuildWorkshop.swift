@@ -126,7 +126,7 @@ package struct BuildWorkshop: Sendable {
         let manifest = (try? String(contentsOfFile: "\(package)/Package.swift", encoding: .utf8)) ?? ""
         let flags =
             ["-c", "release", "--product", "coordbench", "-debug-info-format", "none"]
-            + (manifest.contains(#""-Xfrontend", "-O""#) ? ["-Onone"] : speed).flatMap { ["-Xswiftc", $0] }
+            + speed.filter { !manifest.contains($0) }.flatMap { ["-Xswiftc", $0] }
         let ended = try ChildProgram.run(
             ["swift", "build", "--package-path", package] + flags, log: log, interruption: interruption)
         if interruption.isRequested { throw .interrupted }
