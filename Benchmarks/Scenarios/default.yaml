@@ -8,13 +8,13 @@ defaults:
 trials:
   # Replicated logs and the unreplicated upper bound, with 1 and 256 operations in flight.
   - group: one write at a time
-    systems: &replicated [unreplicated, raft, multi-paxos, zab]
+    systems: [unreplicated, raft]
     durability: synced
     mix: put
     clients: 1
 
   - group: 256 writes at a time
-    systems: *replicated
+    systems: [unreplicated, raft, multi-paxos, zab]
     durability: synced
     mix: put
     clients: 16
@@ -35,7 +35,7 @@ trials:
 
   # The cost of locks that survive a server failure or have no fencing tokens. Scenarios/lock-services.yaml has more.
   - group: lock services
-    systems: [lock-server, raft-lock, redis-lock, redlock]
+    systems: [lock-server, raft-lock, redis-lock]
     durability: synced
     mix: acquire=1,release=1
     clients: 16
@@ -63,7 +63,7 @@ trials:
     warm-up: 50ms
 
   - group: transactions
-    systems: [2pc, saga, tcc]
+    systems: [2pc, saga]
     durability: synced
     mix: local=25,transfer=75
     clients: 16
