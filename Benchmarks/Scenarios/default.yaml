@@ -1,5 +1,5 @@
 name: default
-description: A few systems of each of the four families, in about three minutes. full.yaml has more.
+description: A few systems of each of the four families, in under three minutes. The scenario 'full' has more.
 
 defaults:
   duration: 2s

@@ -1,5 +1,5 @@
 name: smoke
-description: A glance at every family in about 20 seconds, to see that all of it works and is judged correct.
+description: A glance at every family in under a minute, to see that all of it works and is judged correct.
 
 defaults:
   duration: 700ms

@@ -53,7 +53,10 @@ struct GateComparison {
             throw BuildError.incompatible(title: design.side(of: arm).label, reason: "\(failure.error)")
         }
         if run.isInterrupted { throw EndedWith(status: .interrupted) }
-        let outcome = Comparison.paired(run.results.records, options: options)
+        var outcome = Comparison.paired(run.results.records, options: options)
+        if quick == nil, outcome.verdict == .inconclusive, design.shortage(for: options) != nil {
+            outcome.notes.append("For more pairs, raise the check's budget or blocks.")
+        }
         try ComparisonReport.write(outcome, to: place)
         return outcome
     }

@@ -19,7 +19,7 @@ struct GateCommand: ParsableCommand {
               coordbench gate gate.yaml --base git:origin/main
               coordbench gate gate.yaml --results results/latest --format markdown
 
-            gate.md, gate.json and junit.xml are written into the output folder. Data that is missing or from too \
+            gate.html, gate.md, gate.json and junit.xml are written into the output folder. Data that is missing or from too \
             different a machine is inconclusive, which is never a pass. So are trials that are not valid, except for a \
             condition on the verdict, an upper bound on an open loop's latency that a noisy host or a late generator \
             can only have made harder to meet, and disturbances that a paired check tolerates. A pass then says how \
@@ -79,13 +79,21 @@ struct GateCommand: ParsableCommand {
         let comparison = GateComparison(
             base: base, candidate: candidate, folder: place.path, quick: quick, allowsDebugBuild: allowDebug,
             interruption: interruption)
-        let report = try GateRun(
+        let run = GateRun(
             .init(
                 catalogue: .offered, baseline: try baselineSource(),
                 allocatedBytes: JemallocCounter.allocatedBytes, interruption: interruption, quick: quick,
                 measure: measurement.results,
                 compare: comparison.outcome)
-        ).report(on: gate)
+        )
+        let report: GateReport
+        do {
+            report = try run.report(on: gate)
+        } catch {
+            // CI publishes the folder that it named, which must not keep an earlier pass.
+            if output != nil { try? Self.report(on: gate, stoppedBy: error).write(to: place.path) }
+            throw error
+        }
         withExtendedLifetime(watch) {}
         try report.write(to: place.path)
         place.measured()
@@ -93,6 +101,15 @@ struct GateCommand: ParsableCommand {
         Terminal.note("report: \(place.path)/gate.md")
         if interruption.isRequested { throw EndedWith(status: .interrupted) }
         if report.outcome != .passed { throw EndedWith(status: ExitStatus(report.outcome)) }
+    }
+
+    private static func report(on gate: Gate, stoppedBy error: any Error) -> GateReport {
+        let finding = GateFinding(
+            subject: gate.name, condition: "the gate runs to its end", outcome: .inconclusive,
+            reason: error is EndedWith ? "it was interrupted" : "\(error)")
+        return GateReport(
+            gate: gate.name, summary: gate.summary,
+            checks: gate.checks.map { CheckReport(name: $0.name, kind: $0.kind, findings: [finding]) })
     }
 
     private func baselineSource() throws -> BaselineSource {

@@ -34,7 +34,12 @@ package struct ClusterMigration {
             return nil
         }
         let migrations = (0..<nodes).filter { !replaced.contains($0) }.map { migration(of: $0, in: record.number) }
-        for migration in migrations { try migration.check() }
+        let lackHardState = try migrations.map { migration throws(RuntimeError) in try migration.check() }
+        // The journals of both look alike, but a majority of Multi-Paxos has stored a promise.
+        if variant.system == Format2System.multiPaxos.rawValue, !lackHardState.isEmpty, !lackHardState.contains(false) {
+            throw .foreignData(
+                path: folder, reason: "it has log format 2, and multi-paxos can't have written it; paxos can")
+        }
         for migration in migrations {
             if let kept = try migration.run() { note(NodeMigration.sentence(keptIn: kept)) }
         }
@@ -64,7 +69,8 @@ package struct ClusterMigration {
         if let lost = (0..<nodes).first(where: { !found.contains($0) && !replaced.contains($0) }) {
             throw .recordsLost(
                 path: "\(folder)/node-\(lost)",
-                reason: "its log is gone" + (lost > last ? ", unless the cluster has --nodes \(last + 1)" : ""))
+                reason: "its log is gone, or the cluster was served with another --nodes; don't guess that number, "
+                    + "which decides where data is")
         }
         // The coordinator of that revision forgot aborts, so a transaction in doubt would now be taken for committed.
         guard !"\(variant)".contains("presumed=commit") else {

@@ -17,7 +17,7 @@ enum Format2Bank {
         guard last > .zero else { return old }
         var writer = ByteWriter()
         if node == 0 {
-            try convertCoordinator(old.snapshot?.data, records, into: &writer)
+            try convertCoordinator(old.snapshot?.data, records, participants: participants, into: &writer)
         } else {
             var participant = Participant(number: node - 1, count: participants)
             if let data = old.snapshot?.data { try participant.restore(data) }
@@ -32,7 +32,7 @@ enum Format2Bank {
 
     /// Writes the commits that some participant hasn't acknowledged.
     private static func convertCoordinator(
-        _ checkpoint: Bytes?, _ records: [LogRecord], into writer: inout ByteWriter
+        _ checkpoint: Bytes?, _ records: [LogRecord], participants count: Int, into writer: inout ByteWriter
     ) throws(WireError) {
         var open: [UInt64: UInt16] = [:]
         try checkpoint?.readWhole { (reader) throws(WireError) in
@@ -47,10 +47,12 @@ enum Format2Bank {
                 open[record.tag] = try record.payload.readWhole { (reader) throws(WireError) in
                     try reader.read(UInt16.self)
                 }
+                guard open[record.tag, default: 0] >> count == 0 else { throw .invalid(what: "participants") }
             case end: open[record.tag] = nil
             default: throw .unknownTag(what: "coordinator's log record", value: UInt64(record.kind))
             }
         }
+        guard open.values.allSatisfy({ $0 >> count == 0 }) else { throw .invalid(what: "participants") }
         writer.write(UInt32(open.count))
         for (id, participants) in open.sorted(by: { $0.key < $1.key }) {
             writer.write(commit, id, participants, UInt16(0))

@@ -53,10 +53,35 @@ enum Format2System: String, CaseIterable {
         guard !state.records.isEmpty else { return self != .lockServer || state.snapshot == nil }
         // The journal of a Paxos acceptor has markers, of kind 16, and promises, of kind 17.
         if state.records.contains(where: { $0.kind >= 16 }) { return self == .paxos || self == .multiPaxos }
+        // The others store a term or an epoch before a record. Transactions have the incarnation above bit 40.
+        if state.records.contains(where: { $0.tag >= 1 << 40 }) { return self == .twoPhaseCommit }
         if state.records.contains(where: { $0.tag != 0 }) {
-            return ![.unreplicated, .abd, .voting, .dynamo, .lockServer].contains(self)
+            return [.primaryBackup, .paxos, .multiPaxos].contains(self)
         }
         let isOfRegisters = state.records.allSatisfy { $0.kind == 1 && Format2Snapshots.isRegisterEntry($0.payload) }
-        return (isOfRegisters ? [.abd, .voting] : [.unreplicated, .dynamo]).contains(self)
+        return switch self {
+        case .abd, .voting: isOfRegisters
+        case .unreplicated: !isOfRegisters && state.records.allSatisfy(Self.mayBeCommand)
+        case .dynamo: !isOfRegisters && state.records.allSatisfy(Self.mayBeOfDynamo)
+        default: false
+        }
+    }
+
+    /// A tick is a time. A command has a code; without a session's stamp, the length of its key follows.
+    private static func mayBeCommand(_ record: LogRecord) -> Bool {
+        let payload = record.payload
+        guard record.kind == 1 else { return record.kind == 0 || (record.kind == 2 && payload.count == 8) }
+        guard !payload.isEmpty, (1...8).contains(payload[0] & 0x7F) else { return false }
+        return payload[0] >= 8 || holdsKey(payload, at: 1)
+    }
+
+    /// A stored key begins with its length, and a hint with its targets.
+    private static func mayBeOfDynamo(_ record: LogRecord) -> Bool {
+        (1...4).contains(record.kind) && holdsKey(record.payload, at: record.kind == 1 ? 0 : 8)
+    }
+
+    private static func holdsKey(_ payload: Bytes, at start: Int) -> Bool {
+        guard payload.count >= start + 4 else { return false }
+        return (0..<4).reduce(0) { $0 | Int(payload[start + $1]) << ($1 * 8) } <= payload.count - start - 4
     }
 }

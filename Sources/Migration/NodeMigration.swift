@@ -42,12 +42,14 @@ package struct NodeMigration {
     }
 
     /// Checks that the folder can be migrated, and changes nothing but the traces of an interrupted migration.
-    package func check() throws(RuntimeError) {
-        guard try isDue else { return }
+    ///
+    /// - Returns: whether it has records and no hard state.
+    func check() throws(RuntimeError) -> Bool {
+        guard try isDue else { return false }
         let lock = try FolderLock(folder: folder, holder: "a migration")
         defer { lock.release() }
         try settleInterrupted()
-        _ = try converted()
+        return try converted().map { $0.hardState == nil && !$0.records.isEmpty } ?? false
     }
 
     /// Migrates the folder if that is due.
@@ -79,6 +81,10 @@ package struct NodeMigration {
     private func converted() throws(RuntimeError) -> StoredState? {
         let headers = try LogFolder.headers(in: folder)
         guard let first = headers.first(where: { $0.format == Format2Files.version }) else { return nil }
+        if let newer = headers.first(where: { $0.format > LogFormat.version }) {
+            throw .otherFormat(path: "\(folder)/\(newer.name)", format: newer.format)
+        }
+        if let writer = writer { throw .inUse(path: folder, holder: "process \(writer)") }
         if let other = headers.first(where: { $0.format != Format2Files.version }) {
             throw .mixedFormats(
                 path: folder,
@@ -94,6 +100,26 @@ package struct NodeMigration {
             path: folder,
             reason: "it has log format 2, and \(system) on \(nodes) node\(nodes == 1 ? "" : "s") can't have written it"
                 + (likely.isEmpty ? "" : "; \(likely.joined(separator: " or ")) can"))
+    }
+
+    /// A process that has a segment open for writing. Revision 9730b2a doesn't lock its folder.
+    private var writer: String? {
+        var own = stat()
+        let segments = ((try? LogFolder.epochs(in: folder)) ?? []).compactMap { epoch in
+            stat("\(folder)/\(LogFolder.segmentName(epoch))", &own) == 0
+                ? [UInt64(own.st_dev), UInt64(own.st_ino)] : nil
+        }
+        return ((try? LogFolder.names(in: "/proc")) ?? []).filter { Int($0) != nil }.first { process in
+            ((try? LogFolder.names(in: "/proc/\(process)/fd")) ?? []).contains { descriptor in
+                let path = "/proc/\(process)/fd/\(descriptor)"
+                var (link, file) = (stat(), stat())
+                var name = [CChar](repeating: 0, count: Int(PATH_MAX))
+                // Only segments are followed, since another file may be on a mount that doesn't answer.
+                return readlink(path, &name, name.count - 1) > 0 && strstr(name, "/wal-") != nil
+                    && lstat(path, &link) == 0 && link.st_mode & S_IWUSR != 0 && stat(path, &file) == 0
+                    && segments.contains([UInt64(file.st_dev), UInt64(file.st_ino)])
+            }
+        }
     }
 
     /// Finishes or undoes an interrupted migration, and returns the folder of the old files if it was finished.

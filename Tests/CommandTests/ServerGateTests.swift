@@ -75,6 +75,8 @@ struct ServerGateTests {
         "a server that fails is named with its command and output, and no process is left",
         arguments: [
             ("echo no such flag; exit 3", "ended with exit code 3 before it answered", "no such flag"),
+            ("\(redis) --requirepass x", "wants a password", "requirepass"),
+            ("\(redis) --maxmemory 1", "didn't take the load", "maxmemory"),
             ("no-such-server", "ended with exit code 127", "not found"),
             ("\(noted)(setsid sh -c '\(noted)exec sleep 999' &); sleep 1", "must stay in the foreground", "sleep 999"),
             (
@@ -83,7 +85,12 @@ struct ServerGateTests {
             ),
         ])
     func fails(command: String, reason: String, shown: String) async throws {
-        let result = try await gate(b: command)
+        let result = try await gate(
+            b: command,
+            inspect: { folder in
+                let report = try String(contentsOf: folder.appending(path: "gate/junit.xml"), encoding: .utf8)
+                #expect(report.contains("the server of side B"), "\(report)")
+            })
         result.expect(status: 69, error: "the server of side B ")
         #expect(result.errors.contains(reason) && result.errors.contains(shown), "\(result.testDescription)")
     }
@@ -99,7 +106,7 @@ struct ServerGateTests {
         arguments: [(SIGINT, Int32(130)), (SIGKILL, -SIGKILL)])
     func stopped(signal: Int32, status: Int32) async throws {
         let result = try await gate(
-            b: Self.noted + "sleep 999",
+            b: "setsid sh -c '\(Self.noted)exec sleep 999' & sleep 999",
             whileRunning: { process, folder in
                 let number = process.processIdentifier
                 Thread.detachNewThread {

@@ -27,6 +27,9 @@ struct ShippedFilesTests {
         let file = try await Command.run(["run", "Benchmarks/Scenarios/default.yaml", "--dry-run"])
         try await TemporaryFolder.with { folder in
             let named = try await Command.run(["run", "default", "--dry-run"], in: folder)
+            for typo in [["run", "defualt"], ["run", "default.yaml"], ["gate", "default"]] {
+                try await Command.run(typo, in: folder).expect(status: 64, error: "'coordbench run default'")
+            }
             #expect(named.status == 0 && named.output == file.output, "\(named.testDescription)")
         }
     }

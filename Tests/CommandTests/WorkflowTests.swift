@@ -35,7 +35,7 @@ struct WorkflowTests {
             let variables = ["COORDBENCH_ARCHIVE": archive, "CI_MERGE_REQUEST_DIFF_BASE_SHA": base]
             return ([lines.joined(separator: "\n")], variables.merging(["TMPDIR": "\(folder.path)/temporary"]) { $1 })
         }
-        let contexts = ["${{ vars.COORDBENCH_ARCHIVE }}": archive, "${{ github.event.pull_request.base.sha }}": base]
+        let contexts = ["${{ vars.COORDBENCH_ARCHIVE }}": archive]
         var variables = [
             "RUNNER_TEMP": "\(folder.path)/temporary", "GITHUB_PATH": "\(folder.path)/temporary/path",
             "GITHUB_STEP_SUMMARY": "\(folder.path)/summary.md",

@@ -136,19 +136,38 @@ struct MigrationTests {
     func otherSystem(group: [String]) throws {
         let sample = try Sample(group[0])
         let nodes = try LogFolder.names(in: sample.data).count
-        // Multi-Paxos can go on from a Paxos acceptor's journal.
-        let alike = group + (group == ["paxos"] ? ["multi-paxos"] : [])
-        for system in Format2System.allCases.map(\.rawValue) + ["3pc"] where !alike.contains(system) {
+        for system in Format2System.allCases.map(\.rawValue) + ["3pc"] where !group.contains(system) {
             try sample.expectRefusal("can't have written it; ") { try sample.migrate(as: system, nodes: nodes) }
         }
+    }
+
+    @Test("a log alone tells unreplicated from dynamo, also by keys whose length looks like a command's code")
+    func logAlone() {
+        let command: [UInt8] = [2, 2, 0, 0, 0, 97, 98, 1, 0, 0, 0, 99]
+        let stored: [UInt8] = [2, 0, 0, 0, 97, 98, 1, 0, 0, 0, 0, 0]
+        for (payload, system) in [(command, Format2System.unreplicated), (stored, .dynamo)] {
+            let record = LogRecord(index: LogIndex(1), tag: 0, kind: 1, payload: Bytes(payload))
+            let old = StoredState(incarnation: 1, discardedThrough: .zero, records: [record])
+            #expect(Format2System.allCases.filter { $0.converted(old, node: 0, nodes: 1) != nil } == [system])
+        }
+    }
+
+    @Test("a folder whose log the old revision still has open is refused")
+    func stillServed() throws {
+        let sample = try Sample("raft")
+        let file = try FileHandle(forUpdating: URL(fileURLWithPath: "\(sample.data)/node-2/\(Self.segment)"))
+        try sample.expectRefusal("is in use by process") { try sample.migrate() }
+        try file.close()
     }
 
     @Test("another number of nodes, a lost node and presumed commit are refused")
     func otherCluster() throws {
         let sample = try Sample("2pc")
         try sample.expectRefusal("say --nodes 4") { try sample.migrate(nodes: 3) }
-        try sample.expectRefusal("unless the cluster has --nodes 4") { try sample.migrate(nodes: 5) }
+        try sample.expectRefusal("its log is gone") { try sample.migrate(nodes: 5) }
         try sample.expectRefusal("presumed abort") { try sample.migrate(as: "2pc[presumed=commit]", nodes: 4) }
+        try Sample.shell("rm -r '\(sample.data)/node-3'")
+        try sample.expectRefusal("2pc on 3 nodes can't have written it") { try sample.migrate(nodes: 3) }
     }
 
     @Test(

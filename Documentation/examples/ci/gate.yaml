@@ -4,8 +4,8 @@ checks:
   - name: server
     kind: paired
     servers:
-      a: base/server --bind $HOST --port $PORT --dir $DATA
-      b: ./server --bind $HOST --port $PORT --dir $DATA
+      a: base/server --bind $HOST --port $PORT --dir "$DATA"
+      b: ./server --bind $HOST --port $PORT --dir "$DATA"
     trials: {clients: 16, mix: "get=50,put=50"}
     metrics: [throughput, latency_p99]
     margin: 5%

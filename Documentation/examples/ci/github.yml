@@ -10,7 +10,6 @@ jobs:
     env:
       # The address of the archive that Packaging/build made.
       COORDBENCH_ARCHIVE: ${{ vars.COORDBENCH_ARCHIVE }}
-      BASE: ${{ github.event.pull_request.base.sha }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -22,7 +21,8 @@ jobs:
           echo "$RUNNER_TEMP/bin" >> "$GITHUB_PATH"
       - name: Build both sides
         run: |
-          git worktree add --force --detach base "$BASE"
+          # The checkout is the merge, whose first parent is the base.
+          git worktree add --force --detach base 'HEAD^1'
           make -C base
           make
       - name: Gate

@@ -12,7 +12,9 @@ extension GateCheckReader {
         var start = ServerCommand.usualStartNanoseconds
         if let text = try file.yaml.word(fields, "start-timeout") {
             guard let given = Quantity.duration(text), (10_000_000...3_600_000_000_000).contains(given) else {
-                throw ScenarioError("start-timeout can't be '\(text)': a time from 10ms to 1h", at: key.place)
+                let place = fields.first { $0.key.value == "start-timeout" }?.key.place ?? key.place
+                throw ScenarioError(
+                    "start-timeout can't be '\(text)': a time with its unit, from 10ms to 1h", at: place)
             }
             start = given
         }
@@ -21,7 +23,7 @@ extension GateCheckReader {
             else {
                 throw ScenarioError(
                     "servers needs \(side): with the command that starts side \(side.uppercased()), such as "
-                        + "redis-server --bind $HOST --port $PORT --dir $DATA", at: key.place)
+                        + "redis-server --bind $HOST --port $PORT --dir \"$DATA\"", at: key.place)
             }
             let folder = Self.folder(of: file.path)
             return ServerCommand(

@@ -101,8 +101,12 @@ package struct GateRun {
                 notes: judge.notes(stored), invalidTrials: InvalidTrials(judged.flatMap(\.records)).words)
         case .paired(let paired):
             let outcome = try instruments.compare(check.name, paired)
+            let commands = (paired.servers.map { [$0.a, $0.b] } ?? []).map {
+                "The server of \($0.title): \($0.text.split(whereSeparator: \.isNewline).joined(separator: " "))"
+            }
             return CheckReport(
-                name: check.name, kind: .paired, findings: PairedJudge.findings(paired, outcome), notes: outcome.notes,
+                name: check.name, kind: .paired, findings: PairedJudge.findings(paired, outcome),
+                notes: commands + outcome.notes,
                 invalidTrials: outcome.invalidTrials)
         }
     }

@@ -1,3 +1,4 @@
+import Records
 import Synchronization
 
 /// What a build of the program carries besides its code, so that it needs no checkout.
@@ -26,6 +27,14 @@ package struct Distribution: Sendable {
     package static var current: Distribution {
         get { stored.withLock { $0 } }
         set { stored.withLock { $0 = newValue } }
+    }
+
+    /// Suggests the command for the shipped file that a word resembles; nil if there is none.
+    func question(for word: String) -> String? {
+        let commands = scenarios.mapValues { _ in "run" }.merging(gates.mapValues { _ in "gate" }) { first, _ in first }
+        let stem = word.hasSuffix(".yaml") ? String(word.dropLast(5)) : word
+        let name = commands[stem] == nil ? NearestName.candidates(for: stem, among: commands.keys.sorted()).first : stem
+        return name.map { "; did you mean 'coordbench \(commands[$0] ?? "") \($0)', which is built in?" }
     }
 
     /// The output of `--version`.

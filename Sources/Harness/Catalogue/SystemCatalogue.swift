@@ -67,12 +67,18 @@ package enum CatalogueError: Error, Hashable, Sendable, CustomStringConvertible 
     package var description: String {
         switch self {
         case .unknownSystem(let name, let valid):
-            "no system '\(name)'\(KnownProduct.pointer(from: name) ?? NearestName.question(for: name, among: valid)) "
+            "no system '\(name)'\(Self.question(for: name, among: valid)) "
                 + "There are: \(valid.joined(separator: ", "))"
         case .noCluster(let name, let valid):
             "\(name) has no nodes to start; these have: \(valid.joined(separator: ", "))"
         case .cannotRun(let name):
             "\(name) can't be run by this build"
         }
+    }
+
+    private static func question(for name: String, among systems: [String]) -> String {
+        if let pointer = KnownProduct.pointer(from: name) { return pointer }
+        let shipped = NearestName.candidates(for: name, among: systems).isEmpty ? Distribution.current : Distribution()
+        return shipped.question(for: name) ?? NearestName.question(for: name, among: systems)
     }
 }

@@ -67,7 +67,9 @@ extension ScenarioFile {
     package static func text(of path: String) throws(ScenarioError) -> String {
         let place = ScenarioPlace.file(path: path, line: 1, column: 1)
         guard let file = fopen(path, "r") else {
-            throw ScenarioError("can't be opened: \(String(cString: strerror(errno)))", at: place)
+            let reason = String(cString: strerror(errno))
+            throw ScenarioError(
+                "can't be opened: \(reason)\(Distribution.current.question(for: path) ?? "")", at: place)
         }
         defer { fclose(file) }
         var bytes = [UInt8](repeating: 0, count: largestBytes + 1)

@@ -18,7 +18,13 @@ final class ProcessGroup {
 
     private static let script = """
         exec 9<&0 </dev/null
-        (trap '' TERM; exec <&9 9<&-; read -r _; kill -TERM 0; sleep 5; kill -KILL 0) &
+        send() {
+            for mark in /proc/[0-9]*/fd/9; do
+                if [ "$mark" -ef /proc/self/fd/0 ]; then mark=${mark#/proc/}; kill "$1" "${mark%%/*}"; fi
+            done
+            kill "$1" 0
+        }
+        (trap '' TERM; exec <&9 9<&-; read -r _; send -TERM; sleep 5; send -KILL) &
         cd "$1" && exec /bin/sh -c "$2"
         """
 

@@ -58,6 +58,8 @@ final class StartedServer {
             if let connection = try? ControlConnection(to: address, patience: patience) {
                 switch Result(catching: { try connection.ask(["PING"]) }) {
                 case .success(.error(let line)) where line.text.hasPrefix("LOADING"): trouble = "hadn't loaded its data"
+                case .success(.error(let line)) where line.text.hasPrefix("NOAUTH"):
+                    throw failure("wants a password (NOAUTH); start it without one")
                 // Any other answer will do, since a server needn't know PING.
                 case .success: return try checkRunning("when it had started")
                 case .failure: trouble = "listened, but didn't answer in the Redis protocol"
@@ -74,14 +76,14 @@ final class StartedServer {
     func checkRunning(_ moment: String) throws(ServerCommandError) {
         guard let status = group.status else { return }
         let how = status & 0x7F == 0 ? "with exit code \(status >> 8 & 0xFF)" : "by signal \(status & 0x7F)"
-        throw failure("ended \(how) \(moment)" + (status == 0 ? "; it must stay in the foreground" : ""))
+        throw failure("ended \(how)" + (status == 0 ? "; it must stay in the foreground" : " \(moment)"))
     }
 
     var isRunning: Bool { group.status == nil }
 
     func stop() { group.end(withinNanoseconds: Self.stopNanoseconds) }
 
-    private func failure(_ reason: String) -> ServerCommandError {
+    func failure(_ reason: String) -> ServerCommandError {
         var bytes = [UInt8](repeating: 0, count: 2048)
         let file = open(output, O_RDONLY | O_CLOEXEC)
         let count = pread(file, &bytes, bytes.count, off_t(max(0, (AtomicFile.size(of: output) ?? 0) - bytes.count)))

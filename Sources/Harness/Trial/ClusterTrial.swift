@@ -270,7 +270,10 @@ extension ClusterTrial {
     func takeStretch(_ turn: LoadTurn) throws -> Bool {
         guard phases.wait(for: .rest, inTurn: turns) else {
             try server?.checkRunning("under load")
-            if let failure = session.loop.queue.sync(execute: { session.failure }) { throw failure }
+            if let failure = session.loop.queue.sync(execute: { session.failure }) {
+                if let server { throw server.failure("didn't take the load: \(failure)") }
+                throw failure
+            }
             return false
         }
         session.take(turn)
