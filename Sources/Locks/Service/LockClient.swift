@@ -7,6 +7,8 @@ import ProtocolKit
 ///   behind it. With several waits on each connection, a grant could be stuck behind a wait for a lock whose grant is
 ///   stuck in the same way on another connection. So a client has only one `LOCK` outstanding. Releases needn't wait
 ///   for it.
+/// - A holder releases its lock only after the answer to its write or renewal. That answer must not be stuck behind
+///   the outstanding `LOCK`, which may wait for this very lock. So the `LOCK` is cancelled first, and then sent again.
 /// - After a `LOCK` that has timed out the client sends a `CANCEL`, so that a late grant doesn't block the lock until
 ///   its lease ends.
 /// - If locks are lost with their connection, releases and writes with tokens that the present connection didn't
@@ -23,6 +25,8 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
     public var requests: RequestTable<LockRequest>
     /// The slots of all acquisitions, in order. Only the first has been sent.
     private var acquisitions: [Int] = []
+    /// The slot of the acquisition that was cancelled to let a holder's request pass, until it is sent again.
+    private var interrupted: Int?
     private let losesLocksWithConnection: Bool
     /// The number of unreleased grants of the present connection under each token, if locks are lost with it.
     private var heldTokens: [UInt64: Int] = [:]
@@ -47,12 +51,28 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
 
     /// Sends a request; an acquisition waits for those before it.
     public mutating func send(_ slot: Int, _ now: Now, _ effects: inout ClientEffects<Self>) {
-        if requests[slot].waits {
+        switch requests[slot] {
+        case .tryAcquire where acquisitions.isEmpty, .release, .cancel: break
+        case .acquire, .acquireShared, .tryAcquire:
             if !acquisitions.contains(slot) { acquisitions.append(slot) }
             guard acquisitions.first == slot else { return }
+            interrupted = nil
+        case .fencedWrite, .renew: interruptWait(&effects)
         }
         let server = requests.server
         effects.request(Node.Request(carrying: requests[slot]), id: requests.sent(slot, to: server), to: server)
+    }
+
+    private mutating func interruptWait(_ effects: inout ClientEffects<Self>) {
+        guard let first = acquisitions.first, interrupted != first, let server = requests.server(asked: first) else {
+            return
+        }
+        switch requests[first] {
+        case .acquire(let name, let owner, _), .acquireShared(let name, let owner, _):
+            interrupted = first
+            effects.request(Node.Request(carrying: .cancel(name: name, owner: owner)), id: .unlisted, to: server)
+        case .tryAcquire, .renew, .release, .cancel, .fencedWrite: break
+        }
     }
 
     /// Completes the operation or schedules a resend.
@@ -60,6 +80,8 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
         _ response: LockResponse, to slot: Int, from server: NodeID, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {
         if case .refused(let refusal) = response { return refused(refusal, slot, by: server, now, &effects) }
+        // Even a grant is void, because the cancellation behind it ends the hold.
+        if interrupted == slot { return send(slot, now, &effects) }
         let result = requests[slot].result(of: response)
         if losesLocksWithConnection, case .granted(let grant)? = result { heldTokens[grant.token, default: 0] += 1 }
         forgetToken(releasedIn: slot)
@@ -84,6 +106,7 @@ where Node.Request: RequestEnvelope, Node.Request.Content == LockRequest, Node.R
                 effects.request(cancellation, id: .unlisted, to: server)
             }
             acquisitions.removeAll { $0 == slot }
+            if interrupted == slot { interrupted = nil }
             if !acquisitions.isEmpty { requests.setRetry(now, &effects) }
         case .renew, .release, .cancel, .fencedWrite: break
         }
@@ -123,14 +146,6 @@ extension LockRequest: RequestEnvelope {
         case .release(let lock, let owner, let token):
             self = .release(name: name(lock), owner: user(owner), token: token)
         case .fencedWrite(let lock, _, let token): self = .fencedWrite(name: name(lock), token: token)
-        }
-    }
-
-    /// Whether the answer may have to wait for other clients.
-    package var waits: Bool {
-        switch self {
-        case .acquire, .acquireShared: true
-        case .tryAcquire, .renew, .release, .cancel, .fencedWrite: false
         }
     }
 
