@@ -33,15 +33,17 @@ let package = Package(
         // C
         .target(name: "CLinux"),
         .systemLibrary(name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
+        .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
 
         // base
         .target(name: "ByteCoding", dependencies: ["CLinux"]),
         .target(name: "Measurement", dependencies: ["CLinux"]),
         .target(name: "Statistics"),
-        .target(name: "Workload"),
-        .target(name: "Verification"),
+        .target(name: "UserText"),
+        .target(name: "Workload", dependencies: ["UserText"]),
+        .target(name: "Verification", dependencies: ["UserText"]),
         .target(name: "RESP", dependencies: ["ByteCoding"]),
-        .target(name: "ProtocolKit", dependencies: ["ByteCoding", "RESP", "Workload", "Verification"]),
+        .target(name: "ProtocolKit", dependencies: ["ByteCoding", "RESP", "UserText", "Verification", "Workload"]),
 
         // services
         .target(
@@ -71,7 +73,9 @@ let package = Package(
         .target(
             name: "Simulation",
             dependencies: ["RESP", "ByteCoding", "Measurement", "ProtocolKit", "Workload", "Verification"]),
-        .target(name: "LoopbackRuntime", dependencies: ["CLinux", "ByteCoding", "RESP", "ProtocolKit", "Measurement"]),
+        .target(
+            name: "LoopbackRuntime",
+            dependencies: ["ByteCoding", "CLinux", "Measurement", "ProtocolKit", "RESP", "UserText"]),
         // Brings the data folders of released revisions to the current format.
         .target(name: "Migration", dependencies: ["ByteCoding", "LoopbackRuntime", "ProtocolKit", "RESP"]),
 
@@ -79,14 +83,15 @@ let package = Package(
         .target(
             name: "Records",
             dependencies: [
-                "ByteCoding", "Measurement", "ProtocolKit", "Statistics", "Verification", "Workload",
+                "ByteCoding", "CZlib", "Measurement", "ProtocolKit", "Statistics", "UserText", "Verification",
+                "Workload",
             ]),
         .target(
             name: "Harness",
             dependencies: [
                 "LoopbackRuntime", "Measurement", "Migration", "Placement", "ProtocolKit", "RESP", "Records",
-                "Simulation",
-                "Statistics", "ThreadLocks", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
+                "Simulation", "Statistics", "ThreadLocks", "UserText", "Verification", "Workload",
+                .product(name: "Yams", package: "Yams"),
             ]),
 
         .target(
@@ -100,13 +105,14 @@ let package = Package(
         .target(
             name: "Analysis",
             dependencies: [
-                "Harness", "LoopbackRuntime", "Measurement", "ProtocolKit", "Records", "Statistics", "Verification",
-                "Workload", .product(name: "Yams", package: "Yams"),
+                "Harness", "LoopbackRuntime", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText",
+                "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ]),
         .target(
             name: "Reporting",
             dependencies: [
-                "Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Statistics", "Verification",
+                "Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText",
+                "Verification",
             ]),
 
         // command
@@ -114,7 +120,7 @@ let package = Package(
             name: "CoordbenchCommand",
             dependencies: [
                 "Analysis", "CJemalloc", "Harness", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit",
-                "Records", "Reporting", "Simulation", "ThreadLocks", "Torture", "Verification", "Workload",
+                "Records", "Reporting", "Simulation", "ThreadLocks", "Torture", "UserText", "Verification", "Workload",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
@@ -146,6 +152,7 @@ let package = Package(
         .testTarget(name: "ByteCodingTests", dependencies: ["CLinux", "ByteCoding"]),
         .testTarget(name: "MeasurementTests", dependencies: ["Measurement"]),
         .testTarget(name: "StatisticsTests", dependencies: ["Statistics", "Workload"], exclude: ["Reference"]),
+        .testTarget(name: "UserTextTests", dependencies: ["UserText"]),
         .testTarget(name: "WorkloadTests", dependencies: ["Workload"]),
         .testTarget(name: "VerificationTests", dependencies: ["Verification", "Workload"]),
         .testTarget(name: "RESPTests", dependencies: ["ByteCoding", "RESP"]),

@@ -9,6 +9,7 @@ fail() {
 is_provided() {
     case $1 in
     libjemalloc-dev) pkg-config --exists jemalloc 2>/dev/null ;;
+    zlib1g-dev) [ -f /usr/include/zlib.h ] || pkg-config --exists zlib 2>/dev/null ;;
     pkg-config | redis-server | shellcheck | make | curl | git | debootstrap) command -v "$1" >/dev/null 2>&1 ;;
     redis-tools) command -v redis-cli >/dev/null 2>&1 && command -v redis-benchmark >/dev/null 2>&1 ;;
     binutils) command -v strip >/dev/null 2>&1 ;;
@@ -55,7 +56,7 @@ require_python() {
 
 # Tests use these to check file formats independently of the code that wrote the files.
 require_witnesses() {
-    require_python witnesses 'hdrhistogram>=0.10,<0.11' 'jsonschema>=4,<5'
+    require_python witnesses 'hdrhistogram>=0.10,<0.11' 'jsonschema>=4,<5' 'redis>=8,<9'
 }
 
 # Checks that this is Linux, with Swift 6.2 or newer.

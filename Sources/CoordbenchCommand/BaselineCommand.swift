@@ -59,7 +59,7 @@ struct BaselineCommand: ParsableCommand {
 
         func run() throws {
             let metrics = try (Baseline.usualMetrics + metric).map { name throws(ScenarioError) in
-                guard let metric = Metric.all.first(where: { $0.name == name || $0.aliases.contains(name) }),
+                guard let metric = Metric.all.first(where: { $0.name == Metric.named(name)?.name }),
                     metric.unit != .text, metric.nature != .setting
                 else {
                     let names = Metric.all.filter { $0.nature != .setting }.flatMap { [$0.name] + $0.aliases }

@@ -1,6 +1,5 @@
 import Records
 import ArgumentParser
-import Glibc
 import Harness
 import Verification
 
@@ -27,6 +26,8 @@ struct CheckCommand: ParsableCommand {
 
               {"client":3,"op":"put","key":"k7","value":12,"outcome":"ok","invoked":1000,"returned":2400}
 
+            The file may be compressed with gzip. The output says what was skipped or assumed.
+
             Exit codes: 0 correct, 4 violated, 5 unknown, 65 if the file can't be read as a history.
             """)
 
@@ -51,6 +52,9 @@ struct CheckCommand: ParsableCommand {
     @Option(help: "The meaning of a failed cas: nothing (it had no effect) or mismatch (the value differed).")
     var failedCas = HistoryReader.FailedCompareAndSet.nothing
 
+    @Option(help: "The value that the register, or every key, begins with, such as 0. The default is nil.")
+    var initial: String?
+
     @Flag(help: "Order events as in the file, ignoring their times and indices.")
     var ignoreTimes = false
 
@@ -66,10 +70,14 @@ struct CheckCommand: ParsableCommand {
             throw ScenarioError(
                 "\(mostOperations) operations; 1 to 100000000 are possible", at: .commandLine("--most-operations"))
         }
+        guard initial == nil || (model != .append && model != .mutex) else {
+            throw ScenarioError("model \(model.rawValue) has no initial value", at: .commandLine("--initial"))
+        }
+        var reader = HistoryReader(
+            model: model, failedCompareAndSet: failedCas, limit: mostOperations, ignoresTimes: ignoreTimes)
+        reader.initial = initial
         let check = HistoryCheck(
-            reader: HistoryReader(
-                model: model, failedCompareAndSet: failedCas, limit: mostOperations, ignoresTimes: ignoreTimes),
-            consistency: consistency, budget: .nanoseconds(Int64(clamping: budget)))
+            reader: reader, consistency: consistency, budget: .nanoseconds(Int64(clamping: budget)))
         let finding = try check.run(file)
         if let svg, let counterexample = finding.verdict.counterexample {
             try AtomicFile.write(counterexample.svg, to: svg)
@@ -97,124 +105,3 @@ extension HistoryModel {
 extension HistoryModel: ExpressibleByArgument {}
 extension ConsistencyModel: ExpressibleByArgument {}
 extension HistoryReader.FailedCompareAndSet: ExpressibleByArgument {}
-
-/// Reads a history from a file and judges it.
-struct HistoryCheck {
-    var reader: HistoryReader
-    var consistency: ConsistencyModel
-    var budget: Duration
-
-    func run(_ file: String) throws -> CheckFinding {
-        let input = try HistoryFile(file)
-        let start = ContinuousClock.now
-        let history: ReadHistory
-        do {
-            history = try reader.read { () throws(HistoryError) -> [UInt8] in try input.next() }
-        } catch {
-            throw UnreadableHistory(file: file, error: error)
-        }
-        let read = ContinuousClock.now
-        let verdict = judge(history)
-        return CheckFinding(
-            file: file, history: history, model: reader.model, consistency: consistency, verdict: verdict,
-            reading: read - start, judging: ContinuousClock.now - read)
-    }
-
-    private func judge(_ history: ReadHistory) -> Verdict {
-        if let obstacle = history.obstacle { return .unknown(reason: obstacle) }
-        if !history.areSessionsTold, consistency == .sequential || consistency == .session {
-            return .unknown(reason: "more than 65,535 processes, whose sessions can't be told apart")
-        }
-        return ConsistencyChecker.judge(
-            history: history.operations, model: consistency, budget: .init(time: budget)
-        ).verdict(names: history.names)
-    }
-}
-
-/// A file that is read in chunks.
-private final class HistoryFile {
-    private let descriptor: Int32
-    private static let pieceBytes = 1 << 20
-
-    init(_ path: String) throws {
-        descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else {
-            throw RecordError.unreadable(path: path, reason: String(cString: strerror(errno)))
-        }
-    }
-
-    deinit { close(descriptor) }
-
-    /// Returns the next chunk, or an empty array at the end of the file.
-    func next() throws(HistoryError) -> [UInt8] {
-        while true {
-            var count = 0
-            let piece = [UInt8](unsafeUninitializedCapacity: Self.pieceBytes) { buffer, filled in
-                count = read(descriptor, buffer.baseAddress, buffer.count)
-                filled = max(0, count)
-            }
-            if count >= 0 { return piece }
-            if errno == EINTR { continue }
-            throw HistoryError(line: 0, String(cString: strerror(errno)), remedy: "check that the file is readable")
-        }
-    }
-}
-
-/// The file is not a history, or is truncated.
-struct UnreadableHistory: Error, CustomStringConvertible {
-    let file: String
-    let error: HistoryError
-
-    var description: String {
-        let name = file == "-" ? "standard input" : file
-        return error.line > 0
-            ? "\(name):\(error.line): \(error.what); \(error.remedy)" : "\(name): \(error.what); \(error.remedy)"
-    }
-}
-
-/// The result of a check, printable as text or JSON.
-struct CheckFinding: Codable {
-    let file: String
-    let form: String
-    let model: String
-    let consistency: ConsistencyModel
-    let verdict: Verdict
-    let operations: Int
-    let keys: Int
-    let processes: Int
-    let readNanoseconds: UInt64
-    let judgeNanoseconds: UInt64
-
-    init(
-        file: String, history: ReadHistory, model: HistoryModel, consistency: ConsistencyModel, verdict: Verdict,
-        reading: Duration, judging: Duration
-    ) {
-        self.file = file
-        form = history.format.rawValue
-        self.model = model.rawValue
-        self.consistency = consistency
-        self.verdict = verdict
-        operations = history.operations.count
-        keys = history.names.keys.count
-        processes = history.names.actors.count
-        readNanoseconds = Self.nanoseconds(reading)
-        judgeNanoseconds = Self.nanoseconds(judging)
-    }
-
-    private static func nanoseconds(_ duration: Duration) -> UInt64 {
-        let (seconds, attoseconds) = duration.components
-        return UInt64(clamping: seconds) * 1_000_000_000 + UInt64(clamping: attoseconds / 1_000_000_000)
-    }
-
-    var text: String {
-        let basis =
-            "\(operations) operations of \(processes) processes on \(keys) keys (\(form)), "
-            + "read in \(Quantity.describe(nanoseconds: readNanoseconds)), "
-            + "judged in \(Quantity.describe(nanoseconds: judgeNanoseconds))"
-        switch verdict {
-        case .correct: return "correct: \(consistency.rawValue), model \(model)\n\(basis)"
-        case .unknown(let reason): return "unknown: \(reason)\n\(basis)"
-        case .violated(let counterexample): return "violated: \(counterexample.text)\n\(basis)"
-        }
-    }
-}

@@ -13,6 +13,7 @@ struct PairedRequest {
     let isQuick: Bool
     /// Whether this is a dry run, which contacts no server.
     var isDryRun = false
+    var allowsEviction = false
 
     /// The default duration of a comparison, unless a verdict needs more blocks.
     static let usualNanoseconds: UInt64 = 50_000_000_000
@@ -68,6 +69,7 @@ struct PairedRequest {
             usual: Self.usual + durability)
         let mix = trials.first.map { [(setting: TrialSetting.mix, value: "\($0.workload.mix)")] } ?? []
         let others = try plan(&request, usual: Self.usual + mix, servers: servers)
+        Terminal.warn(try servers.check(others, allowsEviction: allowsEviction))
         return try PairedDesign(
             a: side(subjects.first ?? ""), trials, b: side(servers[address]?.title ?? others.first?.variant ?? address),
             others,
@@ -119,6 +121,7 @@ struct PairedRequest {
         }
         for index in request.scenarios.indices { try request.scenarios[index].setUnlessGiven(usual) }
         let plan = try request.plan(catalogue: .offered, quick: isQuick ? QuickLimits() : nil, servers: servers)
+        Terminal.warn(plan.notes)
         // Blocks take the place of a scenario file's repetitions.
         return plan.trials.filter { $0.repetition == 1 }
     }

@@ -63,7 +63,7 @@ enum ComparisonPrinting {
         switch format {
         case .markdown: try Terminal.write(ComparisonReport.markdown(of: result))
         case .json: try Terminal.write(String(decoding: try result.encoded(), as: UTF8.self))
-        case nil: try Terminal.write(ComparisonReport.text(of: result, in: Terminal.style))
+        case nil: try Terminal.write(ComparisonReport.text(of: result, in: Terminal.style), isStyled: true)
         }
         Terminal.note(report.map { "report: \($0)" } ?? "nothing was measured, and nothing was written")
         if let failure { throw failure }

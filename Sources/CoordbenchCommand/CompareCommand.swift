@@ -3,6 +3,7 @@ import Analysis
 import ArgumentParser
 import Harness
 import Reporting
+import UserText
 
 /// `coordbench compare`
 struct CompareCommand: ParsableCommand {
@@ -85,6 +86,8 @@ struct CompareCommand: ParsableCommand {
     @Flag(help: "Allow a debug build. Its results don't apply to a release build.")
     var allowDebug = false
 
+    @OptionGroup var eviction: EvictionFlag
+
     func validate() throws {
         if a == nil, b != nil { throw ValidationError("Give --a too: it names the base build.") }
         if blocks != nil, time != nil { throw ValidationError("Give --blocks or --time, not both.") }
@@ -112,7 +115,7 @@ struct CompareCommand: ParsableCommand {
         let request = PairedRequest(
             subjects: subjects, builds: builds, fields: load.fields, passwords: load.passwords, blocks: blocks,
             time: time,
-            isQuick: Terminal.wantsQuickLook, isDryRun: dryRun)
+            isQuick: Terminal.wantsQuickLook, isDryRun: dryRun, allowsEviction: eviction.allowEviction)
         var design = try request.design()
         design.turnNanoseconds = try turns.nanoseconds
         if blocks == nil, time == nil { design.fewestBlocks = design.neededBlocks(for: options) }
@@ -155,6 +158,7 @@ struct CompareCommand: ParsableCommand {
             allocations: JemallocCounter.allocationCounter)
         run.place = place
         run.passwords = load.passwords
+        run.allowsEviction = eviction.allowEviction
         let outcome = try run.run(
             interruption: interruption, progress: CompareProgress(isShown: Terminal.showsProgress))
         var options = options
@@ -210,7 +214,7 @@ struct ComparisonFlags: ParsableArguments {
     var options: ComparisonOptions {
         get throws {
             let names = metric.flatMap { $0.split(separator: ",") }
-            let metrics = try names.map { try ComparedMetric(parsing: String($0)) }.uniqued()
+            let metrics = try names.map { try ComparedMetric(parsing: $0.trimmed) }.uniqued()
             var options = try ComparisonOptions(
                 metrics: metrics, margin: try Self.share(margin, "--margin"), level: try Self.share(level, "--level"))
             options.allowsOtherHost = acrossHosts

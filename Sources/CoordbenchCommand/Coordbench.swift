@@ -2,7 +2,9 @@ import Records
 import ArgumentParser
 import Glibc
 import Harness
+import Measurement
 import Synchronization
+import UserText
 
 /// The command and its subcommands.
 struct Coordbench: ParsableCommand {
@@ -66,6 +68,7 @@ public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
     signal(SIGPIPE, SIG_IGN)
     // Do the same for a file that exceeds the size limit.
     signal(SIGXFSZ, SIG_IGN)
+    OpenFiles.raiseLimit()
     // Child nodes have few threads, so use two arenas and return freed pages early. This saves a quarter of the memory
     // at the same throughput. A value set by the user takes precedence.
     setenv("MALLOC_CONF", "narenas:2,dirty_decay_ms:500", 0)
@@ -74,6 +77,7 @@ public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
             try Terminal.write(ManualPage.text())
             exit(ExitStatus.done.rawValue)
         }
+        try refuseStrayLogin(in: Array(CommandLine.arguments.dropFirst()))
         try refuseUnknownCommand(CommandLine.arguments.dropFirst().first)
         var command = try Coordbench.parseAsRoot(joiningNegativeNumbers(in: Array(CommandLine.arguments.dropFirst())))
         try command.run()
@@ -105,6 +109,18 @@ nonisolated func joiningNegativeNumbers(in arguments: [String]) -> [String] {
     return joined
 }
 
+/// Rejects an address with a password anywhere but after `--connect`, before any message can quote it.
+nonisolated func refuseStrayLogin(in arguments: [String]) throws(ScenarioError) {
+    for (place, word) in arguments.enumerated() where Credentials.areIn(address: word) {
+        let follows = place > 0 && arguments[place - 1] == "--connect"
+        guard (follows || word.hasPrefix("--connect=")) && ["run", "compare"].contains(arguments[0]) else {
+            throw ScenarioError(
+                "this is an address with a password, so it isn't shown; only --connect of run and compare takes one",
+                at: .commandLine("argument \(place + 1)"))
+        }
+    }
+}
+
 /// Rejects an unknown command with a suggestion, which the argument parser only makes for options.
 private nonisolated func refuseUnknownCommand(_ word: String?) throws(CommandNameError) {
     let names = Coordbench.configuration.subcommands.map { $0.configuration.commandName ?? "" } + ["help"]
@@ -125,7 +141,11 @@ struct CommandNameError: Error, CustomStringConvertible {
 /// Lets the argument parser print help, the version or a usage error, and reports any other error as a bug.
 private nonisolated func exitAsParser(_ error: any Error) -> Never {
     let code = Coordbench.exitCode(for: error).rawValue
-    if code == ExitStatus.done.rawValue || code == ExitStatus.usage.rawValue { Coordbench.exit(withError: error) }
+    if code == ExitStatus.done.rawValue { Coordbench.exit(withError: error) }
+    if code == ExitStatus.usage.rawValue {
+        Terminal.note(Coordbench.fullMessage(for: error))
+        exit(code)
+    }
     Terminal.note("Error: \(error)\nThis is a bug in coordbench; please report it with the command.")
     exit(ExitStatus.software.rawValue)
 }

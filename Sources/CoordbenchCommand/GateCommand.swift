@@ -65,9 +65,12 @@ struct GateCommand: ParsableCommand {
     )
     var allowDebug = false
 
+    @OptionGroup var eviction: EvictionFlag
+
     func run() throws {
         let gate = try GateFile.read(file, catalogue: .offered)
         try refuse(gate)
+        Terminal.warn(try gate.checks.compactMap(\.scenario).flatMap { try Plan([$0], catalogue: .offered).notes })
         let name = file.split(separator: "/").last?.split(separator: ".").first ?? ""
         let place = try RunPlace.make(.gate, title: "gate \(name)", output: output)
         defer { Terminal.leave(place) }
@@ -75,7 +78,8 @@ struct GateCommand: ParsableCommand {
         let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
         let quick = Terminal.wantsQuickLook ? QuickLimits() : nil
         let measurement = GateMeasurement(
-            folder: place.path, results: results, quick: quick, interruption: interruption)
+            folder: place.path, results: results, quick: quick, interruption: interruption,
+            allowsEviction: eviction.allowEviction)
         let comparison = GateComparison(
             base: base, candidate: candidate, folder: place.path, quick: quick, allowsDebugBuild: allowDebug,
             interruption: interruption)
@@ -97,7 +101,7 @@ struct GateCommand: ParsableCommand {
         withExtendedLifetime(watch) {}
         try report.write(to: place.path)
         place.measured()
-        try Terminal.write(try report.text(format, in: Terminal.style))
+        try Terminal.write(try report.text(format, in: Terminal.style), isStyled: format == .human)
         Terminal.note("report: \(place.path)/gate.md")
         if interruption.isRequested { throw EndedWith(status: .interrupted) }
         if report.outcome != .passed { throw EndedWith(status: ExitStatus(report.outcome)) }
@@ -163,6 +167,7 @@ struct GateMeasurement {
     let results: String?
     let quick: QuickLimits?
     let interruption: Interruption
+    var allowsEviction = false
 
     func results(_ check: String, _ scenario: Scenario?) throws -> LoadedResults {
         if let results { return try ResultsFolder.load(from: results) }
@@ -175,6 +180,8 @@ struct GateMeasurement {
             commandLine: Terminal.commandLine, allocations: JemallocCounter.allocationCounter,
             executable: Terminal.executable)
         run.live = progress.trial
+        run.passwords = .ofEnvironment
+        run.allowsEviction = allowsEviction
         let outcome = try run.run(interruption: interruption, progress: progress)
         if let failure = outcome.failure { throw failure.error }
         if outcome.isInterrupted { throw EndedWith(status: .interrupted) }

@@ -48,7 +48,7 @@ struct HistoryCommand: ParsableCommand {
                     at: .commandLine("the folders"))
             }
         }
-        var results: [LoadedResults] = []
+        var runs: [ResultsHistory.Run] = []
         var problems: [RecordError] = []
         for folder in folders {
             // Comparisons and gates have folders beside those of runs.
@@ -66,13 +66,14 @@ struct HistoryCommand: ParsableCommand {
                     continue
                 }
                 problems += loaded.damage
-                results.append(loaded)
+                runs.append(ResultsHistory.Run(loaded, metric: metric, operation: operation))
             } catch {
                 problems.append(error)
             }
         }
-        let history = ResultsHistory(of: results, metric: metric, operation: operation, alpha: alpha)
-        try Terminal.write(try HistoryReport.text(of: history, format: format, in: Terminal.style))
+        let history = ResultsHistory(runs: runs, metric: metric, operation: operation, alpha: alpha)
+        try Terminal.write(
+            try HistoryReport.text(of: history, format: format, in: Terminal.style), isStyled: format == .human)
         if let svg { try AtomicFile.write(try HistoryReport.text(of: history, format: .svg), to: svg) }
         try Terminal.report(problems, isDamage: !problems.isEmpty)
         if history.series.isEmpty { throw EndedWith(status: .inconclusive) }
@@ -80,16 +81,15 @@ struct HistoryCommand: ParsableCommand {
 
     /// Parses `--metric` into an operation kind and a metric.
     private func wanted() throws(ScenarioError) -> (String?, Metric) {
-        let dot = metric.lastIndex(of: ".")
-        let bare = dot.map { String(metric[metric.index(after: $0)...]) } ?? metric
+        let (operation, bare) = Metric.parts(of: metric)
         let numbers = Metric.all.filter { $0.unit != .text && $0.nature != .setting }
-        guard let found = numbers.first(where: { $0.name == bare || $0.aliases.contains(bare) }) else {
+        guard let found = numbers.first(where: { $0.name == Metric.named(bare)?.name }) else {
             let names = numbers.flatMap { [$0.name] + $0.aliases }
             throw ScenarioError(
                 "no figure '\(bare)'\(NearestName.question(for: bare, among: names)) Documentation/metrics.md lists them",
                 at: .commandLine("--metric"))
         }
-        return (dot.map { String(metric[..<$0]) }, found)
+        return (operation, found)
     }
 }
 

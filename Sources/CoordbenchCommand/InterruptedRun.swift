@@ -24,6 +24,7 @@ struct InterruptedRun {
         former.format = command.format ?? former.format
         former.dryRun = command.dryRun
         former.allowDebug = former.allowDebug || command.allowDebug
+        former.eviction.allowEviction = former.eviction.allowEviction || command.eviction.allowEviction
         // Resolve the link, because passing the link to the latest run would create a new folder.
         let parent = folder.split(separator: "/", omittingEmptySubsequences: false).dropLast().joined(separator: "/")
         let target = AtomicFile.linkTarget(folder).map { $0.hasPrefix("/") || parent.isEmpty ? $0 : "\(parent)/\($0)" }

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Glibc
 import Harness
 import Records
 
@@ -27,13 +26,10 @@ struct LoadFlags: ParsableArguments, CustomReflectable {
 
     init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: Key.self)
-        passwords = ServerPasswords(usual: getenv("REDISCLI_AUTH").map { String(cString: $0) })
+        passwords = .ofEnvironment
         for setting in Self.settings {
             var values = try container.decode([String].self, forKey: Key(stringValue: setting.flag))
-            if setting == .connect {
-                values = values.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }
-                    .map { passwords.takePassword(from: String($0)) }
-            }
+            if setting == .connect { values = values.flatMap { passwords.takePasswords(fromList: $0) } }
             fields.append((setting, values))
         }
         let isUnjudged = try container.decode(Bool.self, forKey: Key(stringValue: "noJudge"))
@@ -68,4 +64,10 @@ extension TrialSetting {
         default: flag
         }
     }
+}
+
+/// The flag that lets a load harm a running server.
+struct EvictionFlag: ParsableArguments {
+    @Flag(help: "Load a running server even if it is so full that it will evict keys of its users.")
+    var allowEviction = false
 }

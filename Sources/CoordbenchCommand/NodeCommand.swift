@@ -63,6 +63,9 @@ struct NodeCommand: ParsableCommand {
     @Option(help: ArgumentHelp("The size of a log segment, which is zero-filled in advance.", visibility: .hidden))
     var segmentBytes = WriteAheadLog.defaultSegmentBytes
 
+    @Flag(help: ArgumentHelp("Leave the first election to node 0.", visibility: .hidden))
+    var yieldToFirstNode = false
+
     @Option(help: ArgumentHelp("A planted fault of the protocol.", visibility: .private))
     var mutation: String?
 
@@ -82,7 +85,7 @@ struct NodeCommand: ParsableCommand {
     }
 
     func run() throws {
-        let variant = try Variant(parsing: system)
+        let variant = try SystemCatalogue.offered.variant(system)
         let entry = try SystemCatalogue.offered.cluster(named: variant.system)
         try entry.checkOptions(variant.options, mutation)
         guard entry.descriptor.nodeRange.contains(nodes) else {
@@ -102,6 +105,7 @@ struct NodeCommand: ParsableCommand {
             logFaults: LogFaults(skipsSync: skipSync, writesUntilFull: diskFullAfter))
         configuration.memoryIncarnation = min(max(1, memoryIncarnation), 1 << 20)
         configuration.segmentBytes = max(4096, segmentBytes)
+        configuration.yieldsToFirstNode = yieldToFirstNode
         configuration.plantedDelay = plantedDelay
         configuration.isReplacement = replacement
         configuration.allocations = JemallocCounter.allocationCounter

@@ -2,6 +2,7 @@ import ArgumentParser
 import Harness
 import Placement
 import ProtocolKit
+import UserText
 
 /// `coordbench place`
 struct PlaceCommand: ParsableCommand {
@@ -17,9 +18,13 @@ struct PlaceCommand: ParsableCommand {
               coordbench place --algorithm 'ring[vnodes=64]' --node a --node b=2 --node c --keys keys.txt
               coordbench place --algorithm ketama --node 10.0.1.1:11211=600 --node 10.0.1.2:11211=300 --keys -
               coordbench place --algorithm memento --nodes 10 --remove 3 --keys keys.txt
+              coordbench place --algorithm kafka --nodes 12 --to-nodes 16 --keys keys.txt
+
+            With --to-node or --to-nodes it prints how many of the keys move to that second set of nodes, and what each \
+            node gains and loses.
 
             Algorithms: \(PlacementCatalogue.entries.map(\.facts.name).joined(separator: ", ")). 'coordbench list \
-            NAME' shows the options of each.
+            NAME' shows the options of each. kafka is modulo with the hash of Kafka's default partitioner.
 
             A key is a line of UTF-8 without control characters. Text is hashed with xxhash64, for ketama with md5 and \
             for slots with crc16, unless --hash names another function. With --key-type integer each line is a number \
@@ -47,6 +52,12 @@ struct PlaceCommand: ParsableCommand {
     @Option(help: "A node that is removed before keys are placed. Repeat it, in the order of removal.")
     var remove: [String] = []
 
+    @Option(name: .customLong("to-node"), help: "A node of a second set, as for --node. Repeat it.")
+    var toNamed: [String] = []
+
+    @Option(help: "Instead of --to-node: how many nodes the second set has.")
+    var toNodes: Int?
+
     @Option(help: "The file with the keys, one a line; '-' is standard input.", completion: .file())
     var keys: String
 
@@ -60,9 +71,12 @@ struct PlaceCommand: ParsableCommand {
     var replicas = 1
 
     func run() throws {
-        let variant = try Variant(parsing: algorithm)
-        let entry = try PlacementCatalogue.entry(named: variant.system)
-        let nodes = try PlaceNodes(named: named, count: self.nodes, zones: zones)
+        let variant = try Variant(parsing: algorithm.lowercased())
+        let isKafka = variant.system == KeyHash.kafka.rawValue
+        let entry = try PlacementCatalogue.entry(named: isKafka ? Modulo.facts.name : variant.system)
+        let hashesAddresses = variant.options["naming"] == Ketama.Naming.spymemcached.rawValue
+        var nodes = try PlaceNodes(named: named, count: self.nodes, zones: zones)
+        if hashesAddresses, !named.isEmpty { nodes.addAddresses() }
         var placer = try entry.make(nodes.all, variant.options)
         try checkEffects(of: variant)
         for name in remove { try placer.remove(try nodes.id(of: name)) }
@@ -72,7 +86,19 @@ struct PlaceCommand: ParsableCommand {
         guard replicas <= placer.nodes.count else {
             throw PlacementError.tooManyReplicas(replicas: replicas, nodes: placer.nodes.count)
         }
-        let hashing = KeyHashing(type: keyType, chosen: hash, facts: entry.facts)
+        let hashing = KeyHashing(type: keyType, chosen: hash ?? (isKafka ? .kafka : nil), facts: entry.facts)
+        if toNamed.isEmpty, toNodes == nil { return try printPlaces(&placer, nodes, hashing) }
+        guard replicas == 1 else {
+            throw ScenarioError("moves are counted for one replica; leave it out", at: .commandLine("--replicas"))
+        }
+        var others = try PlaceNodes(named: toNamed, count: toNodes, zones: [], flag: "--to-node")
+        if hashesAddresses, !toNamed.isEmpty { others.addAddresses() }
+        var moves = try KeyMoves(from: placer, nodes, to: others, entry, variant.options)
+        try KeyFile(keys).forEachLine { moves.place(try hashing.hash($0, at: $1)) }
+        try Terminal.write(moves.text)
+    }
+
+    private func printPlaces(_ placer: inout any KeyPlacer, _ nodes: PlaceNodes, _ hashing: KeyHashing) throws {
         var lines = ""
         var holders: [PlacementNodeID] = []
         try KeyFile(keys).forEachLine { line, place in
@@ -115,81 +141,8 @@ enum KeyType: String, ExpressibleByArgument, CaseIterable {
 
 extension KeyHash: ExpressibleByArgument {}
 
-/// The nodes of the command line, numbered in their order.
-struct PlaceNodes {
-    let all: [PlacementNode]
-    private var ids: [String: PlacementNodeID] = [:]
-
-    /// The maximum value of `--nodes`.
-    private static let most = 1_000_000
-
-    init(named: [String], count: Int?, zones: [String]) throws {
-        guard named.isEmpty || count == nil else {
-            throw ScenarioError("name nodes with --node or give their number, not both", at: .commandLine("--nodes"))
-        }
-        if let count, !(1...Self.most).contains(count) {
-            throw ScenarioError("\(count) nodes; 1 to \(Self.most) are possible", at: .commandLine("--nodes"))
-        }
-        guard !named.isEmpty || count != nil else {
-            throw ScenarioError("name each node, or give their number with --nodes", at: .commandLine("--node"))
-        }
-        var zoneOfName: [String: String] = [:]
-        for text in zones {
-            let (name, zone) = Self.parts(of: text)
-            guard let zone, !zone.isEmpty else {
-                throw ScenarioError("'\(text)' names no zone: write ID=ZONE", at: .commandLine("--zone"))
-            }
-            if let other = zoneOfName.updateValue(zone, forKey: name), other != zone {
-                throw ScenarioError("'\(name)' can't be in both \(other) and \(zone)", at: .commandLine("--zone"))
-            }
-        }
-        let texts = count.map { (0..<$0).map { "\($0)" } } ?? named
-        all = try texts.enumerated().map { index, text in
-            let (name, weight) = try count == nil ? Self.node(text) : (text, 1)
-            return PlacementNode(
-                id: PlacementNodeID(rawValue: UInt32(index)), name: name, weight: weight,
-                zone: zoneOfName.removeValue(forKey: name))
-        }
-        for node in all { ids[node.name] = node.id }
-        if let stranger = zoneOfName.keys.min() {
-            throw ScenarioError("there is no node '\(stranger)'", at: .commandLine("--zone"))
-        }
-    }
-
-    /// Splits at the last `=`, since a node's name may contain others.
-    private static func parts(of text: String) -> (name: String, value: String?) {
-        guard let sign = text.lastIndex(of: "=") else { return (text, nil) }
-        return (String(text[..<sign]), String(text[text.index(after: sign)...]))
-    }
-
-    private static func node(_ text: String) throws -> (name: String, weight: Int) {
-        let (name, weight) = parts(of: text)
-        guard !name.isEmpty else {
-            throw ScenarioError("'\(text)' has no name: write ID or ID=WEIGHT", at: .commandLine("--node"))
-        }
-        guard let weight else { return (name, 1) }
-        guard let number = Int(weight), PlacementNode.weights.contains(number) else {
-            throw ScenarioError(
-                "the weight of '\(name)' can't be '\(weight)': it must be a whole number in "
-                    + "\(PlacementNode.weights.lowerBound)...\(PlacementNode.weights.upperBound)",
-                at: .commandLine("--node"))
-        }
-        return (name, number)
-    }
-
-    func name(of id: PlacementNodeID) -> String { all[Int(id.rawValue)].name }
-
-    /// Looks up a node named by `--remove`.
-    func id(of name: String) throws -> PlacementNodeID {
-        guard let id = ids[name] else {
-            throw ScenarioError("there is no node '\(name)'", at: .commandLine("--remove"))
-        }
-        return id
-    }
-}
-
 /// How a key becomes the number that is placed.
-private struct KeyHashing {
+struct KeyHashing {
     let type: KeyType
     let hash: KeyHash
     let takesIntegers: Bool
@@ -202,9 +155,11 @@ private struct KeyHashing {
 
     func hash(_ line: String, at place: String) throws -> UInt64 {
         if type == .text { return hash.hash(line) }
-        guard let number = UInt64(line) else {
+        guard let number = UInt64(line.trimmed) else {
             throw UnreadableKeys(place: place, reason: "'\(line)' is not a whole number below 2^64")
         }
+        // Kafka's serialiser of long integers writes them big-endian.
+        if hash == .kafka { return withUnsafeBytes(of: number.bigEndian) { hash.hash($0) } }
         return takesIntegers ? number : withUnsafeBytes(of: number.littleEndian) { hash.hash($0) }
     }
 }

@@ -29,7 +29,7 @@ struct ReportCommand: ParsableCommand {
 
     func run() throws {
         let results = try ResultsFolder.load(from: folder)
-        try Terminal.write(Report.render(results, format: format))
+        try Terminal.write(results, format: format)
         if write { Terminal.note("wrote \(try Report.write(results, to: folder))") }
         try Terminal.report(results.problems, isDamage: !results.damage.isEmpty)
     }

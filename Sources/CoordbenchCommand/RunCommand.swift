@@ -11,7 +11,7 @@ struct RunCommand: ParsableCommand {
         discussion: """
             Name systems, with options in brackets, or scenarios: files (.yaml) or the built-in ones of 'coordbench \
             list scenarios'. A flag with several values, separated by commas or repeated, runs one trial per value. \
-            Flags override scenarios.
+            Flags override scenarios. A workload file of YCSB may be named beside the systems.
 
               coordbench run default
               coordbench run raft --nodes 3 --durability synced --clients 16 --in-flight 16 --duration 10s
@@ -77,6 +77,8 @@ struct RunCommand: ParsableCommand {
     @Flag(help: "Don't exit with 5 for rows that are correct but not valid. The report still marks them.")
     var allowInvalid = false
 
+    @OptionGroup var eviction: EvictionFlag
+
     func validate() throws {
         if resume != nil {
             guard systems.isEmpty, load.isEmpty, output == nil else {
@@ -113,10 +115,13 @@ struct RunCommand: ParsableCommand {
             return plan
         }
         var plan = try planned(on: .none)
+        Terminal.warn(plan.notes)
         for limit in try plan.judgingLimits(catalogue: .offered) { Terminal.note("note: \(limit)") }
         if dryRun { return try Terminal.write(format == .json ? JSONText.of(plan) : plan.text) }
         try DebugBuild.refuse(unless: allowDebug)
-        plan = try planned(on: try KnownServers(of: request.scenarios, passwords: load.passwords))
+        let servers = try KnownServers(of: request.scenarios, passwords: load.passwords)
+        plan = try planned(on: servers)
+        Terminal.warn(try servers.check(plan.trials, allowsEviction: eviction.allowEviction))
         if let earlier {
             InterruptedRun.keepLoads(of: earlier, in: &plan)
             try InterruptedRun.check(earlier, against: plan)
@@ -132,6 +137,7 @@ struct RunCommand: ParsableCommand {
             allocations: JemallocCounter.allocationCounter, executable: Terminal.executable)
         run.place = place
         run.passwords = load.passwords
+        run.allowsEviction = eviction.allowEviction
         run.live = progress.trial
         run.earlier = earlier
         run.note = { Terminal.note("warning: \($0)") }
@@ -155,11 +161,11 @@ struct RunCommand: ParsableCommand {
         // A run that measured nothing leaves earlier results untouched.
         let report = outcome.results.records.isEmpty ? nil : try Report.write(outcome.results, to: folder)
         if let format {
-            try Terminal.write(Report.render(outcome.results, format: format))
-        } else {
-            try Terminal.write(Self.summary(of: outcome.results))
+            try Terminal.write(outcome.results, format: format)
+        } else if report != nil || outcome.failure == nil {
+            try Terminal.write(Self.summary(of: outcome.results), isStyled: true)
         }
-        for warning in outcome.results.records.flatMap(\.warnings).uniqued() { Terminal.note("warning: \(warning)") }
+        Terminal.warn(outcome.results.records.flatMap(\.warnings))
         for record in outcome.results.records {
             for note in record.validity.gravest { Terminal.note("trial \(record.plan.number) is not valid: \(note)") }
         }

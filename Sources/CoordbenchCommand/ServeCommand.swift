@@ -9,10 +9,10 @@ struct ServeCommand: ParsableCommand {
         commandName: "serve",
         abstract: "Runs a cluster for interactive use, until Ctrl-C.",
         discussion: """
-            Prints every node's client address, the leader marked. Clients speak the Redis protocol:
+            Prints every node's client address, the leader marked. Node 0 gets the first chance to lead. Clients speak the Redis protocol:
 
               coordbench serve raft --nodes 3 --durability synced --client-port 7000
-              redis-cli -c -p 7000 set colour blue
+              redis-cli -p 7000 set colour blue
               redis-benchmark -p 7000 -t set,get -n 100000 -P 16
 
             Documentation/serving.md explains how to keep the data and how to replace a node.
@@ -47,7 +47,7 @@ struct ServeCommand: ParsableCommand {
     var replace: [Int] = []
 
     func run() throws {
-        let variant = try Variant(parsing: system)
+        let variant = try SystemCatalogue.offered.variant(system)
         let entry = try SystemCatalogue.offered.cluster(named: variant.system)
         try entry.checkOptions(variant.options, nil)
         let folder = try ServedFolder(data, serving: variant.description)

@@ -64,7 +64,7 @@ struct SimulateCommand: ParsableCommand {
 
     func run() throws {
         if audit { return try printAudit() }
-        let variant = try Variant(parsing: flags.system ?? "")
+        let variant = try SystemCatalogue.offered.variant(flags.system ?? "")
         let entry = try SystemCatalogue.offered.cluster(named: variant.system)
         let request = try SimulateRequest(flags, variant, entry)
         let (system, options) = (request.setting.system, request.setting.options)

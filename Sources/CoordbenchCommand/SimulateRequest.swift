@@ -3,6 +3,7 @@ import Foundation
 import Harness
 import ProtocolKit
 import Simulation
+import UserText
 import Workload
 
 /// The parsed value of `--fault`.
@@ -28,7 +29,7 @@ enum RequestedFaults {
         } else {
             var kinds: [FaultRates.Kind] = []
             var mishaps: [String] = []
-            for part in text.split(separator: ",", omittingEmptySubsequences: false).map(String.init) {
+            for part in text.split(separator: ",", omittingEmptySubsequences: false).map(\.trimmed) {
                 if let kind = FaultRates.Kind.allCases.first(where: { $0.name == part }) {
                     kinds.append(kind)
                 } else if Self.mishaps.contains(part) {
@@ -133,11 +134,12 @@ struct SimulateRequest {
 
     private static func matrix(_ name: String) throws -> RegionMatrix {
         if let known = RegionMatrix.named(name) { return known }
-        guard let text = try? String(contentsOfFile: name, encoding: .utf8) else {
+        guard AtomicFile.exists(name) else {
             throw ScenarioError(
                 "no region matrix '\(name)'; there are \(RegionMatrix.named.map(\.name).joined(separator: ", ")), or a "
                     + "file with lines such as 'paris tokyo: 225ms'", at: .commandLine("--region-matrix"))
         }
+        let text = try ScenarioFile.text(of: name, limit: .regionMatrix)
         do {
             return try RegionMatrix(parsing: text, name: name)
         } catch {

@@ -4,6 +4,7 @@ import Glibc
 import Harness
 import Reporting
 import Synchronization
+import UserText
 
 /// Where text goes: results to standard output, everything else to standard error.
 enum Terminal {
@@ -16,10 +17,28 @@ enum Terminal {
     }
 
     /// Writes a result to standard output and makes sure that it got there.
-    static func write(_ text: String) throws(OutputError) {
-        var text = readable(text, on: .output)
+    ///
+    /// - Parameter isStyled: whether the text was rendered in ``style``, so that its only control characters are colours.
+    static func write(_ text: String, isStyled: Bool = false) throws(OutputError) {
         // Not hasSuffix: a line of CSV ends in CR LF, which is one character.
-        if text.utf8.last != UInt8(ascii: "\n") { text += "\n" }
+        try write(piece: text.utf8.last == UInt8(ascii: "\n") ? text : text + "\n", isStyled: isStyled)
+    }
+
+    /// Writes results in a format, piece by piece.
+    static func write(_ results: LoadedResults, format: ReportFormat) throws {
+        var failure: OutputError?
+        try Report.render(results, format: format) { piece in
+            do throws(OutputError) {
+                if failure == nil { try write(piece: piece, isStyled: false) }
+            } catch {
+                failure = error
+            }
+        }
+        if let failure { throw failure }
+    }
+
+    private static func write(piece: String, isStyled: Bool) throws(OutputError) {
+        var text = readable(isStyled && isColoured ? piece : Printable.lines(piece), on: .output)
         let whole = text.withUTF8 { bytes -> Bool in
             var rest = bytes[...]
             while !rest.isEmpty {
@@ -42,6 +61,7 @@ enum Terminal {
         var status: String?
         /// Whether messages are written as JSON lines.
         var hasEvents = false
+        var warnings: Set<String> = []
     }
     private static let errors = Mutex(Errors())
 
@@ -56,6 +76,7 @@ enum Terminal {
 
     /// Writes a line to standard error, ignoring write errors.
     static func note(_ text: String) {
+        let text = Printable.lines(Credentials.hidden(in: text))
         guard !writesEvents else {
             var event = LiveEvent("note")
             event.text = text
@@ -67,8 +88,16 @@ enum Terminal {
         }
     }
 
+    /// Writes each warning that hasn't been written yet.
+    static func warn(_ warnings: [String]) {
+        for warning in warnings where errors.withLock({ $0.warnings.insert(warning).inserted }) {
+            note("warning: \(Printable.line(warning))")
+        }
+    }
+
     /// Replaces the status line on standard error, or removes it if `line` is nil. Messages appear above it.
     static func status(_ line: String?) {
+        let line = line.map(Printable.line)
         errors.withLock { errors in
             guard line != nil || errors.status != nil else { return }
             errors.status = line
@@ -162,14 +191,12 @@ enum Terminal {
     /// The command line to store in records, with server passwords removed.
     static var commandLine: [String] {
         var passwords = ServerPasswords()
-        return ["coordbench"]
-            + CommandLine.arguments.dropFirst().map { word in
-                let (flag, value) = word.hasPrefix("--connect=") ? ("--connect=", word.dropFirst(10)) : ("", word[...])
-                guard value.contains("redis://") else { return word }
-                return flag
-                    + value.split(separator: ",", omittingEmptySubsequences: false)
-                    .map { passwords.takePassword(from: String($0)) }.joined(separator: ",")
-            }
+        let words = ["coordbench"] + CommandLine.arguments.dropFirst()
+        return zip([""] + words, words).map { former, word in
+            let flag = word.hasPrefix("--connect=") ? "--connect=" : ""
+            guard former == "--connect" || !flag.isEmpty else { return word }
+            return flag + passwords.takePasswords(fromList: String(word.dropFirst(flag.count))).joined(separator: ",")
+        }
     }
 
     /// The path of this program.

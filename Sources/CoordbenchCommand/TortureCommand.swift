@@ -51,7 +51,7 @@ struct TortureCommand: ParsableCommand {
         let catalogue = SystemCatalogue.offered
         let known = catalogue.entries.filter { $0.cluster?.takesServiceCommands == true }
         let names = systems.isEmpty ? known.map(\.descriptor.name) : systems
-        let variants = try names.map { try Variant(parsing: $0) }
+        let variants = try names.map { try SystemCatalogue.offered.variant($0) }
         for variant in variants {
             let cluster = try catalogue.cluster(named: variant.system)
             guard cluster.takesServiceCommands else {

@@ -155,7 +155,7 @@ extension KeyValueRequest: ServiceRequest {
 }
 
 extension KeyValueRequest: PrefixedRequest {
-    /// Reads `GET`, `SET`, `DEL`, `CAS key expected new`, `SETNX`, `INCR`, `INCRBY`, `DECR`, `APPEND`, `SESSION.OPEN`,
+    /// Reads `GET`, `SET`, `DEL`, `CAS key expected new`, `SETNX`, `INCR`, `INCRBY`, `DECR`, `DECRBY`, `APPEND`, `SESSION.OPEN`,
     /// or any of them after `SESSION id sequence acknowledged-below`.
     @inlinable
     public init(_ command: RESPCommand) throws(CommandError) {
@@ -207,6 +207,12 @@ extension KeyValueRequest: PrefixedRequest {
             guard arguments == 3 else { throw .wrongArguments(usage: "INCRBY key increment") }
             guard let number = command.integer(base + 2) else { throw .notAnInteger(argument: "increment") }
             delta = number
+        } else if command.matches("DECRBY", at: base) {
+            guard arguments == 3 else { throw .wrongArguments(usage: "DECRBY key decrement") }
+            guard let number = command.integer(base + 2), number != .min else {
+                throw .notAnInteger(argument: "decrement")
+            }
+            delta = -number
         } else {
             throw .unknownCommand(command.text(base))
         }

@@ -24,6 +24,8 @@ public enum KeyValueService: Service {
     public static var kinds: [String] { ["get", "put", "delete", "cas", "increment", "append"] }
     /// Half reads, half writes, as YCSB's workload A.
     public static var defaultMix: String { "get=50,put=50" }
+    /// The longest value that a store takes.
+    public static var largestValueBytes: Int? { KeyValueLimits.valueBytes }
 
     /// Returns the data to retain while an operation is in flight.
     public static func note(of operation: KeyValueCommand) -> KeyValueNote { KeyValueNote(operation) }

@@ -1,7 +1,7 @@
 /// Completions, errors and a two-digit latency histogram for every interval of a run.
 ///
-/// The interval being written has a full set of counters; earlier intervals keep only those that aren't zero, some
-/// kilobytes each, so that minutes of 100 ms intervals cost a megabyte or two.
+/// The interval being written has a full set of counters; earlier intervals keep only those that aren't zero, in
+/// less than a kilobyte each.
 public struct Timeline: Sendable {
     /// One interval.
     public struct Interval: Sendable, Equatable {
@@ -10,12 +10,7 @@ public struct Timeline: Sendable {
         /// Operations that failed.
         public fileprivate(set) var errors: UInt64 = 0
         /// The counters of `HistogramLayout.timeline` that aren't zero, by rising index.
-        fileprivate var counters: [Counter] = []
-    }
-
-    fileprivate struct Counter: Sendable, Equatable {
-        var index: UInt32
-        var count: UInt32
+        fileprivate var counters = PackedCounts()
     }
 
     /// No more than this many intervals are kept; at 100 ms that is 29 hours.
@@ -26,13 +21,18 @@ public struct Timeline: Sendable {
     /// Completions and errors after the last possible interval, and latencies out of the histogram's range.
     public private(set) var rejectedCount: UInt64 = 0
     private var closed: [Interval] = []
-    private var open = LatencyHistogram(layout: .timeline)
+    private var open: LatencyHistogram
     private var openIndex = 0
 
     /// An empty timeline.
     public init(intervalNanoseconds: UInt64 = 100_000_000) {
+        self.init(intervalNanoseconds, open: LatencyHistogram(layout: .timeline))
+    }
+
+    private init(_ intervalNanoseconds: UInt64, open: LatencyHistogram) {
         precondition(intervalNanoseconds > 0, "an interval has a length")
         self.intervalNanoseconds = intervalNanoseconds
+        self.open = open
     }
 
     /// The number of intervals, up to and including the last one with an event.
@@ -64,8 +64,9 @@ public struct Timeline: Sendable {
         if index == openIndex {
             open.record(latencyNanoseconds)
         } else {
-            let counter = UInt32(HistogramLayout.timeline.counterIndex(of: latencyNanoseconds))
-            rejectedCount += Self.merge(&closed[index].counters, [Counter(index: counter, count: 1)])
+            var late = PackedCounts.Writer()
+            late.append(1, at: HistogramLayout.timeline.counterIndex(of: latencyNanoseconds))
+            closed[index].counters = closed[index].counters.adding(late.finished)
         }
     }
 
@@ -87,40 +88,8 @@ public struct Timeline: Sendable {
 
     private mutating func closeOpenInterval() {
         guard !open.isEmpty else { return }
-        rejectedCount += Self.merge(&closed[openIndex].counters, Self.counters(of: open))
+        closed[openIndex].counters = closed[openIndex].counters.adding(open.counters)
         open.removeAll()
-    }
-
-    private static func counters(of histogram: LatencyHistogram) -> [Counter] {
-        histogram.recordedRange.compactMap { index in
-            histogram.counts[index] == 0
-                ? nil : Counter(index: UInt32(index), count: UInt32(clamping: histogram.counts[index]))
-        }
-    }
-
-    /// Adds the counters, and returns the number of values that overflowed.
-    private static func merge(_ mine: inout [Counter], _ theirs: [Counter]) -> UInt64 {
-        var rejected: UInt64 = 0
-        var merged: [Counter] = []
-        merged.reserveCapacity(mine.count + theirs.count)
-        var position = 0
-        for other in theirs {
-            while position < mine.count, mine[position].index < other.index {
-                merged.append(mine[position])
-                position += 1
-            }
-            if position < mine.count, mine[position].index == other.index {
-                let sum = mine[position].count.addingReportingOverflow(other.count)
-                if sum.overflow { rejected += UInt64(other.count) }
-                merged.append(
-                    Counter(index: other.index, count: sum.overflow ? mine[position].count : sum.partialValue))
-                position += 1
-            } else {
-                merged.append(other)
-            }
-        }
-        mine = merged + mine[position...]
-        return rejected
     }
 
     /// Adds another timeline of the same interval length, interval by interval.
@@ -128,6 +97,7 @@ public struct Timeline: Sendable {
         precondition(intervalNanoseconds == other.intervalNanoseconds, "only equal intervals can be added up")
         rejectedCount += other.rejectedCount
         closeOpenInterval()
+        open = open.packed
         var other = other
         other.closeOpenInterval()
         while closed.count < other.closed.count { closed.append(Interval()) }
@@ -135,7 +105,7 @@ public struct Timeline: Sendable {
             var mine = closed[index]
             mine.completed += theirs.completed
             mine.errors += theirs.errors
-            rejectedCount += Self.merge(&mine.counters, theirs.counters)
+            mine.counters = mine.counters.adding(theirs.counters)
             closed[index] = mine
         }
     }
@@ -154,9 +124,8 @@ public struct Timeline: Sendable {
         for index in first..<max(first, closed.count) {
             completed += closed[index].completed
             if index == openIndex { histogram.add(open) }
-            for counter in closed[index].counters {
-                histogram.record(
-                    HistogramLayout.timeline.lowestValue(ofCounter: Int(counter.index)), count: UInt64(counter.count))
+            for (counter, count) in closed[index].counters {
+                histogram.record(HistogramLayout.timeline.lowestValue(ofCounter: counter), count: count)
             }
         }
         return completed
@@ -164,11 +133,14 @@ public struct Timeline: Sendable {
 
     /// The latencies of interval `index`, at two digits.
     public func histogram(ofInterval index: Int) -> LatencyHistogram {
-        var histogram = index == openIndex ? open : LatencyHistogram(layout: .timeline)
-        for counter in closed[index].counters {
-            histogram.record(
-                HistogramLayout.timeline.lowestValue(ofCounter: Int(counter.index)), count: UInt64(counter.count))
+        let (layout, counters) = (HistogramLayout.timeline, closed[index].counters)
+        var (total, smallest, largest) = (UInt64(0), UInt64.max, UInt64(0))
+        for (counter, count) in counters {
+            largest = layout.lowestValue(ofCounter: counter)
+            (total, smallest) = (saturatingSum(total, count), min(smallest, largest))
         }
+        var histogram = LatencyHistogram(layout: layout, packed: counters, total: total, extremes: (smallest, largest))
+        if index == openIndex { histogram.add(open) }
         return histogram
     }
 }
@@ -192,7 +164,8 @@ extension Timeline: Codable {
         guard completed.count == errors.count, errors.count == histograms.count,
             completed.count <= Self.largestIntervalCount
         else { throw corrupt(.completed, "the columns differ in length or are too long") }
-        self.init(intervalNanoseconds: length)
+        self.init(length, open: .packed(layout: .timeline))
+        closed.reserveCapacity(completed.count)
         rejectedCount = try container.decodeIfPresent(UInt64.self, forKey: .rejected) ?? 0
         for index in completed.indices {
             var interval = Interval(completed: completed[index], errors: errors[index])
@@ -200,7 +173,7 @@ extension Timeline: Codable {
                 do {
                     let histogram = try LatencyHistogram(base64: histograms[index])
                     guard histogram.layout == .timeline else { throw HistogramDecodingError.badField("not two digits") }
-                    interval.counters = Self.counters(of: histogram)
+                    interval.counters = histogram.counters
                 } catch let error as HistogramDecodingError {
                     throw corrupt(.histograms, "interval \(index): \(error.description)")
                 }

@@ -43,7 +43,7 @@ public enum PlacementError: Error, Equatable, Sendable, CustomStringConvertible 
                 + "\(PlacementNode.weights.lowerBound)...\(PlacementNode.weights.upperBound)"
         case .unsupported(let function, let operation): "\(function) can't \(operation)"
         case .tooLarge(let points, let limit):
-            "\(points) points on the ring; the limit is \(limit): use smaller weights or fewer virtual nodes"
+            "\(points) points on the ring; the limit is \(limit): use fewer nodes, smaller weights or fewer virtual nodes"
         case .tableNotPrime(let slots, let nextPrime):
             "a table of \(slots) slots isn't prime; the next prime is \(nextPrime)"
         case .tableTooSmall(let slots, let nodes):

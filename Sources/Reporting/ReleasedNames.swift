@@ -2,6 +2,7 @@ import Analysis
 import Measurement
 import ProtocolKit
 import Records
+import UserText
 
 // The names under which revision 9730b2a released its reports.
 

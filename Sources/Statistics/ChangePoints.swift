@@ -15,7 +15,7 @@ public enum ChangePoints {
         public var relativeChange: Double? { before == 0 ? nil : after / before - 1 }
     }
 
-    /// The maximum length of a series, since the distances between all pairs are needed.
+    /// The maximum length of a series.
     public static let mostNumbers = 4_096
 
     /// The change points of a series, in order.
@@ -41,10 +41,11 @@ public enum ChangePoints {
         while true {
             var best: (start: Int, split: Split)?
             for (start, end) in zip(bounds, bounds.dropFirst()) where !closed.contains(start) {
-                guard let split = bestSplit(numbers[start..<end], fewest) else {
+                guard var split = bestSplit(RankedValues.of(numbers[start..<end]), fewest) else {
                     closed.insert(start)
                     continue
                 }
+                split.index += start
                 if split.statistic > best?.split.statistic ?? -.infinity { best = (start, split) }
             }
             guard let (start, split) = best, let place = bounds.firstIndex(of: start) else { break }
@@ -72,22 +73,20 @@ public enum ChangePoints {
     }
 
     /// The split of a segment with the greatest energy statistic q = mn/(m+n) · (2·E|X−Y| − E|X−X'| − E|Y−Y'|).
-    private static func bestSplit(_ stretch: ArraySlice<Double>, _ fewest: Int) -> Split? {
+    ///
+    /// - Complexity: O(*n* log *n*).
+    private static func bestSplit(_ stretch: [RankedValues.Value], _ fewest: Int) -> Split? {
         let count = stretch.count
         guard count >= 2 * fewest else { return nil }
-        let first = stretch.startIndex
         // Moving the split by one moves one number's distances from one side to the other.
-        var within = 0.0
-        var (between, beyond) = (0.0, 0.0)
-        for i in 0..<count {
-            for j in (i + 1)..<max(count, i + 1) { beyond += abs(stretch[first + i] - stretch[first + j]) }
-        }
+        var (within, between) = (0.0, 0.0)
+        var beyond = stretch.reduce(0) { $0 + $1.distanceToAll } / 2
+        var passed = RankedValues(count: count)
         var best: Split?
         for size in 1..<count {
-            let moved = stretch[first + size - 1]
-            var (left, right) = (0.0, 0.0)
-            for place in 0..<(size - 1) { left += abs(moved - stretch[first + place]) }
-            for place in size..<count { right += abs(moved - stretch[first + place]) }
+            let moved = stretch[size - 1]
+            let left = passed.insert(moved)
+            let right = moved.distanceToAll - left
             within += left
             between += right - left
             beyond -= right
@@ -95,7 +94,7 @@ public enum ChangePoints {
             let (m, n) = (Double(size), Double(count - size))
             let energy = 2 * between / (m * n) - 2 * within / (m * (m - 1)) - 2 * beyond / (n * (n - 1))
             let statistic = m * n / (m + n) * energy
-            if statistic > best?.statistic ?? -.infinity { best = Split(index: first + size, statistic: statistic) }
+            if statistic > best?.statistic ?? -.infinity { best = Split(index: size, statistic: statistic) }
         }
         return best
     }
@@ -104,11 +103,13 @@ public enum ChangePoints {
         of split: Split, in stretch: ArraySlice<Double>, _ fewest: Int, _ permutations: Int,
         _ generator: inout some RandomNumberGenerator
     ) -> Double {
-        var order = Array(stretch)
+        var order = RankedValues.of(stretch)
+        // An order that only rearranges each side is as good, whatever its rounding errors are.
+        let bar = split.statistic - 1e-9 * abs(split.statistic)
         var asGood = 1
         for _ in 0..<permutations {
             order.shuffleReproducibly(using: &generator)
-            if let other = bestSplit(order[...], fewest), other.statistic >= split.statistic { asGood += 1 }
+            if let other = bestSplit(order, fewest), other.statistic >= bar { asGood += 1 }
         }
         return Double(asGood) / Double(permutations + 1)
     }

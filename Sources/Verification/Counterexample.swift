@@ -1,3 +1,5 @@
+import UserText
+
 /// Why a history is wrong, in a form a person can read: one line, and the few events that show it.
 public struct Counterexample: Sendable, Hashable, Codable {
     /// One event of the window: something an actor did between two instants.
@@ -51,7 +53,8 @@ public struct Counterexample: Sendable, Hashable, Codable {
     /// whatever the durations are. `[` begins, `]` ends, `>` never ended. The event that can't be explained has an
     /// exclamation mark.
     public var text: String {
-        ([summary] + EventTable(events: events, unit: unit ?? "ns").lines + notes).joined(separator: "\n")
+        ([summary] + EventTable(events: events, unit: unit ?? "ns").lines + notes).map(Printable.line)
+            .joined(separator: "\n")
     }
 }
 

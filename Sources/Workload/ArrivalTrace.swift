@@ -1,13 +1,14 @@
+import UserText
+
 /// Recorded arrival times, for replay as load.
 ///
-/// The text has one time per line, in seconds with up to nine decimals (`12.5`, `1700000000.250`) or in whole
-/// nanoseconds (`250ns`), in ascending order. Equal times are simultaneous arrivals. `#` begins a comment, and empty
-/// lines are ignored. Times are relative to the first, so both wall-clock timestamps and offsets work.
+/// The text has one time per line or row, in ascending order (``TraceReader``). Equal times are simultaneous arrivals.
+/// Times are relative to the first, so both wall-clock timestamps and offsets work.
 public struct ArrivalTrace: Sendable, Hashable {
     /// The most arrivals that a trace may have.
     public static let largestCount = 10_000_000
     /// The most bytes that a trace's text may have.
-    public static let largestBytes = 256 << 20
+    public static let largestBytes = InputLimit.trace.bytes
     /// The longest that a trace may last, in nanoseconds: a day.
     public static let longestNanoseconds: UInt64 = 86_400_000_000_000
 
@@ -40,61 +41,19 @@ public struct ArrivalTrace: Sendable, Hashable {
         guard text.count <= Self.largestBytes else {
             throw .impossible(subject: name, reason: "the trace has more than \(Self.largestBytes) bytes")
         }
-        var times: [UInt64] = []
-        var number = 0
-        for line in text.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
-            number += 1
-            let word = Self.trimmed(line)
-            guard let head = word.first, head != UInt8(ascii: "#") else { continue }
-            func refuse(_ reason: String) -> WorkloadError {
-                .impossible(subject: "\(name):\(number)", reason: reason)
-            }
-            guard let time = Self.nanoseconds(word) else {
-                throw refuse(
-                    "'\(String(decoding: word.prefix(40), as: UTF8.self))' isn't a time; write one per line, "
-                        + "in seconds with up to nine decimals (12.5) or in nanoseconds (250ns)")
-            }
-            if let last = times.last, time < last { throw refuse("this time is earlier than the one before it") }
-            if let first = times.first, time - first > Self.longestNanoseconds {
-                throw refuse("this time is more than a day after the first")
-            }
-            guard times.count < Self.largestCount else {
-                throw refuse("the trace has more than \(Self.largestCount) arrivals")
-            }
-            times.append(time)
+        var reader = TraceReader(name: name)
+        var lines = TextLines()
+        do {
+            lines.append(try TextDecoder.decode(text), isLast: true)
+            while let line = try lines.next() { try reader.read(line, number: lines.number) }
+        } catch let error as WorkloadError {
+            throw error
+        } catch let error as TextDecoder.Failure {
+            throw .impossible(subject: name, reason: "\(error.what); \(error.remedy)")
+        } catch {
+            throw .impossible(subject: "\(name):\(lines.number + 1)", reason: InputLimit.line.sentence)
         }
-        guard !times.isEmpty else {
-            throw .impossible(subject: name, reason: "the trace has no arrivals; write one time a line, in seconds")
-        }
-        try self.init(times)
-    }
-
-    private static func trimmed(_ line: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-        func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 || byte == 0x0D }
-        var rest = line.drop(while: isSpace)
-        while let last = rest.last, isSpace(last) { rest.removeLast() }
-        return rest
-    }
-
-    /// Digits are read one by one: a double can't hold today's date to the nanosecond.
-    private static func nanoseconds(_ word: ArraySlice<UInt8>) -> UInt64? {
-        let unit = Array("ns".utf8)
-        if word.count > 2, Array(word.suffix(2)) == unit { return digits(word.dropLast(2)) }
-        let parts = word.split(separator: UInt8(ascii: "."), maxSplits: 1, omittingEmptySubsequences: false)
-        guard let seconds = digits(parts[0]), seconds < 9_000_000_000 else { return nil }
-        guard parts.count == 2 else { return seconds * 1_000_000_000 }
-        guard parts[1].count <= 9, let decimals = digits(parts[1]) else { return nil }
-        return seconds * 1_000_000_000 + (parts[1].count..<9).reduce(decimals) { value, _ in value * 10 }
-    }
-
-    private static func digits(_ word: ArraySlice<UInt8>) -> UInt64? {
-        guard !word.isEmpty, word.count <= 19 else { return nil }
-        var value: UInt64 = 0
-        for byte in word {
-            guard byte >= 0x30, byte <= 0x39 else { return nil }
-            value = value &* 10 &+ UInt64(byte - 0x30)
-        }
-        return value <= UInt64(Int64.max) ? value : nil
+        self = try reader.trace()
     }
 
     /// From the first arrival to the last, in nanoseconds.

@@ -1,3 +1,5 @@
+import UserText
+
 /// Which keys a client asks for.
 ///
 /// Each has a text form, the same on the command line, in a scenario and in a record.
@@ -35,8 +37,8 @@ public enum KeyDistribution: Hashable, Sendable {
     public init(parsing text: String) throws(WorkloadError) {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         let arguments =
-            parts.count == 2 ? parts[1].split(separator: ",", omittingEmptySubsequences: false).map(String.init) : []
-        guard let made = try Self.make(name: String(parts[0]), arguments: arguments, text: text) else {
+            parts.count == 2 ? parts[1].split(separator: ",", omittingEmptySubsequences: false).map(\.trimmed) : []
+        guard let made = try Self.make(name: parts[0].trimmed.lowercased(), arguments: arguments, text: text) else {
             throw Self.unreadable(text, "no such key distribution")
         }
         self = made
@@ -65,7 +67,7 @@ public enum KeyDistribution: Hashable, Sendable {
         case "uniform", "sequential", "single":
             try atMost(0)
             return name == "uniform" ? .uniform : name == "single" ? .single : .sequential
-        case "zipfian":
+        case "zipfian", "zipf":
             try atMost(2)
             if arguments.count == 2, arguments[1] != "ranked" {
                 throw unreadable(text, "'\(arguments[1])' is not 'ranked'")

@@ -63,7 +63,7 @@ public enum ThinkTime: Sendable, Hashable {
             self = .constant(try time(text))
             return
         }
-        switch parts[0] {
+        switch parts[0].lowercased() {
         case "constant": self = .constant(try time(parts[1]))
         case "exponential": self = .exponential(try time(parts[1]))
         case "uniform":

@@ -1,6 +1,7 @@
 import Harness
 import Measurement
 import Records
+import UserText
 
 /// Why a baseline's file can't be used.
 public enum BaselineError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -43,7 +44,11 @@ extension Baseline {
                 figure.highest.map(MetricText.number) ?? "", figure.repetitions.map(String.init) ?? "",
             ])
         }
-        return rows.map { $0.map(CSVLine.quoted).joined(separator: ",") + "\n" }.joined()
+        return rows.map { $0.map(Self.cell).joined(separator: ",") + "\n" }.joined()
+    }
+
+    private static func cell(_ text: String) -> String {
+        SeparatedValues.quoted(Double(text) == nil ? Printable.cell(text) : text)
     }
 
     /// Formats exact numbers losslessly, and measured ones with six digits.
@@ -61,20 +66,11 @@ extension Baseline {
         self.init()
         var facts: [String: String] = [:]
         var built: [String: String] = [:]
-        // A checkout may have converted line endings to CR LF, which is a single Character.
-        var lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }.map(String.init)
-        guard lines.last == "" else {
-            throw .damaged(path: path, line: lines.count, reason: "the last line is cut off")
-        }
-        lines.removeLast()
-        guard lines.first == Self.columns.joined(separator: ",") else {
-            throw .damaged(path: path, line: 1, reason: "the baseline header is missing")
-        }
+        let table = try BaselineTable(text, path: path)
         var hasSchema = false
-        for (index, line) in lines.enumerated().dropFirst() {
-            func damaged(_ reason: String) -> BaselineError { .damaged(path: path, line: index + 1, reason: reason) }
-            guard let cells = CSVLine.cells(line), cells.count == Self.columns.count else {
-                throw damaged("not \(Self.columns.count) cells")
+        for (line, cells) in table.rows {
+            func damaged(_ reason: String) -> BaselineError {
+                .damaged(path: path, line: line, reason: Printable.line(reason))
             }
             switch cells[0] {
             case "schema":
@@ -83,7 +79,7 @@ extension Baseline {
             case "host": facts[cells[3]] = cells[4]
             case "toolchain": built[cells[3]] = cells[4]
             case "exact", "measured":
-                let (key, figure) = try Self.entry(cells, damaged)
+                let (key, figure) = try Self.entry(cells, in: table, damaged)
                 guard figures.updateValue(figure, forKey: key) == nil else {
                     throw damaged("\(key.metric) of \(key.subject) appears twice")
                 }
@@ -92,7 +88,7 @@ extension Baseline {
         }
         guard hasSchema else { throw .damaged(path: path, line: 2, reason: "it names no schema") }
         if !facts.isEmpty {
-            guard let host = Self.host(facts) else {
+            guard let host = Self.host(facts, in: table) else {
                 throw .damaged(path: path, line: 3, reason: "the facts of the machine are incomplete")
             }
             self.host = host
@@ -106,23 +102,26 @@ extension Baseline {
     }
 
     private static func entry(
-        _ cells: [String], _ damaged: (String) -> BaselineError
+        _ cells: [String], in table: BaselineTable, _ damaged: (String) -> BaselineError
     ) throws(BaselineError) -> (Key, Figure) {
-        guard let metric = Metric.named(cells[3]), metric.name == cells[3] else {
+        guard let metric = Metric.named(cells[3]), metric.name == cells[3].lowercased() else {
             throw damaged(
                 "no metric '\(cells[3])'\(NearestName.question(for: cells[3], among: Metric.all.map(\.name)))")
         }
         let key = Key(isExact: cells[0] == "exact", subject: cells[1], operation: cells[2], metric: metric.name)
         func number(_ text: String, _ column: String) throws(BaselineError) -> Double {
-            guard let number = Double(text), number.isFinite else {
-                throw damaged("\(column) '\(text)' is not a number")
+            guard let number = table.number(text) else {
+                let isAmbiguous = DecimalMark.point.number(text) != nil && DecimalMark.comma.number(text) != nil
+                throw damaged(
+                    "\(column) '\(text)' " + (isAmbiguous ? "may have a decimal comma or thousands" : "is not a number")
+                )
             }
             return number
         }
         if metric.unit == .text { return (key, Figure(value: .text(cells[4]))) }
         let value = Metric.Value.number(try number(cells[4], "the value"))
         if key.isExact { return (key, Figure(value: value)) }
-        guard let repetitions = Int(cells[7]), repetitions > 0 else {
+        guard let repetitions = table.number(cells[7]).flatMap({ Int(exactly: $0) }), repetitions > 0 else {
             throw damaged("repetitions '\(cells[7])' is not a positive integer")
         }
         let (low, high) = (try number(cells[5], "the lowest"), try number(cells[6], "the highest"))
@@ -136,18 +135,20 @@ extension Baseline {
     ///
     /// - Throws: ``BaselineError``, or `RecordError` if the file can't be read.
     public static func load(folder: String) throws -> Baseline {
-        let path = "\(folder)/\(fileName)"
+        let path = path(in: folder)
         guard AtomicFile.exists(path) else { throw BaselineError.missing(path: path) }
-        guard let text = String(validating: try AtomicFile.read(path), as: UTF8.self) else {
-            throw BaselineError.damaged(path: path, line: 1, reason: "it is not UTF-8 text")
-        }
-        return try Baseline(parsing: text, path: path)
+        return try Baseline(parsing: try TextFile.text(of: path, limit: .baseline), path: path)
+    }
+
+    /// The file of a folder, in whichever letter case it was saved.
+    private static func path(in folder: String) -> String {
+        "\(folder)/\(AtomicFile.names(in: folder).last { $0.lowercased() == fileName } ?? fileName)"
     }
 
     /// Writes the baseline into a folder, creating the folder if necessary.
     public func write(folder: String) throws(RecordError) {
         try AtomicFile.makeFolder(folder)
-        try AtomicFile.write(text, to: "\(folder)/\(Self.fileName)")
+        try AtomicFile.write(text, to: Self.path(in: folder))
     }
 
     // MARK: The machine
@@ -164,9 +165,11 @@ extension Baseline {
         ]
     }
 
-    private static func host(_ facts: [String: String]) -> HostFacts? {
-        guard let processor = facts["processor"], let count = facts["processors"].flatMap({ Int($0) }),
-            let memory = facts["memory_bytes"].flatMap({ UInt64($0) }), let kernel = facts["kernel"],
+    private static func host(_ facts: [String: String], in table: BaselineTable) -> HostFacts? {
+        guard let processor = facts["processor"],
+            let count = facts["processors"].flatMap(table.number).flatMap({ Int(exactly: $0) }),
+            let memory = facts["memory_bytes"].flatMap(table.number).flatMap({ UInt64(exactly: $0.rounded()) }),
+            let kernel = facts["kernel"],
             let system = facts["operating_system"], let files = facts["file_system"], let swift = facts["swift"],
             let build = facts["build"]
         else { return nil }
@@ -175,46 +178,5 @@ extension Baseline {
         return HostFacts(
             processorModel: processor, processorCount: count, memoryBytes: memory, kernel: kernel,
             operatingSystem: system, frequencyGovernor: facts["governor"], fileSystem: files, toolchain: toolchain)
-    }
-}
-
-/// Lines of comma-separated values (RFC 4180) without line feeds in them.
-enum CSVLine {
-    static func quoted(_ cell: String) -> String {
-        let plain = cell.replacing("\n", with: " ").replacing("\r", with: " ")
-        return plain.contains(",") || plain.contains("\"") ? "\"\(plain.replacing("\"", with: "\"\""))\"" : plain
-    }
-
-    /// The cells of a line; nil if a quote is not closed or text follows a closing quote.
-    static func cells(_ line: String) -> [String]? {
-        var cells: [String] = []
-        var cell = ""
-        var rest = Array(line)[...]
-        while true {
-            if rest.first == "\"" {
-                rest.removeFirst()
-                while let next = rest.popFirst() {
-                    if next != "\"" {
-                        cell.append(next)
-                    } else if rest.first == "\"" {
-                        cell.append("\"")
-                        rest.removeFirst()
-                    } else {
-                        rest = ["\u{0}"] + rest
-                        break
-                    }
-                }
-                guard rest.popFirst() == "\u{0}" else { return nil }
-            } else {
-                while let next = rest.first, next != "," {
-                    cell.append(next)
-                    rest.removeFirst()
-                }
-            }
-            cells.append(cell)
-            cell = ""
-            guard let separator = rest.popFirst() else { return cells }
-            guard separator == "," else { return nil }
-        }
     }
 }

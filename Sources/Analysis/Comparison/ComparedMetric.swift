@@ -18,9 +18,7 @@ public struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
     ///
     /// - Throws: ``ComparisonError`` if the metric is unknown or is not a numeric result.
     public init(parsing text: String) throws(ComparisonError) {
-        let dot = text.lastIndex(of: ".")
-        let name = dot.map { String(text[text.index(after: $0)...]) } ?? text
-        let kind = dot.map { String(text[..<$0]) }
+        let (kind, name) = Metric.parts(of: text)
         guard let metric = Metric.named(name) else {
             let figures = Metric.all.filter { $0.nature != .setting && $0.unit != .text }
             throw .unknownMetric(

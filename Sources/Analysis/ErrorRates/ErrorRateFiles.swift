@@ -1,4 +1,5 @@
 import Records
+import UserText
 
 /// The files in a calibration folder.
 package enum ErrorRateFiles {
@@ -13,14 +14,14 @@ package enum ErrorRateFiles {
     package static func pool(in folder: String) throws -> TrialPool { try pool(at: "\(folder)/pool.tsv") }
 
     static func pool(at path: String) throws -> TrialPool {
-        try TrialPool(parsing: String(decoding: try AtomicFile.read(path), as: UTF8.self), path: path)
+        try TrialPool(parsing: try TextFile.text(of: path, limit: .calibration), path: path)
     }
 
     /// Loads the folder's log of real gate runs, which is empty if there is no file.
     package static func gates(in folder: String) throws -> GateLog {
         let path = "\(folder)/gates.tsv"
         guard AtomicFile.exists(path) else { return GateLog() }
-        return try GateLog(parsing: String(decoding: try AtomicFile.read(path), as: UTF8.self), path: path)
+        return try GateLog(parsing: try TextFile.text(of: path, limit: .calibration), path: path)
     }
 }
 

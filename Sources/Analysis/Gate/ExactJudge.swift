@@ -57,7 +57,7 @@ struct ExactJudge {
             reference = paper
         case .baseline(let factor, _):
             switch stored(condition.metric, figure.operation, subject.subject, factor) {
-            case .success(let value): reference = value
+            case .success(let value): reference = value.isSame(as: seen) ? seen : value
             case .failure(let obstacle):
                 finding.reason = "\(what) is \(value), but \(obstacle.words)"
                 return finding
@@ -76,7 +76,10 @@ struct ExactJudge {
             finding.outcome = .failed
             words += " most often, as the paper says, but not for every operation"
         case .audit: words += holds ? ", as the paper says" : ", the paper says \(ValueText.of(reference))"
-        case .baseline: words += holds ? "" : ", the baseline has \(ValueText.of(reference))"
+        case .baseline where holds: break
+        case .baseline:
+            let (now, before) = ValueText.apart(seen, reference)
+            words = "\(what) is \(now), the baseline has \(before)"
         case .number, .word: break
         }
         if condition.metric.name == "verdict" {
@@ -122,6 +125,13 @@ struct Obstacle: Error {
 enum ValueText {
     static func of(_ value: Metric.Value) -> String { MetricText.text(of: value) }
 
+    /// Two values, with all their digits if they differ and would look the same.
+    static func apart(_ first: Metric.Value, _ second: Metric.Value) -> (String, String) {
+        guard of(first) == of(second), first != second, case .number(let one) = first, case .number(let other) = second
+        else { return (of(first), of(second)) }
+        return ("\(one)", "\(other)")
+    }
+
     static func of(_ bound: Threshold.Bound) -> String {
         switch bound {
         case .number(let number): MetricText.number(number)
@@ -129,5 +139,15 @@ enum ValueText {
         case .baseline: "baseline"
         case .audit: "audit"
         }
+    }
+}
+
+extension Metric.Value {
+    /// Whether two values are equal in the 15 digits that a spreadsheet keeps. Whole numbers must be equal in all.
+    fileprivate func isSame(as other: Metric.Value) -> Bool {
+        guard case .number(let one) = self, case .number(let two) = other, two != two.rounded() else {
+            return self == other
+        }
+        return abs(one - two) <= 1e-14 * abs(two)
     }
 }

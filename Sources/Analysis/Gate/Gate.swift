@@ -33,6 +33,15 @@ public struct GateCheck: Sendable {
     package var place: ScenarioPlace
     package var subject: Subject
 
+    /// The load that the check measures, if any.
+    package var scenario: Scenario? {
+        switch subject {
+        case .exact: nil
+        case .stored(let check): check.scenario
+        case .paired(let check): check.scenario
+        }
+    }
+
     package var kind: Kind {
         switch subject {
         case .exact: .exact

@@ -111,7 +111,7 @@ struct GateCheckReader {
         if texts.isEmpty { texts = PairedCheck.usualMetrics.map { Placed($0, at: place) } }
         for text in texts {
             let figures = Metric.all.filter { $0.nature == .measured && $0.direction != .neither }
-            guard let metric = figures.first(where: { $0.name == text.value || $0.aliases.contains(text.value) }) else {
+            guard let metric = figures.first(where: { $0.name == Metric.named(text.value)?.name }) else {
                 let names = figures.flatMap { [$0.name] + $0.aliases }
                 throw ScenarioError(
                     "no metric '\(text.value)' for which higher or lower is "
@@ -184,7 +184,7 @@ struct GateCheckReader {
 
     func variant(_ text: Placed<String>) throws(ScenarioError) -> Variant {
         do {
-            let variant = try Variant(parsing: text.value)
+            let variant = try file.catalogue.variant(text.value)
             try file.catalogue.cluster(named: variant.system).checkOptions(variant.options, nil)
             return variant
         } catch {

@@ -1,6 +1,7 @@
 import Harness
 import Measurement
 import Records
+import UserText
 
 package enum BaselineSource: Sendable {
     case loaded(Baseline)
@@ -102,7 +103,7 @@ package struct GateRun {
         case .paired(let paired):
             let outcome = try instruments.compare(check.name, paired)
             let commands = (paired.servers.map { [$0.a, $0.b] } ?? []).map {
-                "The server of \($0.title): \($0.text.split(whereSeparator: \.isNewline).joined(separator: " "))"
+                "The server of \($0.title): \(Credentials.hidden(in: $0.text).split(whereSeparator: \.isNewline).joined(separator: " "))"
             }
             return CheckReport(
                 name: check.name, kind: .paired, findings: PairedJudge.findings(paired, outcome),

@@ -81,36 +81,50 @@ public struct ResultsHistory: Sendable {
         return count
     }
 
+    /// What a history needs of one run, so that the records of all runs needn't be in memory at once.
+    package struct Run: Sendable {
+        fileprivate let path: String
+        fileprivate let started: WallTime
+        fileprivate let host: HostFacts?
+        fileprivate let cells: [(cell: Cell, numbers: [Double])]
+        fileprivate let leftOut: Int
+
+        package init(_ results: LoadedResults, metric: Metric, operation: String?) {
+            let sound = results.records.filter { $0.verdict.isCorrect && $0.validity.isValid && !$0.isInterrupted }
+            (path, started, host) = (results.path, results.run.started, results.run.host)
+            cells = CellTrials.of(sound).map { ($0.cell, $0.numbers(of: metric, operation: operation)) }
+            leftOut = results.records.count - sound.count
+        }
+    }
+
     /// Builds the history of a metric, sorting the runs by start time.
     public init(of results: [LoadedResults], metric: Metric, operation: String? = nil, alpha: Double = 0.01) {
+        self.init(
+            runs: results.map { Run($0, metric: metric, operation: operation) }, metric: metric, operation: operation,
+            alpha: alpha)
+    }
+
+    package init(runs: [Run], metric: Metric, operation: String?, alpha: Double) {
         self.metric = metric
         self.operation = operation
         self.alpha = alpha
-        let ordered = results.enumerated().sorted {
-            ($0.element.run.started, $0.offset) < ($1.element.run.started, $1.offset)
-        }.map(\.element)
-        runs = ordered.count
+        self.runs = runs.count
+        leftOut = runs.reduce(0) { $0 + $1.leftOut }
         var points: [Cell: [Point]] = [:]
         var hosts: [Cell: HostFacts] = [:]
-        var leftOut = 0
-        for results in ordered {
-            let sound = results.records.filter { $0.verdict.isCorrect && $0.validity.isValid && !$0.isInterrupted }
-            leftOut += results.records.count - sound.count
-            for trials in CellTrials.of(sound) {
-                let numbers = trials.numbers(of: metric, operation: operation)
+        for run in runs.sorted(by: { $0.started < $1.started }) {
+            for (cell, numbers) in run.cells {
                 guard let middle = median(numbers) else { continue }
                 var changes: [String] = []
-                if let host = results.run.host {
-                    if let last = hosts[trials.cell] { changes = host.difference(from: last).map(\.description) }
-                    hosts[trials.cell] = host
+                if let host = run.host, let last = hosts.updateValue(host, forKey: cell) {
+                    changes = host.difference(from: last).map(\.description)
                 }
-                points[trials.cell, default: []].append(
+                points[cell, default: []].append(
                     Point(
-                        run: results.path, started: results.run.started, value: middle, repetitions: numbers.count,
+                        run: run.path, started: run.started, value: middle, repetitions: numbers.count,
                         hostChanges: changes))
             }
         }
-        self.leftOut = leftOut
         series = points.keys.sorted().map { cell in
             Self.series(cell.description, points[cell] ?? [], metric, operation, alpha)
         }

@@ -1,6 +1,7 @@
 import Foundation
 import Harness
 import Records
+import UserText
 
 /// Writes a run's progress as JSON lines, with units in the key names as in the CSV columns.
 final class EventLines: LiveView {
@@ -93,5 +94,5 @@ struct LiveEvent: Codable {
         return (try? encoder.encode(self)).map { String(decoding: $0, as: UTF8.self) } ?? ""
     }
 
-    func write() { Terminal.draw(line + "\n") }
+    func write() { Terminal.draw(Printable.line(line) + "\n") }
 }

@@ -8,7 +8,7 @@ struct MetricsPage {
     var trialsEnded = 0
 
     private enum Kind: String {
-        case gauge, counter
+        case gauge, counter, summary
     }
 
     var text: String {
@@ -35,7 +35,7 @@ struct MetricsPage {
             value.map { ("\(labels),quantile=\"\(name)\"", Double($0) / 1e9) }
         }
         if !quantiles.isEmpty {
-            lines += Self.metric("latency_seconds", .gauge, "Latency over the last second, by quantile.", quantiles)
+            lines += Self.metric("latency_seconds", .summary, "Latency over the last second, by quantile.", quantiles)
         }
         if let fault = progress.fault {
             lines += Self.metric(

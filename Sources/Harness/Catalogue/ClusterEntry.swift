@@ -16,6 +16,8 @@ public struct ClusterEntry: Sendable {
     package let descriptor: SystemDescriptor
     package let service: ServiceFacts
     let loadDefaults: LoadDefaults
+    /// The longest value that its nodes take; nil if there is no limit.
+    let largestValueBytes: Int?
     /// The name of the clients' type without its generic arguments. Systems with equal clients take equal commands.
     package let clientName: String
     /// Whether the nodes take the service's own commands.
@@ -59,6 +61,7 @@ public struct ClusterEntry: Sendable {
         service = ServiceFacts(
             name: System.ProvidedService.name, kinds: System.operationKinds, defaultMix: System.defaultMix)
         loadDefaults = System.loadDefaults
+        largestValueBytes = System.ProvidedService.largestValueBytes
         clientName = String("\(System.Client.self)".prefix { $0 != "<" })
         takesServiceCommands = System.takesServiceCommands
         costs = { options, nodes throws(OptionError) in
@@ -196,6 +199,9 @@ public struct ClusterEntry: Sendable {
         launch.host = request.host
         launch.clientPort = request.clientPort
         launch.replaced = request.replaced
+        // Clients that follow no redirection know only the first port.
+        launch.favoursFirstNode =
+            try faultRoles(request.options, request.nodes).hasLeader && !request.replaced.contains(0)
         return try start(launch, request.options, request.isolation, interruption)
     }
 
@@ -214,6 +220,7 @@ public struct ClusterEntry: Sendable {
                 id: NodeID(0), members: (0..<launch.nodes).map { NodeID(UInt32($0)) }, cluster: launch.cluster,
                 durability: launch.durability, seed: launch.seed)
             configuration.clientAddress = SocketAddress(host: launch.host, port: launch.clientPort)
+            configuration.yieldsToFirstNode = launch.favoursFirstNode
             return try startShared(options, configuration, launch.dataFolder, launch.replaced)
         }
     }

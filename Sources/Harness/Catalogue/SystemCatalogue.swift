@@ -1,5 +1,6 @@
 import ProtocolKit
 import Records
+import UserText
 
 /// Every system that can be measured, by name.
 public struct SystemCatalogue: Sendable {
@@ -29,10 +30,23 @@ public struct SystemCatalogue: Sendable {
         entries.filter { $0.descriptor.family == family }
     }
 
+    /// A system's name as the catalogue writes it, whatever letter case was typed; an unknown name as it is.
+    func spelling(of name: String) -> String {
+        let all = entries.lazy.flatMap { [$0.descriptor.name] + $0.aliases }
+        return all.contains(name) ? name : all.first { $0.lowercased() == name.trimmed.lowercased() } ?? name
+    }
+
+    /// Reads a system's name, in any letter case, and its options.
+    package func variant(_ text: String) throws(OptionError) -> Variant {
+        let typed = try Variant(parsing: text)
+        return Variant(system: spelling(of: typed.system), options: typed.options)
+    }
+
     /// The system of this name.
     ///
     /// - Throws: ``CatalogueError/unknownSystem(_:valid:)``, naming what was probably meant.
     package func entry(named name: String) throws(CatalogueError) -> CatalogueEntry {
+        let name = spelling(of: name)
         guard let entry = entries.first(where: { $0.descriptor.name == name || $0.aliases.contains(name) }) else {
             throw .unknownSystem(name, valid: names)
         }

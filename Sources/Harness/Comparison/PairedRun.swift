@@ -25,6 +25,7 @@ package struct PairedRun {
     package var commandLine: [String]
     package var allocations: AllocationCounter
     package var passwords = ServerPasswords()
+    package var allowsEviction = false
 
     package init(
         design: PairedDesign, catalogue: SystemCatalogue, folder: String, commandLine: [String],
@@ -63,6 +64,7 @@ package struct PairedRun {
             environment.nodeArguments = design.side(of: arm).nodeArguments
             environment.server = design.side(of: arm).server
             environment.passwords = passwords
+            environment.allowsEviction = allowsEviction
             return TurnTaking.Member(plan: trial, environment: environment)
         }
         let loop = BlockLoop<TrialRecord>(

@@ -19,6 +19,7 @@ package struct BenchmarkRun {
     /// The path of this program, for nodes in processes of their own.
     package var executable: String
     package var passwords = ServerPasswords()
+    package var allowsEviction = false
     /// Publishes the progress of the running trial.
     package var live: LiveTrial?
     /// The results of an earlier, interrupted run of this plan. Its complete trials are reused.
@@ -63,6 +64,7 @@ package struct BenchmarkRun {
             interruption: interruption)
         environment.note = note
         environment.passwords = passwords
+        environment.allowsEviction = allowsEviction
         environment.live = live
         var trials = PlanRun<TrialRecord>(
             perform: { trial in

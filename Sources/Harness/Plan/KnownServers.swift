@@ -1,6 +1,5 @@
-import LoopbackRuntime
 import ProtocolKit
-import RESP
+import UserText
 
 /// The facts that an external server reports about itself.
 package struct ServerIdentity: Sendable, Hashable {
@@ -11,7 +10,7 @@ package struct ServerIdentity: Sendable, Hashable {
     /// The durability of acknowledged writes; nil if the server doesn't report it.
     package var durability: Durability?
     /// Whether a Redis server keeps an append-only file.
-    fileprivate var hasLog = false
+    var hasLog = false
 
     /// Servers that identify as Redis for compatibility and also report their own name.
     private static let relatives = ["valkey", "dragonfly", "keydb", "kvrocks"]
@@ -22,18 +21,20 @@ package struct ServerIdentity: Sendable, Hashable {
     /// Parses the response to `INFO`; nil if it doesn't identify the server.
     init?(facts: [String: String]) {
         if let system = facts["system"], facts["coordbench_wire_version"] != nil {
-            self.system = system
+            self.system = Self.word(system)
             durability = facts["durability"].flatMap(Durability.init)
             return
         }
         let relative = Self.relatives.first { facts["\($0)_version"] != nil || facts["server_name"] == $0 }
         guard relative != nil || facts["redis_version"] != nil else { return nil }
         system = relative ?? "redis"
-        version = facts["\(system)_version"] ?? facts["redis_version"]
+        version = (facts["\(system)_version"] ?? facts["redis_version"]).map(Self.word)
         hasLog = facts["aof_enabled"] == "1"
         // Only the configuration shows whether a log is synced before a response.
         durability = facts["aof_enabled"] == "0" ? .memory : nil
     }
+
+    private static func word(_ text: String) -> String { Printable.line(String(text.prefix(60))) }
 
     /// `redis 7.0.15`
     package var title: String { system + (version.map { " \($0)" } ?? "") }
@@ -43,6 +44,7 @@ package struct ServerIdentity: Sendable, Hashable {
 /// after them.
 package struct KnownServers: Sendable {
     private var identities: [String: ServerIdentity] = [:]
+    private var states: [String: ServerState] = [:]
 
     /// No known servers, for plans that aren't run.
     package static let none = KnownServers()
@@ -54,44 +56,22 @@ package struct KnownServers: Sendable {
 
     /// Asks all servers that scenarios name.
     ///
-    /// - Throws: ``TrialError`` if one doesn't answer or refuses the login, `RuntimeError` for an invalid address.
+    /// - Throws: ``TrialError`` if one doesn't answer or refuses the login.
     package init(of scenarios: [Scenario], passwords: ServerPasswords) throws {
-        for address in scenarios.flatMap(\.matrices).flatMap(\.connect).map(\.value) where identities[address] == nil {
-            identities[address] = try Self.ask(address, passwords)
+        for address in scenarios.flatMap(\.matrices).flatMap(\.connect).map(\.value) where states[address] == nil {
+            let probe = try ServerProbe(address, passwords)
+            (identities[address], states[address]) = (probe.identity(), probe.state)
         }
+    }
+
+    /// Checks that the servers can take the load of all trials without harm, and returns what couldn't be checked.
+    package func check(_ trials: [PlannedTrial], allowsEviction: Bool) throws(TrialError) -> [String] {
+        for trial in trials {
+            for address in trial.connect { try states[address]?.check(trial, allowsEviction: allowsEviction) }
+        }
+        return allowsEviction ? [] : states.values.compactMap(\.doubt).sorted()
     }
 
     /// The identity of the server at an address; nil if unknown.
     package subscript(address: String) -> ServerIdentity? { identities[address] }
-
-    private static func ask(_ text: String, _ passwords: ServerPasswords) throws -> ServerIdentity? {
-        let address = try ServerAddress(parsing: text).socket(passwords)
-        var bare = address
-        bare.login = nil
-        let connection: ControlConnection
-        do throws(RuntimeError) {
-            connection = try ControlConnection(to: bare)
-        } catch {
-            throw TrialError.cannotReach(address: text, reason: "\(error)")
-        }
-        for command in address.login?.commands ?? [] {
-            guard case .error(let line) = try connection.ask(command) else { continue }
-            // If the server has no password, any password is fine.
-            guard !line.text.contains("without any password") else { continue }
-            throw TrialError.refusesLogin(address: text, reason: line.text)
-        }
-        guard let answer = try? connection.ask(["INFO"]) else { return nil }
-        if case .error(let line) = answer, line.text.hasPrefix("NOAUTH") {
-            throw TrialError.needsPassword(address: text)
-        }
-        guard let facts = try? ControlConnection.facts(answer), var identity = ServerIdentity(facts: facts) else {
-            return nil
-        }
-        if identity.hasLog, case .array(let pair)? = try? connection.ask(["CONFIG", "GET", "appendfsync"]),
-            pair.count == 2
-        {
-            identity.durability = pair.last == .bulk("always") ? .synced : .buffered
-        }
-        return identity
-    }
 }

@@ -77,7 +77,7 @@ extension MatrixExpansion {
     ) throws(ScenarioError) {
         let found: (reference: PlannedTrial.TraceReference, lengthNanoseconds: UInt64)
         do {
-            found = try TraceFile.reference(to: path, rate: rate)
+            found = try traces.reference(to: path, rate: rate)
         } catch {
             throw ScenarioError("\(error)", at: place)
         }

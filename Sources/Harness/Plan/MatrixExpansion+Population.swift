@@ -24,16 +24,17 @@ extension MatrixExpansion {
             guard let place else { continue }
             throw refuse("each group of users has its own \(name); leave \(name) out", at: place)
         }
-        let groups = matrix.population.map(\.value)
+        var groups = matrix.population.map(\.value)
         trial.clients = groups.reduce(0) { $0 + $1.clients }
         guard trial.clients <= UserGroup.mostClients else {
             throw refuse(
                 "the groups have \(trial.clients) clients together; at most \(UserGroup.mostClients) are allowed",
                 at: first.place)
         }
-        for (group, place) in zip(groups, matrix.population.map(\.place)) {
+        for (index, group) in groups.enumerated() {
+            let place = matrix.population[index].place
             do throws(WorkloadError) {
-                _ = try OperationMix(parsing: "\(group.mix)", allowedKinds: entry.service.kinds)
+                groups[index].mix = try OperationMix(parsing: "\(group.mix)", allowedKinds: entry.service.kinds)
                 _ = try KeySampler(
                     group.keys ?? trial.workload.keys, keyCount: trial.workload.keyCount,
                     clientCount: trial.clients * trial.inFlight)

@@ -1,3 +1,4 @@
+import Placement
 import ProtocolKit
 import Records
 import Workload
@@ -10,9 +11,17 @@ struct MatrixExpansion {
     private let group: String
     private let catalogue: SystemCatalogue
     private let servers: KnownServers
+    let traces: TraceFile.Cache
 
-    init(_ matrix: TrialMatrix, group: String, catalogue: SystemCatalogue, servers: KnownServers) {
+    init(
+        _ matrix: TrialMatrix, group: String, catalogue: SystemCatalogue, servers: KnownServers, traces: TraceFile.Cache
+    ) {
+        var matrix = matrix
+        for place in matrix.systems.indices {
+            matrix.systems[place].value.system = catalogue.spelling(of: matrix.systems[place].value.system)
+        }
         self.matrix = matrix
+        self.traces = traces
         self.group = matrix.group?.value ?? group
         self.catalogue = catalogue
         self.servers = servers
@@ -142,6 +151,7 @@ struct MatrixExpansion {
         trial.faults = try faults(trial, entry.cluster, name.value.options)
         try normalise(&trial, one, entry)
         try checkConcurrency(trial, one)
+        try checkResources(trial, one, entry)
         if let group = trial.population?.first(where: { $0.holdNanoseconds != nil }),
             !TrialSetting.hold.matters(to: trial)
         {
@@ -213,9 +223,10 @@ struct MatrixExpansion {
             try setDurability(of: &trial, one)
         case .threads: try normaliseThreads(&trial, one, guardsValue: entry.service == .threadLock)
         case .function:
-            guard trial.workload.keyCount >= 1000 else {
+            guard PlacementPlan.keyRange.contains(trial.workload.keyCount) else {
                 throw ScenarioError(
-                    "\(trial.variant) needs at least 1000 keys to place", at: one.keyCount.first?.place ?? matrix.place)
+                    "\(trial.variant) needs at least \(PlacementPlan.keyRange.lowerBound) keys to place, and takes at most \(PlacementPlan.keyRange.upperBound)",
+                    at: one.keyCount.first?.place ?? matrix.place)
             }
             (trial.isolation, trial.durability, trial.inFlight, trial.clients) = (.shared, .memory, 1, 1)
             if one.keyCount.isEmpty { trial.workload.keyCount = TrialDefaults.placedKeys }

@@ -1,9 +1,12 @@
 import Records
+import UserText
 
 extension Plan {
     /// The plan as a table, with its duration.
     package var text: String {
-        let header = ["#", "rep", "group", "system", "nodes", "durability", "load", "mix", "window"]
+        let further = furtherSettings
+        let header =
+            ["#", "rep", "group", "system", "nodes", "durability", "load", "mix", "window"] + further.map(\.rawValue)
         let rows = trials.map { trial in
             [
                 "\(trial.number)", "\(trial.repetition)", trial.group, trial.variant, "\(trial.nodes)",
@@ -11,12 +14,27 @@ extension Plan {
                 "\(trial.workload.mix)",
                 (trial.requests.map { "\($0) operations or " } ?? "")
                     + Quantity.describe(nanoseconds: trial.windowNanoseconds),
-            ]
+            ] + further.map { $0.text(for: trial) ?? "-" }
         }
         let count = "\(trials.count) \(trials.count == 1 ? "trial" : "trials")"
         let together = interleavings.map { "\($0.places.lowerBound + 1) to \($0.places.upperBound)" }
         let turns = together.isEmpty ? "" : "measured in turns: \(together.joined(separator: ", "))\n"
-        return (summary.isEmpty ? "" : summary + "\n\n") + TextTable(header: header, rows: rows).text
+        return (summary.isEmpty ? "" : Printable.lines(summary) + "\n\n") + TextTable(header: header, rows: rows).text
             + "\n\(turns)\(count), about \(Quantity.describe(nanoseconds: estimatedNanoseconds))"
+    }
+
+    /// The settings without a column of their own that a flag gives, or in which trials differ.
+    private var furtherSettings: [TrialSetting] {
+        let shown: Set<TrialSetting> = [
+            .systems, .nodes, .durability, .population, .clients, .inFlight, .rate, .arrival, .mix, .duration,
+            .requests,
+        ]
+        // Repetitions have other seeds by themselves.
+        let first = trials.filter { $0.repetition == 1 }
+        return TrialSetting.allCases.filter { setting in
+            guard !shown.contains(setting) else { return false }
+            let texts = Set(first.compactMap(setting.text(for:)))
+            return texts.count > 1 || (given.contains(setting) && !texts.isSubset(of: [TrialSetting.usualText]))
+        }
     }
 }

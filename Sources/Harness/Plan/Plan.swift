@@ -18,6 +18,12 @@ package struct Plan: Sendable, Codable {
     package var trials: [PlannedTrial] = []
     /// The trials that are measured together. The others run one after the other.
     package var interleavings: [Interleaving] = []
+    /// How the request was read where it could have been meant otherwise, and other warnings before a run.
+    package var notes: [String] = []
+    /// The settings that flags or a workload file give.
+    private(set) var given: Set<TrialSetting> = []
+
+    private enum CodingKeys: String, CodingKey { case name, summary, trials, interleavings }
 
     /// The maximum number of trials that a plan may have.
     package static let mostTrials = 10_000
@@ -32,10 +38,12 @@ package struct Plan: Sendable, Codable {
     ) throws(ScenarioError) {
         var blocks: [(cells: [[PlannedTrial]], repetitions: Int)] = []
         var total = 0
+        let traces = TraceFile.Cache()
         for scenario in scenarios {
             let group = scenario.name == Scenario.ofCommandLine ? "" : scenario.name
             for matrix in scenario.matrices {
-                let expansion = MatrixExpansion(matrix, group: group, catalogue: catalogue, servers: servers)
+                let expansion = MatrixExpansion(
+                    matrix, group: group, catalogue: catalogue, servers: servers, traces: traces)
                 let cells = try expansion.cells()
                 total += cells.reduce(0) { $0 + $1.count } * matrix.repetitions.value
                 guard total <= Self.mostTrials else {
@@ -50,6 +58,8 @@ package struct Plan: Sendable, Codable {
         name = scenarios.map(\.name).joined(separator: ", ")
         summary = scenarios.map(\.summary).filter { !$0.isEmpty }.joined(separator: " ")
         order(blocks)
+        given = Set(scenarios.flatMap { $0.flags.map(\.value) + $0.workload.settings })
+        notes = (scenarios.flatMap(\.notes) + traces.notes + trials.compactMap(MatrixExpansion.memoryWarning)).uniqued()
     }
 
     /// Refuses flags that have no effect on any of the trials.

@@ -12,6 +12,8 @@ package struct TrialEnvironment: Sendable {
     /// The path of this program, for nodes in processes of their own.
     package var executable: String
     package var passwords = ServerPasswords()
+    /// Whether a load may make running servers evict their users' keys.
+    package var allowsEviction = false
     /// Publishes the progress of the running trial.
     package var live: LiveTrial?
     /// Extra arguments for node processes, such as a planted slowdown.

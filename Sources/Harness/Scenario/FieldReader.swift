@@ -1,5 +1,6 @@
 import ProtocolKit
 import Records
+import UserText
 import Workload
 
 /// Parses the values of one field. Its errors give the valid range and an example.
@@ -16,7 +17,7 @@ struct FieldReader {
 
     func one<Value>(_ text: Placed<String>, _ read: Reading<Value>) throws(ScenarioError) -> Value {
         do throws(Refusal) {
-            return try read(text.value)
+            return try read(text.value.trimmed)
         } catch {
             throw ScenarioError(error.reason, at: text.place)
         }
@@ -76,7 +77,7 @@ struct FieldReader {
     /// An arrival process: a word, the size of a burst, or a trace's file.
     func arrival(_ text: String) throws(Refusal) -> TrialMatrix.ArrivalLaw {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-        switch (parts[0], parts.count) {
+        switch (parts[0].lowercased(), parts.count) {
         case ("closed", 1): return .closed
         case ("constant", 1): return .constant
         case ("poisson", 1): return .poisson
@@ -107,7 +108,7 @@ struct FieldReader {
     /// A share, `0.05` or `5%`.
     func tolerance(_ text: String) throws(Refusal) -> Double {
         let isPercent = text.hasSuffix("%")
-        guard let number = Double(isPercent ? String(text.dropLast()) : text),
+        guard let number = Double(isPercent ? text.dropLast().trimmed : text),
             case let share = isPercent ? number / 100 : number, share >= 0.001, share <= 1
         else { throw refuse(text, "a share from 0.1% to 100% is needed") }
         return share
@@ -115,7 +116,7 @@ struct FieldReader {
 
     func word<Word: RawRepresentable & CaseIterable>(_ text: String) throws(Refusal) -> Word
     where Word.RawValue == String {
-        guard let word = Word(rawValue: text) else {
+        guard let word = Word(rawValue: text.lowercased()) else {
             let valid = Word.allCases.map(\.rawValue)
             throw Refusal(
                 "\(field.rawValue) can't be '\(text)'\(NearestName.question(for: text, among: valid)) "
@@ -125,7 +126,7 @@ struct FieldReader {
     }
 
     func toggle(_ text: String) throws(Refusal) -> Bool {
-        switch text {
+        switch text.lowercased() {
         case "on", "true", "yes": return true
         case "off", "false", "no": return false
         default: throw refuse(text, "on or off is needed")
@@ -190,15 +191,16 @@ struct FieldReader {
         return text
     }
 
-    /// `host:port` or `redis://host:port/2`; an IPv6 host goes in brackets. Passwords are rejected, because the result
+    /// A ``ServerAddress``. Passwords are rejected, because the result
     /// is written to disk.
     func address(_ text: String) throws(Refusal) -> String {
         let address: ServerAddress
         do throws(ServerAddress.Refusal) {
             address = try ServerAddress(parsing: text)
         } catch {
-            // A password may precede the @.
-            throw refuse(text.lastIndex(of: "@").map { "..." + text[$0...] } ?? text, error.reason)
+            throw Refusal(
+                "\(error.reason); for example \(field.facts.example). The address isn't shown, since it may hold a password"
+            )
         }
         guard address.password == nil else {
             throw Refusal("a password doesn't belong here; leave it out, and set REDISCLI_AUTH to it")

@@ -1,5 +1,6 @@
-import Glibc
 import Records
+import ProtocolKit
+import UserText
 
 /// The arguments of `coordbench run`: systems or scenario files, and flags.
 package struct RunRequest: Sendable {
@@ -9,26 +10,29 @@ package struct RunRequest: Sendable {
     ///
     /// - Parameters:
     ///   - arguments: names of systems, or scenarios: paths of files (`.yaml`, `.yml`) or names of shipped ones; not both.
+    ///     One more may be a workload file of YCSB.
     ///   - flags: the texts given for each field; they override a file's values.
     /// - Throws: ``ScenarioError``.
     package init(
         arguments: [String], flags: [(field: TrialSetting, values: [String])]
     ) throws(ScenarioError) {
-        let files = arguments.filter(Self.isFile)
-        guard !files.isEmpty else {
-            scenarios = [try Scenario(flags: [(.systems, arguments)] + flags)]
-            return
-        }
-        if let system = arguments.first(where: { !Self.isFile($0) }) {
+        let workloads = arguments.filter { !Self.isFile($0) && WorkloadFile.isNamed($0) }
+        guard workloads.count <= 1 else {
             throw ScenarioError(
-                "'\(system)' is a system and '\(files[0])' a scenario; name one or the other",
-                at: .commandLine("arguments"))
+                "'\(workloads[1])' is a second workload; run each by itself", at: .commandLine("arguments"))
         }
-        scenarios = []
-        for file in files {
-            var scenario = try ScenarioFile.read(file)
-            try scenario.override(with: flags)
-            scenarios.append(scenario)
+        let arguments = arguments.filter { !workloads.contains($0) }
+        let files = arguments.filter(Self.isFile)
+        if let file = files.first, let system = arguments.first(where: { !Self.isFile($0) }) {
+            throw ScenarioError(
+                "'\(system)' is a system and '\(file)' a scenario; name one or the other", at: .commandLine("arguments")
+            )
+        }
+        scenarios = files.isEmpty ? [try Scenario(flags: [(.systems, arguments)])] : try files.map(ScenarioFile.read)
+        let workload = try workloads.first.map(WorkloadFile.init(path:))
+        for index in scenarios.indices {
+            if let workload { try scenarios[index].apply(workload) }
+            try scenarios[index].override(with: flags)
         }
     }
 
@@ -45,12 +49,21 @@ package struct RunRequest: Sendable {
         if let quick {
             for index in scenarios.indices { scenarios[index].shorten(to: quick) }
         }
-        return try Plan(scenarios, catalogue: catalogue, servers: servers)
+        guard let only = scenarios.first, !only.workload.settings.isEmpty, only.matrices[0].systems.isEmpty,
+            only.matrices[0].connect.isEmpty,
+            let store = catalogue.entries.first(where: { $0.cluster != nil && $0.service.kinds.contains("put") })
+        else { return try Plan(scenarios, catalogue: catalogue, servers: servers) }
+        scenarios[0].matrices[0].systems = [Placed(Variant(system: store.descriptor.name), at: .builtIn)]
+        var plan = try Plan(scenarios, catalogue: catalogue, servers: servers)
+        plan.notes.append("no system is named, so the workload runs on \(store.descriptor.name)")
+        return plan
     }
 
     /// Whether an argument names a scenario, and not a system.
     package static func isFile(_ argument: String) -> Bool {
-        argument.hasSuffix(".yaml") || argument.hasSuffix(".yml") || Distribution.current.scenarios[argument] != nil
+        let name = argument.lowercased()
+        return [".yaml", ".yml", ".yaml.gz", ".yml.gz", ".yaml.txt", ".json"].contains(where: name.hasSuffix)
+            || Distribution.current.scenarios[argument] != nil
     }
 }
 
@@ -63,23 +76,26 @@ extension ScenarioFile {
         return try parse(try text(of: path), path: path)
     }
 
-    /// Reads a file's text, up to one byte more than ``largestBytes``.
-    package static func text(of path: String) throws(ScenarioError) -> String {
-        let place = ScenarioPlace.file(path: path, line: 1, column: 1)
-        guard let file = fopen(path, "r") else {
-            let reason = String(cString: strerror(errno))
+    /// Reads a file of settings as text.
+    package static func text(of path: String, limit: InputLimit = .settings) throws(ScenarioError) -> String {
+        try reading(path) { () throws(RecordError) in try TextFile.text(of: path, limit: limit) }
+    }
+
+    static func bytes(of path: String) throws(ScenarioError) -> [UInt8] {
+        try reading(path) { () throws(RecordError) in try TextFile.bytes(of: path, limit: .settings) }
+    }
+
+    private static func reading<Value>(_ path: String, _ read: () throws(RecordError) -> Value) throws(ScenarioError)
+        -> Value
+    {
+        do throws(RecordError) {
+            return try read()
+        } catch {
+            let place = ScenarioPlace.file(path: path, line: 1, column: 1)
+            guard case .unreadable(_, let reason) = error else { throw ScenarioError("\(error)", at: place) }
+            if AtomicFile.exists(path) { throw ScenarioError("can't be read: \(reason)", at: place) }
             throw ScenarioError(
                 "can't be opened: \(reason)\(Distribution.current.question(for: path) ?? "")", at: place)
         }
-        defer { fclose(file) }
-        var bytes = [UInt8](repeating: 0, count: largestBytes + 1)
-        let count = fread(&bytes, 1, bytes.count, file)
-        if ferror(file) != 0 {
-            throw ScenarioError("can't be read: \(String(cString: strerror(errno)))", at: place)
-        }
-        guard let text = String(validating: bytes.prefix(count), as: UTF8.self) else {
-            throw ScenarioError("is not UTF-8 text", at: place)
-        }
-        return text
     }
 }

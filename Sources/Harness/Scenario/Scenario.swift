@@ -9,6 +9,8 @@ package struct Scenario: Sendable {
     package var matrices: [TrialMatrix]
     /// The settings that flags have overridden.
     private(set) var flags: [Placed<TrialSetting>] = []
+    /// The settings that a workload file gives, and what it asks for that is done differently.
+    private(set) var workload: (settings: [TrialSetting], notes: [String]) = ([], [])
 
     /// The name of a scenario that flags make.
     package static let ofCommandLine = "command line"
@@ -35,13 +37,24 @@ package struct Scenario: Sendable {
     ) throws(ScenarioError) {
         for (setting, values) in flags where !values.isEmpty {
             let place = ScenarioPlace.commandLine(setting == .systems ? "systems" : "--\(setting.flag)")
-            let parts = values.flatMap { value in
-                setting.facts.keepsCommas
-                    ? [value] : value.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
-            }
+            let typed = TypedValues(setting, flags: values, at: place)
             self.flags.append(Placed(setting, at: place))
-            for index in matrices.indices { try matrices[index].set(setting, to: parts.map { Placed($0, at: place) }) }
+            for index in matrices.indices { try matrices[index].set(setting, typed: typed) }
         }
+    }
+
+    /// Applies a workload file to every matrix.
+    mutating func apply(_ file: WorkloadFile) throws(ScenarioError) {
+        workload = (file.settings.map(\.setting), file.notes)
+        for (setting, value) in file.settings {
+            for index in matrices.indices { try matrices[index].set(setting, to: [value]) }
+        }
+    }
+
+    /// How the scenario was read, where it could have been meant otherwise.
+    package var notes: [String] {
+        (workload.notes + matrices.flatMap { matrix in TrialSetting.allCases.compactMap { matrix.doubts[$0] } })
+            .uniqued()
     }
 
     /// Sets defaults for the settings that neither the file nor a flag gives.

@@ -1,3 +1,5 @@
+import UserText
+
 package enum ScenarioPlace: Sendable, Hashable, CustomStringConvertible {
     /// In a file; line and column count from 1.
     case file(path: String, line: Int, column: Int)
@@ -47,5 +49,5 @@ package struct ScenarioError: Error, Hashable, Sendable, CustomStringConvertible
     }
 
     /// `consensus.yaml:7:5: no key 'cleints' here; did you mean 'clients'? ...`
-    package var description: String { "\(place): \(reason)" }
+    package var description: String { Printable.line("\(place): \(reason)") }
 }

@@ -1,4 +1,5 @@
 import Records
+import UserText
 import Yams
 
 /// Reads scenarios in YAML.
@@ -16,7 +17,7 @@ import Yams
 /// Every entry of `trials` is a matrix: a list makes a trial of each of its values. `defaults` hold for every entry.
 package struct ScenarioFile {
     /// The maximum number of bytes that a file may have.
-    package static let largestBytes = 256 << 10
+    package static let largestBytes = InputLimit.settings.bytes
     package static let mostEntries = 1000
 
     static let topKeys = ["name", "description", "defaults", "trials"]
@@ -44,33 +45,10 @@ package struct ScenarioFile {
     }
 
     package func compose(_ text: String, needs key: String = "trials") throws(ScenarioError) -> Node {
-        do {
-            guard let root = try Yams.compose(yaml: text) else {
-                throw ScenarioError("the file is empty; it needs \(key):", at: start)
-            }
-            return root
-        } catch let error as ScenarioError {
-            throw error
-        } catch let error as YamlError {
-            throw syntaxError(error)
-        } catch {
-            throw ScenarioError("can't be read as YAML: \(error)", at: start)
+        guard let root = try YAMLText(text, path: path).root() else {
+            throw ScenarioError("the file is empty; it needs \(key):", at: start)
         }
-    }
-
-    private func syntaxError(_ error: YamlError) -> ScenarioError {
-        func at(_ mark: Mark) -> ScenarioPlace { .file(path: path, line: mark.line, column: mark.column) }
-        let hint = "; in a [list], a system with options needs quotes: \"raft[batch=64]\""
-        switch error {
-        case .scanner(_, let problem, let mark, _): return ScenarioError("not YAML: \(problem)\(hint)", at: at(mark))
-        case .parser(_, let problem, let mark, _): return ScenarioError("not YAML: \(problem)\(hint)", at: at(mark))
-        case .composer(_, let problem, let mark, _): return ScenarioError("not YAML: \(problem)", at: at(mark))
-        case .duplicatedKeysInMapping(let keys, let context):
-            let names = keys.sorted().map { "'\($0)'" }.joined(separator: ", ")
-            return ScenarioError("\(names) is there twice", at: at(context.mark))
-        case .reader(let problem, _, _, _): return ScenarioError("not readable text: \(problem)", at: start)
-        default: return ScenarioError("can't be read as YAML", at: start)
-        }
+        return root
     }
 
     private func scenario(_ root: Node) throws(ScenarioError) -> Scenario {
@@ -111,8 +89,23 @@ package struct ScenarioFile {
             guard let field = TrialSetting(rawValue: key.value) else {
                 throw unknown(key, valid: TrialSetting.allNames)
             }
-            try matrix.set(field, to: try texts(value, of: field, key: key))
+            try matrix.set(field, typed: TypedValues(field, runs: runs(try texts(value, of: field, key: key))))
         }
+    }
+
+    /// The items of a list, together where nothing but a comma stands between them.
+    private func runs(_ items: [Placed<String>]) -> [[Placed<String>]] {
+        var runs: [[Placed<String>]] = []
+        for item in items {
+            if let former = runs.last?.last, case .file(let path, let line, let column) = former.place,
+                item.place == .file(path: path, line: line, column: column + former.value.unicodeScalars.count + 1)
+            {
+                runs[runs.count - 1].append(item)
+            } else {
+                runs.append([item])
+            }
+        }
+        return runs
     }
 
     private func texts(
@@ -139,6 +132,10 @@ package struct ScenarioFile {
                 values.append(Placed(scalar.string, at: place(item)))
             }
             return values
+        case .mapping(let shares)
+        where field == .mix && shares.allSatisfy({ $0.key.scalar != nil && $0.value.scalar != nil }):
+            let parts = shares.map { "\($0.key.scalar?.string ?? "")=\($0.value.scalar?.string ?? "")" }
+            return [Placed(parts.joined(separator: ","), at: place(node))]
         default:
             throw ScenarioError(
                 "\(key.value) must be a value or a list of values; for example \(field.facts.example)", at: place(node))
@@ -150,13 +147,20 @@ package struct ScenarioFile {
             throw ScenarioError("\(what) must be made of 'key: value' lines", at: place(node))
         }
         var pairs: [(key: Placed<String>, node: Node)] = []
+        var merged = pairs
         for (key, value) in mapping {
             guard let text = key.scalar?.string else {
                 throw ScenarioError("a key must be a plain word", at: place(key))
             }
-            pairs.append((Placed(text, at: place(key)), value))
+            if text == "<<" {
+                for other in value.sequence.map(Array.init) ?? [value] { merged += try self.mapping(other, what: "<<") }
+            } else {
+                pairs.append((Placed(text, at: place(key)), value))
+            }
         }
-        return pairs
+        // YAML's merge key adds the pairs whose keys aren't there yet.
+        var names = Set(pairs.map(\.key.value))
+        return merged.filter { names.insert($0.key.value).inserted } + pairs
     }
 
     package func unknown(_ key: Placed<String>, valid: [String]) -> ScenarioError {

@@ -56,6 +56,8 @@ package struct TrialMatrix: Sendable {
     var givenRepetitions: Placed<Int>?
     package var judge: [Placed<Bool>] = []
     package var seed: [Placed<UInt64>] = []
+    /// How the values of a setting were read, where they could have been meant otherwise.
+    var doubts: [TrialSetting: String] = [:]
 
     package enum ArrivalLaw: Sendable, Hashable {
         /// The next operation starts when the last has ended.
@@ -86,10 +88,17 @@ extension TrialMatrix {
         if setting.facts.number == .one, texts.count > 1 {
             throw ScenarioError("\(setting.rawValue) takes one value, not a list", at: texts[1].place)
         }
-        if let twice = texts.indices.first(where: { i in texts[..<i].contains { $0.value == texts[i].value } }) {
-            throw ScenarioError("\(setting.rawValue) has '\(texts[twice].value)' twice", at: texts[twice].place)
-        }
         try setting.reading.read(&self, texts)
+        var seen: Set<String> = []
+        if let twice = texts.first(where: { !seen.insert($0.value).inserted }) {
+            throw ScenarioError("\(setting.rawValue) has '\(twice.value)' twice", at: twice.place)
+        }
+    }
+
+    /// Replaces a field's values by what a person has typed.
+    mutating func set(_ setting: TrialSetting, typed values: TypedValues) throws(ScenarioError) {
+        try set(setting, to: values.texts)
+        doubts[setting] = values.doubt
     }
 
     /// Sets a field to a default if it has no value yet.

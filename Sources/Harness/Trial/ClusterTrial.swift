@@ -4,9 +4,9 @@ import LoopbackRuntime
 import Measurement
 import ProtocolKit
 import Records
-import RESP
 import Statistics
 import Synchronization
+import UserText
 
 /// One trial of a system whose nodes exchange messages: starts the cluster, generates load, monitors, judges the
 /// history and cleans up.
@@ -22,6 +22,7 @@ final class ClusterTrial {
     private let cluster: (any RunningCluster)?
     /// The server that a user's command has started for this trial.
     private let server: StartedServer?
+    private var running: RunningServers?
     /// Chooses the nodes for the faults' roles.
     private let resolver: FaultResolver
     let session: LoadSession
@@ -70,9 +71,10 @@ final class ClusterTrial {
                     roles.warning(about: plan, firstLeader: preferred),
                 ].compactMap { $0 }
             } else {
-                var warnings: [String] = []
-                addresses = try Self.reachable(plan, environment.passwords, &warnings)
-                self.record.warnings += warnings
+                let running = try RunningServers(of: plan, environment)
+                self.running = running
+                addresses = running.addresses
+                self.record.warnings += running.warnings
             }
             session = try entry.makeSession(
                 plan, addresses, preferred, try EventLoop(label: "coordbench.load"), trace)
@@ -144,45 +146,6 @@ final class ClusterTrial {
         }
     }
 
-    /// The servers under `--connect`. If a single server redirects writes (`MOVED`, as in Redis Cluster), the
-    /// redirect's target is used instead.
-    private static func reachable(
-        _ plan: PlannedTrial, _ passwords: ServerPasswords, _ warnings: inout [String]
-    ) throws -> [SocketAddress] {
-        let texts = plan.connect
-        var addresses: [SocketAddress] = []
-        var elsewhere: SocketAddress?
-        for text in texts {
-            let address = try ServerAddress(parsing: text).socket(passwords)
-            do {
-                let connection = try ControlConnection(to: address)
-                if texts.count == 1 { elsewhere = try movedTo(by: connection, prefix: plan.workload.keyPrefix ?? "") }
-                elsewhere?.login = address.login
-            } catch {
-                throw TrialError.cannotReach(address: text, reason: "\(error)")
-            }
-            addresses.append(address)
-        }
-        guard let elsewhere, !addresses.contains(elsewhere) else { return addresses }
-        warnings.append("\(addresses[0]) sends writers to \(elsewhere), which was measured instead")
-        return [elsewhere]
-    }
-
-    private static func movedTo(by connection: ControlConnection, prefix: String) throws -> SocketAddress? {
-        let answer: RESPValue
-        do {
-            // A write that changes nothing: no key has this load's prefix yet.
-            answer = try connection.ask(["DEL", "\(prefix)none"])
-        } catch RuntimeError.noAnswer {
-            // The cluster may lack a majority, for example. The load will show how its operations end.
-            return nil
-        }
-        guard case .error(let line) = answer else { return nil }
-        let words = line.text.split(separator: " ")
-        guard words.count == 3, words[0] == "MOVED" else { return nil }
-        return try SocketAddress(parsing: String(words[2]))
-    }
-
     /// The time limits for removing the load's keys: normally, after a stop request, and without any response.
     private static var removalNanoseconds: (usually: UInt64, whenStopped: UInt64, silent: UInt64) {
         (.seconds(10), .seconds(1), .seconds(1))
@@ -203,12 +166,13 @@ final class ClusterTrial {
             }
             return passed >= end || silence >= Self.removalNanoseconds.silent
         }
-        guard server == nil, !left.isEmpty, let text = plan.connect.first,
+        guard server == nil, !left.isEmpty, session.loop.ask({ [session] in session.mayHaveWritten }),
+            let text = plan.connect.first,
             let address = try? ServerAddress(parsing: text)
         else {
             return nil
         }
-        let client = "redis-cli -c \(address.clientArguments)"
+        let client = ShellText.text(of: ["redis-cli", "-c"] + address.clientArguments)
         return "the keys that begin with '\(plan.workload.keyPrefix ?? "")' could not all be removed from \(address); "
             + "this removes them: " + left.map { "\($0) | \(client) > /dev/null" }.joined(separator: "; ")
     }
@@ -302,7 +266,9 @@ extension ClusterTrial {
     func finish() -> TrialRecord {
         session.finish()
         _ = phases.wait(for: .ended, inTurn: turns)
-        let recorder = session.loop.queue.sync { session.recorder }
+        let (recorder, errors) = session.loop.queue.sync { (session.recorder, session.serverErrors) }
+        record.serverErrors = errors.isEmpty ? nil : errors
+        let evictions = environment.interruption.isRequested ? nil : running?.evictions()
         if let left = removeWrites() { record.warnings.append(left) }
         record.windowNanoseconds = recorder.windowNanoseconds
         record.arrivals = recorder.account
@@ -311,14 +277,15 @@ extension ClusterTrial {
         record.setCompletedPerClient(recorder.completedPerClient)
         if case .closed = plan.arrival {
         } else {
-            record.generator.wakeLateness = recorder.wakeLateness
-            record.generator.backPressureWait = recorder.backPressureWait
+            record.generator.wakeLateness = recorder.wakeLateness.packed
+            record.generator.backPressureWait = recorder.backPressureWait.packed
         }
         if var ledger = recorder.availability { record.availability = ledger.records(windowEnd: recorder.windowEnd) }
         watch.fill(&record)
         record.isInterrupted = environment.interruption.isRequested
         if !record.isInterrupted { record.warnings += session.loop.queue.sync { session.unmetSettings } }
         judge(recorder)
+        if let evictions { record.note(evictions: evictions) }
         TrialValidity.judge(&record)
         return record
     }

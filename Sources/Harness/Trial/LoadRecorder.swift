@@ -8,6 +8,9 @@ enum Ending {
     case declined
     case failed(OperationError)
     case indeterminate(OperationError)
+
+    /// Whether the operation certainly had no effect.
+    var hasFailed: Bool { if case .failed = self { true } else { false } }
 }
 
 extension Completion {

@@ -64,6 +64,13 @@ extension LoadSession {
         }
     }
 
+    /// An error with what the servers have said.
+    private func cause(of error: OperationError) -> String {
+        let said = serverErrors.prefix(3).map(\.description)
+        if said.isEmpty, error == .timedOut { return "\(error.name); the server takes connections and doesn't answer" }
+        return ([error.name] + said).joined(separator: "; ")
+    }
+
     /// Completes a scripted operation and starts further ones.
     ///
     /// - Parameter record: reports the operation to the judge, given its index in the script and its send time.
@@ -72,6 +79,7 @@ extension LoadSession {
     ) {
         guard let (place, sent) = script?.underWay.removeValue(forKey: Int(id.rawValue)) else { return }
         record(place, sent)
+        if phase == .prologue, !ending.hasFailed { mayHaveWritten = true }
         switch ending {
         case .answered, .declined: script?.lastAnswer = received
         case .failed(let error), .indeterminate(let error):
@@ -83,7 +91,7 @@ extension LoadSession {
             }
             if script?.triesLeft == 0 || silence > max(plan.timeoutNanoseconds, Self.shortestPatience) {
                 failure = .preparationFailed(
-                    operation: place + 1, of: script?.count ?? 0, error: error.name)
+                    operation: place + 1, of: script?.count ?? 0, error: cause(of: error))
                 return end(received)
             }
             script?.triesLeft -= 1

@@ -1,6 +1,16 @@
 import Records
 
 extension LoadSession {
+    /// The errors that servers have answered with, and the reasons why connections failed.
+    var serverErrors: [ServerErrorRecord] {
+        clientErrors.entries.map { entry in
+            let isNamed = plan.connect.indices.contains(entry.server)
+            return ServerErrorRecord(
+                server: isNamed ? plan.connect[entry.server] : "node \(entry.server)", text: entry.text,
+                count: entry.count)
+        }
+    }
+
     /// A warning for each setting that didn't have the effect that it asks for, once the load has ended.
     var unmetSettings: [String] {
         var warnings: [String] = []

@@ -67,6 +67,10 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     private var drainNanoseconds: UInt64
     var script: OperationScript?
     var failure: TrialError?
+    /// Whether an operation that writes has ended without failing, or its outcome isn't known.
+    var mayHaveWritten = false
+    /// The kind of operation that only reads, if the service has one.
+    let readingKind: Int?
     /// Deletes the load's keys, once the load is over.
     var removal: Removal?
     /// Called on the loop when the deletion ends.
@@ -77,6 +81,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     init(plan: PlannedTrial, kinds: [String], followUpKinds: [String] = [], loop: EventLoop, trace: ArrivalTrace?) {
         self.plan = plan
         mostIssued = plan.requests ?? .max
+        readingKind = kinds.firstIndex(of: "get")
         turn = plan
         drainNanoseconds = Self.drainNanoseconds(timeout: plan.timeoutNanoseconds)
         self.loop = loop
@@ -127,6 +132,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     func cut(_ client: Int, from servers: [Int]) { isMissing() }
     /// The positions of the servers that no client has turned to.
     var unusedServers: [Int] { isMissing() }
+    var clientErrors: ServerErrors { isMissing() }
     func stopClients() { isMissing() }
 
     // MARK: Controlling the load
@@ -291,6 +297,11 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         guard phase != .ended else { return }
         // Each operation still in flight may have taken effect, or may still do so.
         giveUpOperations(at: now)
+        if users.contains(where: \.isBusy)
+            || (phase == .prologue && script?.underWay.isEmpty == false && failure == nil)
+        {
+            mayHaveWritten = true
+        }
         for user in users.indices { users[user].isBusy = false }
         enter(.ended, now)
     }
@@ -326,6 +337,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     func noteEnd(_ user: Int, _ ending: Ending, at received: UInt64) {
         busyUsers -= 1
         users[user].isBusy = false
+        if !mayHaveWritten, users[user].kind != readingKind { mayHaveWritten = !ending.hasFailed }
         recorder.ended(
             kind: users[user].kind, client: users[user].client, user: user, ending: ending,
             intended: users[user].intended, sent: users[user].sent, received: received)

@@ -22,6 +22,8 @@ package struct NodeLaunch: Sendable {
     package var mutation: String?
     /// The nodes that first start as replacements.
     package var replaced: [Int] = []
+    /// Whether the other nodes leave the first election to node 0.
+    package var favoursFirstNode = false
     /// Extra arguments, such as a planted slowdown.
     package var moreArguments: [String] = []
 
@@ -56,6 +58,7 @@ package struct NodeLaunch: Sendable {
         if let segmentBytes { words += ["--segment-bytes", "\(segmentBytes)"] }
         if skipsSync { words.append("--skip-sync") }
         if earlierStarts == 0, replaced.contains(node) { words.append("--replacement") }
+        if earlierStarts == 0, favoursFirstNode { words.append("--yield-to-first-node") }
         if let mutation { words += ["--mutation", mutation] }
         return words + moreArguments
     }

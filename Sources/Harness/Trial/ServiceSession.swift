@@ -200,6 +200,8 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
 
     override var unusedServers: [Int] { clients.unusedServers }
 
+    override var clientErrors: ServerErrors { clients.errors }
+
     override func stopClients() { clients.stop() }
 }
 

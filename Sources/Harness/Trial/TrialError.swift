@@ -8,6 +8,13 @@ package enum TrialError: Error, Sendable, CustomStringConvertible {
     case needsPassword(address: String)
     /// A server under `--connect` refuses the user, the password or the database.
     case refusesLogin(address: String, reason: String)
+    /// Something listens at the address that doesn't speak the Redis protocol.
+    case otherProtocol(address: String, evidence: String)
+    /// A server takes no more clients, or none from here.
+    case refusesConnection(address: String, reason: String)
+    case redisCluster(address: String)
+    /// The load would make a server delete keys that aren't the load's.
+    case wouldEvict(address: String, reason: String)
     /// The file of a trace isn't what it was when the trial was planned.
     case traceChanged(path: String)
 
@@ -18,10 +25,19 @@ package enum TrialError: Error, Sendable, CustomStringConvertible {
         case .cannotReach(let address, let reason):
             "no server answers at \(address): \(reason); start it, or correct --connect"
         case .needsPassword(let address):
-            "\(address) wants a password; set REDISCLI_AUTH to it, or write --connect redis://:PASSWORD@\(address)"
+            "\(address) wants a password; set REDISCLI_AUTH to it"
         case .refusesLogin(let address, let reason):
             "\(address) refuses the login: \(reason); correct the user, the password (--connect or REDISCLI_AUTH) or the "
                 + "database"
+        case .otherProtocol(let address, let evidence):
+            "the server at \(address) speaks another protocol than Redis's: \(evidence)"
+        case .refusesConnection(let address, let reason): "\(address) refuses the load's connections: \(reason)"
+        case .redisCluster(let address):
+            "\(address) is a node of a Redis Cluster, which can't be measured as a whole; to measure one of its nodes, "
+                + "give one address and a hash tag: --key-prefix '{bench}'"
+        case .wouldEvict(let address, let reason):
+            "the load would make \(address) evict its users' keys: \(reason); lower --key-count or --value-size, or go on "
+                + "with --allow-eviction"
         case .traceChanged(let path): "the trace \(path) has changed since the trial was planned; run it again"
         }
     }

@@ -6,6 +6,9 @@ struct ExpiringValue: Hashable, Sendable {
     var value: Bytes
     /// Nanoseconds since 1970.
     var expiry: UInt64
+
+    /// The expiry of a key that lasts until it is deleted.
+    static let never = UInt64.max
 }
 
 /// The keys of a server. Each lasts until the server's wall clock has reached its expiry, as in Redis.

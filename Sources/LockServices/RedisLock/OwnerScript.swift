@@ -16,10 +16,38 @@ enum OwnerScript: CaseIterable {
         }
     }
 
-    /// Recognises the text of a script, or returns nil. White space, case and the kind of quotes don't matter.
+    /// The SHA-1 digests of redis-py's scripts, from version 3.5 to 8.2, which do the same. Its `extend` takes one more
+    /// argument.
+    private static let redisPy: [String: OwnerScript] = [
+        "c3f8721cbb97f72bc19e972846bd7aaf91901658": .release,
+        "1cac51482acf5858da00f6d685d68f886cd6b6b2": .extend, "86adac77e1e4eac7090cbbe12386ad98a2b4124c": .extend,
+        "a4e8783852e6b949f9ef3a97212805108459a890": .extend, "f335028e570b0f7f958d558097d9857b8dd9b09b": .extend,
+    ]
+
+    private static let byDigest = redisPy.merging(allCases.map { ($0.digest, $0) }) { first, _ in first }
+
+    private var digest: String {
+        SHA1.hexadecimal(of: UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
+    }
+
+    /// Recognises the text of a script, or returns nil. White space, case and the kind of quotes don't matter for the
+    /// published ones.
     init?(_ sent: UnsafeRawBufferPointer) {
-        guard let script = Self.allCases.first(where: { $0.matches(sent) }) else { return nil }
+        guard let script = Self.allCases.first(where: { $0.matches(sent) }) ?? Self.byDigest[SHA1.hexadecimal(of: sent)]
+        else { return nil }
         self = script
+    }
+
+    /// The script with this digest, or nil. All known scripts are always loaded.
+    init?(digest: String) {
+        guard let script = Self.byDigest[digest.lowercased()] else { return nil }
+        self = script
+    }
+
+    /// The digest by which a script that was sent can be called; nil if the script isn't known.
+    static func digest(of sent: UnsafeRawBufferPointer) -> String? {
+        let own = SHA1.hexadecimal(of: sent)
+        return byDigest[own] != nil ? own : OwnerScript(sent)?.digest
     }
 
     private func matches(_ sent: UnsafeRawBufferPointer) -> Bool {

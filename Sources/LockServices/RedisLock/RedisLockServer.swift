@@ -68,33 +68,47 @@ public struct RedisLockServer: ProtocolNode, Sendable {
         }
         switch request {
         case .set(let key, let value, let milliseconds): set(key, value, milliseconds, token, now, &effects)
+        case .setLasting(let key, let value): set(key, value, nil, token, now, &effects)
         case .get(let key):
             let entry = keys.value(of: key, at: now.wall)
             effects.reply(entry.map { .value($0.value) } ?? .absent, to: token)
         case .remaining(let key):
-            let entry = keys.value(of: key, at: now.wall)
-            effects.reply(.number(entry.map { Int64(($0.expiry - now.wall) / 1_000_000) } ?? -2), to: token)
+            effects.reply(.number(millisecondsLeft(of: key, now)), to: token)
+        case .prolong(let key, let value, let milliseconds):
+            let left = millisecondsLeft(of: key, now)
+            guard left >= 0 else { return effects.reply(.number(0), to: token) }
+            expire(key, value, left + min(milliseconds, .max - left), token, now, &effects)
+        case .loadScript(let text):
+            effects.reply(text.withUnsafeBytes(OwnerScript.digest(of:)).map { .value(Bytes($0)) } ?? .absent, to: token)
         case .delete(let key): remove(key, ifHolding: nil, token, now, &effects)
         case .release(let key, let value): remove(key, ifHolding: value, token, now, &effects)
         case .expire(let key, let milliseconds): expire(key, nil, milliseconds, token, now, &effects)
         case .extend(let key, let value, let milliseconds): expire(key, value, milliseconds, token, now, &effects)
         case .loadedScript:
-            effects.reply(.failure("NOSCRIPT no script is loaded here, send its text with EVAL"), to: token)
+            effects.reply(.failure("NOSCRIPT no such script is loaded here, send its text with EVAL"), to: token)
         }
     }
 
+    /// A key's time to live, as `PTTL` answers it.
+    private mutating func millisecondsLeft(of key: Bytes, _ now: Now) -> Int64 {
+        guard let expiry = keys.value(of: key, at: now.wall)?.expiry else { return -2 }
+        return expiry == ExpiringValue.never ? -1 : Int64((expiry - now.wall) / 1_000_000)
+    }
+
+    /// - Parameter milliseconds: the time to live; nil for a key that never expires.
     private mutating func set(
-        _ key: Bytes, _ value: Bytes, _ milliseconds: Int64, _ token: RequestToken, _ now: Now,
+        _ key: Bytes, _ value: Bytes, _ milliseconds: Int64?, _ token: RequestToken, _ now: Now,
         _ effects: inout Effects<RedisLockServer>
     ) {
-        guard let lease = lease(milliseconds, token, &effects) else { return }
+        guard let lease = lease(milliseconds ?? 0, token, &effects) else { return }
         guard keys.value(of: key, at: now.wall) == nil else { return effects.reply(.absent, to: token) }
         guard keys.hasRoom(now) else {
             effects.count(.refused)
             return effects.reply(.failure("OOM this server has \(ExpiringKeys.limit) keys, no more fit"), to: token)
         }
         effects.count(.lockGranted)
-        write(key, ExpiringValue(value: value, expiry: now.wall + lease), .done, token, now, &effects)
+        let expiry = milliseconds == nil ? ExpiringValue.never : now.wall + lease
+        write(key, ExpiringValue(value: value, expiry: expiry), .done, token, now, &effects)
     }
 
     /// Converts a time to live to nanoseconds, or refuses the request if it is too long.

@@ -45,6 +45,9 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
     /// The positions of the servers that no client has turned to.
     public var unusedServers: [Int] { links.isUsed.indices.filter { !links.isUsed[$0] } }
 
+    /// The errors that servers have answered with, and the reasons why connections failed.
+    package var errors: ServerErrors { links.errors }
+
     /// Adds a client and returns its index.
     public func add(_ client: Client, seed: UInt64) -> Int {
         clients.append(client)
@@ -104,6 +107,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
         while let (value, request) = try connection.next(limits) {
             let response: Client.Node.Response
             if case .error(let line) = value {
+                links.note(line, of: Int(server.rawValue))
                 response = .refusal(Refusal(errorLine: line))
             } else if let understood = Client.Node.Response(value) {
                 response = understood

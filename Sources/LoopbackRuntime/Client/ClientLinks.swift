@@ -1,3 +1,5 @@
+import ByteCoding
+import Glibc
 import Measurement
 import ProtocolKit
 
@@ -35,6 +37,8 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
 
     /// Whether any client has turned to each server.
     private(set) var isUsed: [Bool]
+
+    private(set) var errors = ServerErrors()
 
     private let loop: EventLoop
     private let addresses: [SocketAddress]
@@ -79,6 +83,14 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
         for place in seats.indices {
             for connection in seats[place].connections { connection?.channel.close() }
             seats[place].connections = ContiguousArray(repeating: nil, count: addresses.count)
+        }
+    }
+
+    /// Keeps a server's error line. A redirection is none.
+    @inline(never)
+    func note(_ line: Bytes, of server: Int) {
+        line.withUnsafeBytes { line in
+            if !line.starts(with: "MOVED ".utf8) { errors.note(line, of: server, login: addresses[server].login) }
         }
     }
 
@@ -139,17 +151,28 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
             let connection = ServerConnection(
                 channel: channel, login: addresses[server].login, takesNotices: takesNotices)
             seats[place].connections[server] = connection
+            connection.onStrayError = { [unowned self] in note($0, of: server) }
             channel.onConnected = { [unowned self, unowned connection] in
                 connection.isUp = true
                 connection.channel.flush()
                 onEvent(place, .connected(node), MonotonicClock.now())
             }
             channel.onReadable = { [unowned self, unowned connection] in
-                do { try onAnswers(place, connection, node) } catch { lose(connection, place, server) }
+                do {
+                    try onAnswers(place, connection, node)
+                } catch {
+                    note("(an answer that fits no request; the connection was given up)", of: server)
+                    lose(connection, place, server)
+                }
             }
-            channel.onClosed = { [unowned self, unowned connection] in lose(connection, place, server) }
+            channel.onClosed = { [unowned self, unowned connection] in
+                let reason = String(cString: strerror(connection.channel.connectError))
+                note(Bytes(connection.isUp ? "(the connection was closed)" : "(no connection: \(reason))"), of: server)
+                lose(connection, place, server)
+            }
             return connection
         } catch {
+            note(Bytes("(no connection: \(error))"), of: server)
             // Reported later, so that a client isn't stepped from within its own step.
             loop.perform { [self] in
                 if !isStopped { onEvent(place, .unreachable(node), MonotonicClock.now()) }

@@ -38,6 +38,9 @@ public final class ControlConnection {
         close(fd)
     }
 
+    /// The start of what has arrived and wasn't an answer.
+    package var unread: [UInt8] { Array(inbound.readable.prefix(80)) }
+
     private func wait(for events: Int16, _ patience: Patience, what: String) throws(RuntimeError) {
         while true {
             // Read data that has already arrived, even after the deadline.

@@ -10,6 +10,8 @@ final class ServerConnection {
     var isUp = false
     /// The number of handshake responses still expected.
     private var greetings = 0
+    /// Called with an error that answers no request of a client, as when a server takes no more connections.
+    var onStrayError: (Bytes) -> Void = { _ in }
 
     /// - Parameters:
     ///   - login: the login that the server wants first.
@@ -42,13 +44,25 @@ final class ServerConnection {
                 if elements.count == 2, elements[0] == .bulk("notice") { return (elements[1], nil) }
             } else if greetings > 0 {
                 greetings -= 1
+                noteIfError(value)
             } else if let request = awaiting.popFirst() {
                 return (value, request)
             } else {
+                noteIfError(value)
                 throw .invalidNumber
             }
         }
         return nil
+    }
+
+    @inline(never)
+    private func noteIfError(_ value: RESPValue) {
+        guard case .error(let line) = value else { return }
+        // A server needn't know RESP3, and needn't have the password that every server is given.
+        let text = line.text
+        if !["NOPROTO", "unknown command", "without any password"].contains(where: { text.contains($0) }) {
+            onStrayError(line)
+        }
     }
 }
 

@@ -16,6 +16,8 @@ final class Channel {
     private var interest = CLINUX_READABLE
     private var isConnecting: Bool
     private(set) var isOpen = true
+    /// The system's error number if the connection couldn't be made.
+    private(set) var connectError: Int32 = 0
     private(set) var bytesRead: UInt64 = 0
     private(set) var bytesWritten: UInt64 = 0
     /// Bytes that were read and not consumed.
@@ -74,7 +76,8 @@ final class Channel {
 
     private func finishConnecting() {
         isConnecting = false
-        guard Socket.pendingError(fd) == 0 else { return fail() }
+        connectError = Socket.pendingError(fd)
+        guard connectError == 0 else { return fail() }
         interest = CLINUX_READABLE
         loop.change(fd, slot: slot, interest: interest)
         onConnected()

@@ -1,68 +1,16 @@
 import Glibc
 
-/// An IPv4 address and port, and how clients log in there.
-public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
-    /// The address in dotted form.
-    public let host: String
-    /// The port.
-    public let port: UInt16
-    /// The client's login; nil if none is needed.
-    public var login: ServerLogin?
-
-    /// Creates an address.
-    public init(host: String, port: UInt16) {
-        self.host = host
-        self.port = port
-    }
-
-    /// Reads `host:port`; `localhost` is 127.0.0.1.
-    public init(parsing text: String) throws(RuntimeError) {
-        guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]) else {
-            throw .invalidAddress(text)
-        }
-        let name = text[..<colon]
-        let host = name == "localhost" ? "127.0.0.1" : String(name)
-        var parsed = in_addr()
-        guard inet_pton(AF_INET, host, &parsed) == 1 else { throw .invalidAddress(text) }
-        self.init(host: host, port: port)
-    }
-
-    /// Any free port on the loopback interface.
-    public static let anyLoopback = SocketAddress(host: "127.0.0.1", port: 0)
-
-    /// This address with its port increased by `place`. Port 0 (any free port) stays 0.
-    func followed(by place: Int) throws(RuntimeError) -> SocketAddress {
-        guard self.port != 0 else { return self }
-        guard let port = UInt16(exactly: Int(self.port) + place) else {
-            throw .invalidAddress("\(host):\(Int(self.port) + place)")
-        }
-        return SocketAddress(host: host, port: port)
-    }
-
-    /// `host:port`.
-    public var description: String { "\(host):\(port)" }
-
-    func withSockaddr<Result>(_ body: (UnsafePointer<sockaddr>, socklen_t) -> Result) -> Result {
-        var address = sockaddr_in()
-        address.sin_family = sa_family_t(AF_INET)
-        address.sin_port = port.bigEndian
-        inet_pton(AF_INET, host, &address.sin_addr)
-        return withUnsafePointer(to: &address) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                body($0, socklen_t(MemoryLayout<sockaddr_in>.size))
-            }
-        }
-    }
-}
-
 /// Socket calls with typed errors. All sockets are non-blocking, closed on exec, and without Nagle's delay.
 package enum Socket {
     static func reason() -> String { String(cString: strerror(errno)) }
 
-    private static func make() throws(RuntimeError) -> Int32 {
+    private static func make(for address: SocketAddress) throws(RuntimeError) -> Int32 {
         let fd = socket(
-            AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_NONBLOCK.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        guard fd >= 0 else { throw .socket(call: "socket", reason: reason()) }
+            address.family, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_NONBLOCK.rawValue) | Int32(SOCK_CLOEXEC.rawValue),
+            0)
+        guard fd >= 0 else {
+            throw .socket(call: "socket", reason: errno == EMFILE ? "\(reason()); raise 'ulimit -n'" : reason())
+        }
         return fd
     }
 
@@ -86,7 +34,7 @@ package enum Socket {
     static func listen(
         at address: SocketAddress, isOwn: Bool
     ) throws(RuntimeError) -> (fd: Int32, address: SocketAddress) {
-        let fd = try make()
+        let fd = try make(for: address)
         if isOwn { allowReuse(fd) }
         let isBound = address.withSockaddr { bind(fd, $0, $1) } == 0
         allowReuse(fd)
@@ -95,6 +43,7 @@ package enum Socket {
             close(fd)
             throw .cannotListen(address: address.description, reason: reason)
         }
+        // The port of an IPv6 address has the same place.
         var bound = sockaddr_in()
         var length = socklen_t(MemoryLayout<sockaddr_in>.size)
         withUnsafeMutablePointer(to: &bound) {
@@ -113,7 +62,7 @@ package enum Socket {
 
     /// Binds a port without listening there; nil if it is taken.
     static func hold(_ address: SocketAddress) -> Int32? {
-        guard let fd = try? make() else { return nil }
+        guard let fd = try? make(for: address) else { return nil }
         allowReuse(fd)
         if address.withSockaddr({ bind(fd, $0, $1) }) == 0 { return fd }
         close(fd)
@@ -140,7 +89,7 @@ package enum Socket {
 
     /// Starts a non-blocking connect. The descriptor becomes writable (or broken) when the attempt ends.
     static func connect(to address: SocketAddress) throws(RuntimeError) -> Int32 {
-        let fd = try make()
+        let fd = try make(for: address)
         setNoDelay(fd)
         let result = address.withSockaddr { Glibc.connect(fd, $0, $1) }
         guard result == 0 || errno == EINPROGRESS else {

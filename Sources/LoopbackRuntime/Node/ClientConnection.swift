@@ -50,6 +50,12 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
     var isDropped = false
     /// Whether the client speaks RESP3 and can therefore receive notices.
     var takesNotices = false
+    /// The commands since `MULTI`; nil outside of one.
+    var queued: QueuedCommands?
+    /// The number of answers at the end of the last `EXEC`. No notice may come between those of one `EXEC`.
+    var endOfExec: UInt64 = 0
+    /// The name that the client has given itself.
+    var name: Bytes?
     /// This connection's present share in ``ClientMemory``.
     var charge = ClientCharge()
     /// Whether the client has made progress lately; tracked while memory is short.
@@ -84,7 +90,8 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
         guard channel.isOpen else { return ClientCharge() }
         let places = (waiting.count + notices.count) * MemoryLayout<Answer>.stride
         return ClientCharge(
-            buffers: Self.memory(of: channel.inbound) + Self.memory(of: channel.outbound) + places,
+            buffers: Self.memory(of: channel.inbound) + Self.memory(of: channel.outbound) + places
+                + (queued?.bytes.count ?? 0),
             values: channel.outbound.sharedCount + waitingBytes)
     }
 
@@ -124,7 +131,7 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
     func notify(_ notice: Answer, bound: Int = ClientBounds.encodedBytes) -> Bool {
         guard notices.count < ClientBounds.inFlight else { return false }
         waitingBytes += notice.valueBytes
-        notices.append(notice, until: waitingCount > 0 ? lastWaiting + 1 : nextAnswer)
+        notices.append(notice, until: max(endOfExec, waitingCount > 0 ? lastWaiting + 1 : nextAnswer))
         encodeDue(bound: bound)
         return true
     }

@@ -29,6 +29,8 @@ struct NodeCalls {
     /// Sets whether a fault is armed at one of the node's crash points.
     let awaitAtPoints: (Bool) -> Void
     let status: () -> NodeStatus
+    /// Why a command isn't a request of the node's service; nil if it is one.
+    let objection: (RESPCommand) -> CommandError?
 }
 
 /// A node and its effects: the part of a host that is compiled for each system.
@@ -50,7 +52,16 @@ final class HostedNode<Node: ProtocolNode> {
                 try self.takeMessages(on: channel, from: peer, host)
             },
             awaitAtPoints: { self.effects.isAwaitedAtPoints = $0 },
-            status: { self.node.status })
+            status: { self.node.status }, objection: { Self.objection(to: $0) })
+    }
+
+    private static func objection(to command: RESPCommand) -> CommandError? {
+        do throws(CommandError) {
+            _ = try Node.Request(command)
+            return nil
+        } catch {
+            return error
+        }
     }
 
     private func step(_ event: NodeEvent, _ host: NodeHost) {

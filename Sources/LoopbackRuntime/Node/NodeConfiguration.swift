@@ -38,6 +38,9 @@ public struct NodeConfiguration: Sendable {
     public var segmentBytes = WriteAheadLog.defaultSegmentBytes
     /// A planted slowdown, for tests of gates.
     public var plantedDelay: PlantedDelay?
+    /// Whether the node's timers wait at its start, so that the first member usually wins the first election. Late
+    /// timers are no danger to any protocol, since any process may be slow.
+    package var yieldsToFirstNode = false
     /// How to read the process's allocation counts.
     public var allocations = AllocationCounter.unavailable
 

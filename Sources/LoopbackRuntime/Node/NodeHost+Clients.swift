@@ -70,6 +70,8 @@ extension NodeHost {
                 switch try parser.parse(client.channel.inbound.readable) {
                 case .needMore: return nil
                 case .nothing(let bytes): client.channel.inbound.consume(bytes)
+                case .command(let command, let bytes) where client.queued != nil:
+                    queue(command, bytes: bytes, of: client)
                 case .command(let command, let bytes):
                     client.channel.inbound.consume(bytes)
                     counters.requests &+= 1

@@ -13,6 +13,9 @@ import RESP
 /// one buffer to each peer and client, and submits one batch to the log. The next batch accumulates while one is being
 /// synced.
 public final class NodeHost: @unchecked Sendable {  // everything mutable is confined to the loop
+    /// How long a node leaves the first election to the first node.
+    private static let yieldNanoseconds = UInt64.seconds(3)
+
     /// The node's configuration.
     public let configuration: NodeConfiguration
     /// Where its peers reach it.
@@ -27,6 +30,8 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
     let loop: EventLoop
     private let node: NodeCalls
     var timers = TimerTable()
+    /// Until when the node's timers wait, unless it learns of a leader; 0 once they run.
+    private var timersHeldUntil: UInt64 = 0
     var peers: ContiguousArray<Peer>
     var clients: ContiguousArray<ClientConnection?> = []
     var freeClients: [Int] = []
@@ -138,6 +143,9 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
             listen(peerListener) { [unowned self] in acceptPeer($0) }
             listen(clientListener) { [unowned self] in acceptClient($0) }
             isStarted = true
+            if configuration.yieldsToFirstNode, configuration.id != configuration.members.first {
+                timersHeldUntil = MonotonicClock.now() + Self.yieldNanoseconds
+            }
             step(.start(recovery()))
             dialPeers()
         }
@@ -249,6 +257,8 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
         node.step(event, self)
     }
 
+    func objection(to command: RESPCommand) -> CommandError? { node.objection(command) }
+
     func takeRequests(of client: ClientConnection) { node.takeRequests(client, self) }
 
     func takeMessages(on channel: Channel, from peer: NodeID) throws(WireError) {
@@ -257,6 +267,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
 
     private func endPass() {
         guard isStarted, !isStopped else { return }
+        if timersHeldUntil != 0, status.leader != nil || MonotonicClock.now() >= timersHeldUntil { timersHeldUntil = 0 }
         var rounds = 0
         while hasNewInput, rounds < 16 {
             hasNewInput = false
@@ -273,7 +284,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
     }
 
     private func nextDeadline() -> UInt64 {
-        peers.reduce(timers.next) { min($0, $1.redialAt) }
+        peers.reduce(max(timers.next, timersHeldUntil)) { min($0, $1.redialAt) }
     }
 
     private func timersDue(_ now: UInt64) {
@@ -282,7 +293,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
             dial(place)
         }
         var fired = 0
-        while fired < 1024, let timer = timers.popDue(now) {
+        while fired < 1024, now >= timersHeldUntil, let timer = timers.popDue(now) {
             fired += 1
             step(.timer(timer))
         }

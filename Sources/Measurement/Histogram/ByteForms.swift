@@ -89,9 +89,13 @@ enum StoredZlib {
     static func adler32(_ bytes: ArraySlice<UInt8>) -> UInt32 {
         var a: UInt32 = 1
         var b: UInt32 = 0
-        for byte in bytes {
-            a = (a + UInt32(byte)) % 65_521
-            b = (b + a) % 65_521
+        // The sums of 5,552 bytes still fit 32 bits (RFC 1950, 8.2).
+        for start in stride(from: bytes.startIndex, to: bytes.endIndex, by: 5_552) {
+            for byte in bytes[start...].prefix(5_552) {
+                a += UInt32(byte)
+                b += a
+            }
+            (a, b) = (a % 65_521, b % 65_521)
         }
         return b << 16 | a
     }

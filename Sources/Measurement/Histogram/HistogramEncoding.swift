@@ -41,18 +41,12 @@ extension LatencyHistogram {
     /// The V2 form, uncompressed. Rejected counts and the exact extremes are not in it.
     public func encodedV2() -> [UInt8] {
         var payload: [UInt8] = []
-        var index = 0
-        let end = recordedRange.upperBound
-        while index < end {
-            var zeros = 0
-            while index < end, counts[index] == 0 {
-                zeros += 1
-                index += 1
-            }
+        var next = 0
+        forEachCounter { index, count in
+            let zeros = index - next
             if zeros > 0 { ZigZag.append(zeros == 1 ? 0 : -Int64(zeros), to: &payload) }
-            guard index < end else { break }
-            ZigZag.append(Int64(clamping: counts[index]), to: &payload)
-            index += 1
+            ZigZag.append(Int64(clamping: count), to: &payload)
+            next = index + 1
         }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(Self.headerLength + payload.count)
@@ -116,12 +110,13 @@ extension LatencyHistogram {
         guard reader.rest.count == Int(length) else {
             throw .wrongLength("\(reader.rest.count) payload bytes, \(length) announced")
         }
-        self.init(layout: layout)
-        try readCounts(&reader)
+        try self.init(layout: layout, reading: &reader)
     }
 
-    private mutating func readCounts(_ reader: inout BigEndianReader) throws(HistogramDecodingError) {
-        var index = 0
+    private init(layout: HistogramLayout, reading reader: inout BigEndianReader) throws(HistogramDecodingError) {
+        var writer = PackedCounts.Writer()
+        var (index, total) = (0, UInt64(0))
+        var (smallest, largest) = (UInt64.max, UInt64(0))
         while !reader.rest.isEmpty {
             let number = try ZigZag.read(&reader)
             if number < 0 {
@@ -133,12 +128,15 @@ extension LatencyHistogram {
             }
             guard index < layout.counterCount else { throw .badCounts("more counts than counters") }
             if number > 0 {
-                guard addToCounter(index, UInt64(number)) else { throw .badCounts("the counts add up to too much") }
+                guard total <= .max - UInt64(number) else { throw .badCounts("the counts add up to too much") }
+                total += UInt64(number)
+                writer.append(UInt64(number), at: index)
                 smallest = Swift.min(smallest, layout.lowestValue(ofCounter: index))
                 largest = Swift.max(largest, layout.highestValue(ofCounter: index))
             }
             index += 1
         }
+        self.init(layout: layout, packed: writer.finished, total: total, extremes: (smallest, largest))
     }
 }
 

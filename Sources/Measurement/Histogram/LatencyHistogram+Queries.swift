@@ -25,12 +25,10 @@ extension LatencyHistogram {
 
     /// The counters that aren't zero, by rising value.
     public var recordedValues: [Recorded] {
-        recordedRange.compactMap { index in
-            counts[index] == 0
-                ? nil
-                : Recorded(
-                    lowest: layout.lowestValue(ofCounter: index), highest: layout.highestValue(ofCounter: index),
-                    count: counts[index])
+        counters.map { index, count in
+            Recorded(
+                lowest: layout.lowestValue(ofCounter: index), highest: layout.highestValue(ofCounter: index),
+                count: count)
         }
     }
 
@@ -45,14 +43,14 @@ extension LatencyHistogram {
         guard !isEmpty else { return nil }
         var result = [UInt64](repeating: 0, count: percentiles.count)
         var cumulated: UInt64 = 0
-        var index = recordedRange.lowerBound - 1
-        for position in percentiles.indices.sorted(by: { percentiles[$0] < percentiles[$1] }) {
-            let wanted = rank(ofPercentile: percentiles[position])
-            while cumulated < wanted {
-                index += 1
-                cumulated += counts[index]
+        var wanted = percentiles.indices.map { (position: $0, rank: rank(ofPercentile: percentiles[$0])) }
+            .sorted { $0.rank > $1.rank }
+        forEachCounter { index, count in
+            cumulated += count
+            while let next = wanted.last, next.rank <= cumulated {
+                result[next.position] = Swift.min(layout.highestValue(ofCounter: index), largest)
+                wanted.removeLast()
             }
-            result[position] = Swift.min(layout.highestValue(ofCounter: index), largest)
         }
         return result
     }
@@ -68,8 +66,12 @@ extension LatencyHistogram {
     /// not among them.
     public func count(above nanoseconds: UInt64) -> UInt64 {
         guard !isEmpty, nanoseconds < largest else { return 0 }
-        let first = Swift.max(layout.counterIndex(of: nanoseconds) + 1, recordedRange.lowerBound)
-        return counts[Swift.min(first, recordedRange.upperBound)..<recordedRange.upperBound].reduce(0, &+)
+        let own = layout.counterIndex(of: nanoseconds)
+        var above: UInt64 = 0
+        forEachCounter { index, count in
+            if index > own { above &+= count }
+        }
+        return above
     }
 
     /// The mean in nanoseconds, to the layout's precision; nil when empty.
@@ -86,9 +88,7 @@ extension LatencyHistogram {
 
     private func weightedSum(_ term: (Double) -> Double) -> Double {
         var sum = 0.0
-        for index in recordedRange where counts[index] > 0 {
-            sum += term(Double(layout.middleValue(ofCounter: index))) * Double(counts[index])
-        }
+        forEachCounter { index, count in sum += term(Double(layout.middleValue(ofCounter: index))) * Double(count) }
         return sum
     }
 }

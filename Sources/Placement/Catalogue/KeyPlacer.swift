@@ -15,8 +15,24 @@ public protocol KeyPlacer: Sendable {
     mutating func remove(_ id: PlacementNodeID) throws(PlacementError)
 }
 
+/// A placer that nodes can join.
+package protocol GrowingPlacer: KeyPlacer {
+    /// Adds a node, or gives the node with this ID another weight, before the first key is placed.
+    mutating func set(_ node: PlacementNode) throws(PlacementError)
+}
+
+extension PlacementFunction {
+    fileprivate mutating func set(_ node: PlacementNode) throws(PlacementError) {
+        if nodes.contains(where: { $0.id == node.id }) {
+            try setWeight(node.weight, of: node.id)
+        } else {
+            try add(node)
+        }
+    }
+}
+
 /// A stateless placer that wraps a placement function.
-struct FunctionPlacer<Function: PlacementFunction>: KeyPlacer {
+struct FunctionPlacer<Function: PlacementFunction>: GrowingPlacer {
     private var function: Function
 
     init(_ function: Function) { self.function = function }
@@ -30,10 +46,12 @@ struct FunctionPlacer<Function: PlacementFunction>: KeyPlacer {
     func point(of hash: UInt64) -> UInt32? { (function as? Ketama)?.point(forKeyHash: hash) }
 
     mutating func remove(_ id: PlacementNodeID) throws(PlacementError) { try function.remove(id) }
+
+    mutating func set(_ node: PlacementNode) throws(PlacementError) { try function.set(node) }
 }
 
 /// A placer with bounded loads, which counts the keys placed so far.
-struct BoundedPlacer<Function: PlacementFunction>: KeyPlacer {
+struct BoundedPlacer<Function: PlacementFunction>: GrowingPlacer {
     private var loads: BoundedLoads<Function>
 
     init(over function: Function, allowance: Double) {
@@ -53,6 +71,12 @@ struct BoundedPlacer<Function: PlacementFunction>: KeyPlacer {
     mutating func remove(_ id: PlacementNodeID) throws(PlacementError) {
         var function = loads.function
         try function.remove(id)
+        loads = BoundedLoads(over: function, allowance: loads.allowance)
+    }
+
+    mutating func set(_ node: PlacementNode) throws(PlacementError) {
+        var function = loads.function
+        try function.set(node)
         loads = BoundedLoads(over: function, allowance: loads.allowance)
     }
 }

@@ -21,8 +21,10 @@ public enum KeyHash: String, Sendable, CaseIterable {
     case siphash
     /// CRC-16 of a key or of its tag, as in Redis Cluster.
     case crc16
+    /// MurmurHash2 with the seed of Kafka's default partitioner, and without the sign bit.
+    case kafka
 
-    /// The hash of `bytes` with seed 0, if the function has one.
+    /// The hash of `bytes` with seed 0, if the function has one and isn't Kafka's.
     public func hash(_ bytes: UnsafeRawBufferPointer) -> UInt64 {
         switch self {
         case .xxhash64: return XXHash64.hash(bytes)
@@ -36,6 +38,7 @@ public enum KeyHash: String, Sendable, CaseIterable {
         case .fnv1a: return FNV1a.hash64(bytes)
         case .fnv1aShort: return UInt64(FNV1a.hash32(bytes))
         case .siphash: return SipHash.hash(bytes)
+        case .kafka: return UInt64(MurmurHash2.hash32(bytes, seed: 0x9747_B28C) & 0x7FFF_FFFF)
         case .crc16: return UInt64(CRC16.hashOfKey(bytes))
         }
     }

@@ -46,8 +46,14 @@ public struct Ketama: PlacementFunction {
     /// A ring of servers called `host` or `host:port`.
     public init(nodes: [PlacementNode], configuration: Configuration = Configuration()) throws(PlacementError) {
         self.configuration = configuration
+        try Self.checkSize(servers: nodes.count)
         roster = try PlacementRoster(nodes, for: Self.facts)
         circle = Self.circle(of: roster, configuration)
+    }
+
+    private static func checkSize(servers: Int) throws(PlacementError) {
+        let limit = ConsistentHashRing.pointLimit
+        guard servers <= limit / 160 else { throw .tooLarge(points: 160 * servers, limit: limit) }
     }
 
     private static func circle(of roster: PlacementRoster, _ configuration: Configuration) -> PointCircle {
@@ -127,6 +133,7 @@ public struct Ketama: PlacementFunction {
 
     /// Adds the server and rebuilds the circle, since every server's points depend on the total weight.
     public mutating func add(_ node: PlacementNode) throws(PlacementError) {
+        try Self.checkSize(servers: roster.nodes.count + 1)
         try roster.add(node)
         circle = Self.circle(of: roster, configuration)
     }

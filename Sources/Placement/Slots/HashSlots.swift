@@ -40,17 +40,35 @@ public struct HashSlots: PlacementFunction {
         var table: [PlacementNodeID] = []
         table.reserveCapacity(configuration.slots)
         var counts: [Int] = []
-        var weight = 0
-        for node in nodes {
-            weight += node.weight
-            let end = Double(configuration.slots) * Double(weight) / Double(roster.totalWeight)
-            let count = max(0, Int(end.rounded()) - table.count)
+        for (node, end) in zip(nodes, Self.ends(of: roster, slots: configuration.slots)) {
+            let count = max(0, end - table.count)
             table.append(contentsOf: repeatElement(node.id, count: count))
             counts.append(count)
         }
         self.roster = roster
         self.table = table
         self.counts = counts
+    }
+
+    /// Where the slots of each node end.
+    private static func ends(of roster: PlacementRoster, slots: Int) -> [Int] {
+        let nodes = roster.nodes
+        guard slots == Configuration().slots, nodes.allSatisfy({ $0.weight == nodes[0].weight }) else {
+            var weight = 0
+            return nodes.map { node in
+                weight += node.weight
+                return Int((Double(slots) * Double(weight) / Double(roster.totalWeight)).rounded())
+            }
+        }
+        // `redis-cli` adds shares up in single precision. From 78 nodes on, its rounding errors move some ends.
+        let share = Float(slots) / Float(nodes.count)
+        var (cursor, end) = (Float(0), 0)
+        return nodes.indices.map { place in
+            let rest = nodes.count - 1 - place
+            end = rest == 0 ? slots : min(max(Int((cursor + share - 1).rounded()) + 1, end + 1), slots - rest)
+            cursor += share
+            return end
+        }
     }
 
     /// Shares are rounded to whole slots.

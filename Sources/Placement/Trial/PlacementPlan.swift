@@ -4,6 +4,8 @@ import Workload
 public struct PlacementPlan: Sendable, Equatable {
     /// The numbers of nodes that a trial can begin with.
     public static let nodeRange = 2...100_000
+    /// The numbers of keys that a trial can place.
+    package static let keyRange = 1_000...(1 << 26)
 
     /// The initial number of nodes.
     public var nodes: Int
@@ -53,7 +55,7 @@ public struct PlacementPlan: Sendable, Equatable {
     /// Checks a user's numbers. Weights are checked by the function that gets them.
     func validate() throws(PlacementError) {
         try Self.check(nodes, in: Self.nodeRange, of: "nodes")
-        try Self.check(keys, in: 1_000...(1 << 26), of: "keys")
+        try Self.check(keys, in: Self.keyRange, of: "keys")
         try Self.check(batch, in: 1...65_536, of: "batch")
         try Self.check(replicas, in: 1...64, of: "replicas")
         try Self.check(repetitions, in: 1...1_001, of: "repetitions")

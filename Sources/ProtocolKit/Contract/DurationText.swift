@@ -1,3 +1,5 @@
+import UserText
+
 /// The text format of durations in faults, delays and region matrices: `5ms`, `1.5s`, `250us`, `7ns`.
 public enum DurationText {
     private static let units: [(name: String, nanoseconds: UInt64)] = [
@@ -16,16 +18,9 @@ public enum DurationText {
 
     /// Parses a number and its unit as nanoseconds; nil if the text is malformed, negative or above ``bound``.
     public static func read(_ text: some StringProtocol) -> UInt64? {
-        guard let unitStart = text.firstIndex(where: { !($0.isASCII && $0.isNumber) && $0 != "." }) else { return nil }
-        let unit = text[unitStart...]
-        guard let size = units.first(where: { $0.name == unit })?.nanoseconds else { return nil }
-        let digits = text[..<unitStart]
-        if let whole = UInt64(digits) {
-            let (product, overflows) = whole.multipliedReportingOverflow(by: size)
-            return overflows || product > bound ? nil : product
+        guard let nanoseconds = TypedNumber.nanoseconds(text)?.rounded(), nanoseconds <= Double(bound) else {
+            return nil
         }
-        guard let number = Double(digits), number >= 0 else { return nil }
-        let product = (number * Double(size)).rounded()
-        return product <= Double(bound) ? UInt64(product) : nil
+        return UInt64(nanoseconds)
     }
 }

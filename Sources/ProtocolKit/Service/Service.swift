@@ -40,9 +40,14 @@ public protocol Service: Sendable {
     /// The kinds that only complete an earlier operation, as a release completes a grant. They have rows of their own,
     /// but don't add to the throughput of all kinds together.
     static var followUpKinds: [String] { get }
+    /// The longest value that its nodes take, in bytes; nil if there is no limit.
+    static var largestValueBytes: Int? { get }
 }
 
 extension Service {
+    /// By default values have no limit.
+    public static var largestValueBytes: Int? { nil }
+
     /// By default all outcomes cost the same.
     @inlinable
     public static func outcome(of result: Result) -> String? { nil }

@@ -92,8 +92,25 @@ public struct Metric: Sendable {
 
     /// The metric of this name or alias, of a measured row or of the simulator.
     public static func named(_ name: String) -> Metric? {
+        byName[name] ?? byName[spelling(of: name)]
+    }
+
+    private static let byName: [String: Metric] = {
         let known = all + simulated
-        return known.first { $0.name == name } ?? known.first { $0.aliases.contains(name) }
+        let names = known.map { ($0.name, $0) } + known.flatMap { metric in metric.aliases.map { ($0, metric) } }
+        return Dictionary(names) { first, _ in first }
+    }()
+
+    /// A typed name as the registry spells it. Reports head a column `p99.9`, which is `p999` here.
+    private static func spelling(of name: String) -> String { name.lowercased().replacing("p99.9", with: "p999") }
+
+    /// Splits a typed name such as `put.p99.9` into the kind of operation, if any, and the metric's name.
+    package static func parts(of typed: String) -> (operation: String?, name: String) {
+        let name = spelling(of: typed)
+        guard let dot = name.lastIndex(of: "."), name[name.index(after: dot)...].first?.isNumber != true else {
+            return (nil, name)
+        }
+        return (String(typed.prefix(name[..<dot].count)), String(name[name.index(after: dot)...]))
     }
 }
 

@@ -1,3 +1,5 @@
+import UserText
+
 /// Why a threshold can't be read.
 public enum ThresholdError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Not of the form `metric < value`.
@@ -55,15 +57,15 @@ extension Threshold {
     ///
     /// - Parameter purpose: the condition's use. Only `.require` allows `baseline` and `audit`.
     public init(parsing text: String, for purpose: Purpose = .failIf) throws(ThresholdError) {
-        let characters = Array(text)
+        let characters = Array(text.replacing("≥", with: ">=").replacing("≤", with: "<="))
         guard let start = characters.firstIndex(where: { "<>=!".contains($0) }) else { throw .malformed(text: text) }
         var end = start + 1
         if end < characters.count, characters[end] == "=" { end += 1 }
         guard let comparison = Comparison(rawValue: String(characters[start..<end])) else {
             throw .malformed(text: text)
         }
-        let left = Self.trimmed(characters[..<start])
-        let right = Self.trimmed(characters[end...])
+        let left = String(characters[..<start]).trimmed
+        let right = String(characters[end...]).trimmed
         guard !left.isEmpty, !right.isEmpty else { throw .malformed(text: text) }
         let (operation, metric) = try Self.metric(left, in: text)
         guard metric.nature != .setting else { throw .notAFigure(metric: metric.name, text: text) }
@@ -92,7 +94,7 @@ extension Threshold {
         let word = String(value.prefix { $0.isLetter || $0 == "_" })
         guard word == "baseline" || word == "audit" else { return nil }
         guard purpose == .require else { throw .needsGate(word: word, text: text) }
-        let rest = trimmed(Array(value.dropFirst(word.count))[...])
+        let rest = value.dropFirst(word.count).trimmed
         if word == "audit" {
             guard metric.isAudited, rest.isEmpty else {
                 let audited = (Metric.all + Metric.simulated).filter(\.isAudited).map(\.name)
@@ -101,7 +103,7 @@ extension Threshold {
             return .audit
         }
         guard let sign = rest.first else { return .baseline(factor: 1, offset: 0) }
-        let operand = trimmed(Array(rest.dropFirst())[...])
+        let operand = rest.dropFirst().trimmed
         guard metric.unit != .text, !operand.isEmpty else { throw .wrongReference(metric: metric.name, text: text) }
         switch sign {
         case "*", "×":
@@ -115,22 +117,10 @@ extension Threshold {
         }
     }
 
-    private static func trimmed(_ characters: ArraySlice<Character>) -> String {
-        var rest = characters
-        while rest.first?.isWhitespace == true { rest.removeFirst() }
-        while rest.last?.isWhitespace == true { rest.removeLast() }
-        return String(rest)
-    }
-
     private static func metric(
         _ name: String, in text: String
     ) throws(ThresholdError) -> (operation: String?, metric: Metric) {
-        var operation: String?
-        var bare = name
-        if let dot = name.lastIndex(of: ".") {
-            operation = String(name[..<dot])
-            bare = String(name[name.index(after: dot)...])
-        }
+        let (operation, bare) = Metric.parts(of: name)
         guard let metric = Metric.named(bare) else {
             let figures = (Metric.all + Metric.simulated).filter { $0.nature != .setting }
             let nearest = NearestName.of(bare, among: figures.flatMap { [$0.name] + $0.aliases })
@@ -142,20 +132,32 @@ extension Threshold {
     private static func number(
         _ value: String, for metric: Metric, in text: String
     ) throws(ThresholdError) -> Double {
-        let digits = value.prefix { $0.isASCII && ($0.isNumber || $0 == "." || $0 == "-" || $0 == "+") }
-        guard let number = Double(digits), number.isFinite else {
+        let sign = value.first == "-" || value.first == "+" ? value.prefix(1) : ""
+        let size = TypedNumber.ungrouped(String(value.dropFirst(sign.count)))
+        guard let (number, unit) = TypedNumber.split(size) else {
             throw .notANumber(value: value, metric: metric.name, text: text)
         }
-        let unit = trimmed(Array(value.dropFirst(digits.count))[...])
-        let units = metric.unit.scales
-        guard let scale = units.first(where: { $0.name == unit })?.scale else {
-            throw .wrongUnit(unit: unit, metric: metric.name, valid: units.map(\.name), text: text)
+        guard let scaled = metric.unit.value(of: size, number: number, unit: unit), scaled.isFinite else {
+            throw .wrongUnit(unit: unit, metric: metric.name, valid: metric.unit.scales.map(\.name), text: text)
         }
-        return number * scale
+        return sign == "-" ? -scaled : scaled
     }
 }
 
 extension Metric.Unit {
+    /// A typed quantity in this unit. Beyond ``scales``, it may be spelt as a setting of its kind is.
+    fileprivate func value(of text: String, number: Double, unit: String) -> Double? {
+        if let scale = scales.first(where: { $0.name == unit })?.scale { return number * scale }
+        switch self {
+        case .nanoseconds: return TypedNumber.nanoseconds(text)
+        case .microseconds: return TypedNumber.nanoseconds(text).map { $0 / 1e3 }
+        case .seconds: return TypedNumber.nanoseconds(text).map { $0 / 1e9 }
+        case .perSecond: return unit.lowercased().hasPrefix("ms") ? nil : Quantity.rate(text)
+        case .bytes: return Quantity.bytes(inUnit: unit).map { number * $0 }
+        case .number, .share, .text: return nil
+        }
+    }
+
     /// The units that a threshold may use, as multiples of the metric's unit. An empty name makes the unit optional.
     var scales: [(name: String, scale: Double)] {
         switch self {

@@ -54,10 +54,11 @@ public struct OperationRecord: Sendable, Codable {
         self.completed = completed
         self.completedInWindow = completedInWindow
         self.errors = errors.sorted { $0.name < $1.name }
-        self.latency = latency
-        self.service = service
-        self.declined = declined
-        self.unserved = unserved
+        // A run keeps thousands of records.
+        self.latency = latency.packed
+        self.service = service?.packed
+        self.declined = declined?.packed
+        self.unserved = unserved?.packed
         self.effectiveSamples = effectiveSamples
     }
 
@@ -153,7 +154,7 @@ extension TrialRecord {
         var all = OperationRecord(
             kind: OperationRecord.all, completed: operations.reduce(0) { $0 &+ $1.completed },
             completedInWindow: inWindow, errors: NamedCount.sorted(errors),
-            latency: operations.reduce(into: LatencyHistogram()) { $0.add($1.latency) },
+            latency: operations.reduce(into: .packed()) { $0.add($1.latency) },
             service: merged(\.service), declined: merged(\.declined), unserved: merged(\.unserved),
             effectiveSamples: operations.count == 1
                 ? operations[0].effectiveSamples : timeline.map { EffectiveSample.sizes(of: $0) } ?? [])

@@ -1,4 +1,5 @@
 import Foundation
+import UserText
 
 /// A record that is kept as a JSON file of a versioned schema.
 public protocol RecordFile: Codable, Sendable {
@@ -29,12 +30,11 @@ extension RecordFile {
 
     /// Reads a record from a file.
     public static func load(from path: String) throws(RecordError) -> Self {
-        try decode(try AtomicFile.read(path), path: path)
+        try decode(try TextFile.bytes(of: path, limit: .record), path: path)
     }
 
     /// Reads a record from bytes; `path` is named in errors.
     public static func decode(_ bytes: [UInt8], path: String) throws(RecordError) -> Self {
-        if RecordParsing.isCutOff(bytes) { throw .truncated(path: path) }
         let data = Data(bytes)
         let decoder = JSONDecoder()
         do {
@@ -42,7 +42,7 @@ extension RecordFile {
             try RecordParsing.check(found: found, current: currentSchema, path: path)
             return try decoder.decode(Self.self, from: data)
         } catch {
-            throw RecordParsing.error(error, path: path)
+            throw RecordParsing.isCutOff(bytes) ? .truncated(path: path) : RecordParsing.error(error, path: path)
         }
     }
 }

@@ -155,6 +155,8 @@ extension TrialRecord {
                     node: node, end: own.lazy.compactMap(\.end).first,
                     stoppedNanoseconds: own.reduce(0) { $0 &+ $1.stoppedNanoseconds })
             }
+        let errors = ServerErrorRecord.joined((earlier.serverErrors ?? []) + (serverErrors ?? []))
+        serverErrors = errors.isEmpty ? nil : errors
         warnings = (earlier.warnings + warnings).uniqued()
     }
 

@@ -59,6 +59,8 @@ public struct TrialRecord: Sendable, Codable {
     public var faults: [FaultRecord] = []
     /// Unplanned events of servers; nil if there were none.
     package var incidents: [IncidentRecord]?
+    /// The errors that servers answered with, and why connections failed; nil if there were none.
+    package var serverErrors: [ServerErrorRecord]?
     /// The availability between faults on each side; empty in a trial without faults.
     public var availability: [AvailabilityRecord] = []
     /// The consistency that clients saw, whatever was promised; nil in a trial without faults.

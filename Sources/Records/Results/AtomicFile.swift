@@ -8,42 +8,55 @@ package enum AtomicFile {
     ///
     /// - Throws: ``RecordError/cannotWrite(path:reason:)``; the temporary file is gone then.
     package static func write(_ bytes: [UInt8], to path: String) throws(RecordError) {
+        try write(to: path) { sink throws(RecordError) in try sink(bytes) }
+    }
+
+    /// Replaces a file atomically by the pieces that `body` hands to its argument. If `body` throws, nothing changes.
+    static func write(
+        to path: String, _ body: (_ sink: @escaping ([UInt8]) throws(RecordError) -> Void) throws(RecordError) -> Void
+    ) throws(RecordError) {
         var facts = stat()
-        if stat(path, &facts) == 0, facts.st_mode & S_IFMT != S_IFREG {
-            let file = open(path, O_WRONLY | O_CLOEXEC)
-            guard file >= 0 else { throw .cannotWrite(path: path, reason: lastReason()) }
-            if let failure = fill(file, with: bytes, isSynced: false) {
-                throw .cannotWrite(path: path, reason: failure)
-            }
-            return
-        }
+        let isSpecial = stat(path, &facts) == 0 && facts.st_mode & S_IFMT != S_IFREG
         let target = resolved(path)
         let temporary = "\(target).tmp-\(getpid())"
-        let file = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
-        guard file >= 0 else { throw .cannotWrite(path: path, reason: lastReason()) }
-        var failure = fill(file, with: bytes, isSynced: true)
-        if failure == nil, rename(temporary, target) != 0 { failure = lastReason() }
-        if let failure {
-            unlink(temporary)
-            throw .cannotWrite(path: path, reason: failure)
+        let file =
+            isSpecial
+            ? open(path, O_WRONLY | O_CLOEXEC) : open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        do throws(RecordError) {
+            try fill(file, of: path, isSynced: !isSpecial, body)
+            guard isSpecial || rename(temporary, target) == 0 else {
+                throw .cannotWrite(path: path, reason: lastReason())
+            }
+        } catch {
+            if !isSpecial { unlink(temporary) }
+            throw error
         }
     }
 
-    /// Writes all bytes and closes the file, returning the reason for any failure.
-    private static func fill(_ file: Int32, with bytes: [UInt8], isSynced: Bool) -> String? {
-        var written = 0
-        var failure: String?
-        while written < bytes.count, failure == nil {
-            let count = bytes.withUnsafeBytes { Glibc.write(file, $0.baseAddress! + written, bytes.count - written) }
-            if count >= 0 {
-                written += count
-            } else if errno != EINTR {
-                failure = lastReason()
+    /// Writes all pieces to a file that has just been opened, and closes it.
+    private static func fill(
+        _ file: Int32, of path: String, isSynced: Bool,
+        _ body: (_ sink: @escaping ([UInt8]) throws(RecordError) -> Void) throws(RecordError) -> Void
+    ) throws(RecordError) {
+        func failure() -> RecordError { .cannotWrite(path: path, reason: lastReason()) }
+        guard file >= 0 else { throw failure() }
+        do throws(RecordError) {
+            try body { bytes throws(RecordError) in
+                var written = 0
+                while written < bytes.count {
+                    let count = bytes.withUnsafeBytes {
+                        Glibc.write(file, $0.baseAddress! + written, $0.count - written)
+                    }
+                    guard count >= 0 || errno == EINTR else { throw failure() }
+                    written += max(0, count)
+                }
             }
+            guard !isSynced || fsync(file) == 0 else { throw failure() }
+        } catch {
+            close(file)
+            throw error
         }
-        if failure == nil, isSynced, fsync(file) != 0 { failure = lastReason() }
-        if close(file) != 0, failure == nil { failure = lastReason() }
-        return failure
+        guard close(file) == 0 else { throw failure() }
     }
 
     /// The final target of a symbolic link; any other path as it is.
@@ -60,26 +73,30 @@ package enum AtomicFile {
     /// Appends text durably, creating the file if necessary.
     package static func append(_ text: String, to path: String) throws(RecordError) {
         let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
-        guard file >= 0 else { throw .cannotWrite(path: path, reason: lastReason()) }
-        if let reason = fill(file, with: Array(text.utf8), isSynced: true) {
-            throw .cannotWrite(path: path, reason: reason)
-        }
+        try fill(file, of: path, isSynced: true) { sink throws(RecordError) in try sink(Array(text.utf8)) }
     }
 
-    /// All bytes of a file.
+    /// All bytes of a file that coordbench has written. A user's file is a ``TextFile``.
     ///
     /// - Throws: ``RecordError/unreadable(path:reason:)``
     package static func read(_ path: String) throws(RecordError) -> [UInt8] {
+        var bytes: [UInt8] = []
+        try read(path) { bytes += $0 }
+        return bytes
+    }
+
+    /// Calls `body` with each piece of a file.
+    static func read(_ path: String, _ body: (UnsafeRawBufferPointer) -> Void) throws(RecordError) {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw .unreadable(path: path, reason: lastReason()) }
         defer { close(file) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 1 << 16)
+        let piece = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 16, alignment: 16)
+        defer { piece.deallocate() }
         while true {
-            let count = Glibc.read(file, &chunk, chunk.count)
-            if count == 0 { return bytes }
+            let count = Glibc.read(file, piece.baseAddress, piece.count)
+            if count == 0 { return }
             if count > 0 {
-                bytes.append(contentsOf: chunk[..<count])
+                body(UnsafeRawBufferPointer(rebasing: piece[..<count]))
             } else if errno != EINTR {
                 throw .unreadable(path: path, reason: lastReason())
             }

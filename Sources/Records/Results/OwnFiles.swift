@@ -1,5 +1,6 @@
 import ByteCoding
 import Glibc
+import UserText
 
 /// The files of a folder that coordbench has written. Only they are ever replaced or removed.
 ///
@@ -32,7 +33,7 @@ package struct OwnFiles {
             listEarlierVersion()
             return
         }
-        let text = String(decoding: try AtomicFile.read(list), as: UTF8.self)
+        let text = String(decoding: try TextFile.bytes(of: list, limit: .record), as: UTF8.self)
         for line in text.split(separator: "\n") {
             let parts = line.split(separator: " ", maxSplits: 1)
             if parts.count == 2 { listed[String(parts[1]), default: []].insert(String(parts[0])) }
@@ -77,40 +78,75 @@ package struct OwnFiles {
     }
 
     private func isOwn(_ name: String) -> Bool {
-        guard let written = listed[name], let digest = digest(ofFile: name) else { return false }
+        let size = "\(AtomicFile.size(of: "\(folder)/\(name)") ?? 0)-"
+        guard let written = listed[name], written.contains(where: { $0.hasPrefix(size) }),
+            let digest = digest(ofFile: name)
+        else { return false }
         return written.contains(digest)
     }
 
     /// Nil for a file that can't be read. Such a file is never replaced.
     private func digest(ofFile name: String) -> String? {
-        (try? AtomicFile.read("\(folder)/\(name)")).map { Self.digest($0) }
+        var digest = Digest()
+        return (try? AtomicFile.read("\(folder)/\(name)") { digest.add($0) }).map { digest.text }
     }
 
-    private static func digest(_ bytes: [UInt8]) -> String {
-        "\(bytes.count)-\(String(bytes.withUnsafeBytes { checksum($0) }, radix: 16))"
+    private struct Digest {
+        private var count = 0
+        private var sum: UInt32 = 0
+
+        mutating func add(_ piece: UnsafeRawBufferPointer) {
+            count += piece.count
+            sum = checksum(piece, seed: sum)
+        }
+
+        var text: String { "\(count)-\(String(sum, radix: 16))" }
     }
 
     /// Writes a new file, or replaces one that coordbench wrote.
     ///
     /// - Throws: ``RecordError/notOurs(path:)`` if another file has the name.
     package mutating func write(_ bytes: [UInt8], to name: String) throws(RecordError) {
-        let path = "\(folder)/\(name)"
-        let digest = Self.digest(bytes)
-        if AtomicFile.exists(path), !isOwn(name), self.digest(ofFile: name) != digest { throw .notOurs(path: path) }
-        if listed[name]?.contains(digest) != true {
-            let list = "\(folder)/\(Self.listName)"
-            // Save a reconstructed list along with the first new file.
-            let unlisted = AtomicFile.exists(list) ? [:] : listed
-            let lines = unlisted.flatMap { name, digests in digests.map { "\($0) \(name)\n" } }.sorted()
-            // List the file before writing it: after a crash, an entry without a file is harmless.
-            try AtomicFile.append(lines.joined() + "\(digest) \(name)\n", to: list)
-            listed[name, default: []].insert(digest)
-        }
-        try AtomicFile.write(bytes, to: path)
+        try writeBytes(to: name) { sink throws(RecordError) in try sink(bytes) }
     }
 
     package mutating func write(_ text: String, to name: String) throws(RecordError) {
         try write(Array(text.utf8), to: name)
+    }
+
+    /// Writes the pieces of text that `body` hands to its argument.
+    package mutating func write(
+        to name: String, _ body: (_ sink: @escaping (String) throws(RecordError) -> Void) throws(RecordError) -> Void
+    ) throws(RecordError) {
+        try writeBytes(to: name) { sink throws(RecordError) in
+            try body { text throws(RecordError) in try sink(Array(text.utf8)) }
+        }
+    }
+
+    private mutating func writeBytes(
+        to name: String, _ body: (_ sink: @escaping ([UInt8]) throws(RecordError) -> Void) throws(RecordError) -> Void
+    ) throws(RecordError) {
+        try AtomicFile.write(to: "\(folder)/\(name)") { sink throws(RecordError) in
+            var digest = Digest()
+            try body { piece throws(RecordError) in
+                piece.withUnsafeBytes { digest.add($0) }
+                try sink(piece)
+            }
+            // List the file before it gets its name: after a crash, an entry without a file is harmless.
+            try list(name, digest: digest.text)
+        }
+    }
+
+    private mutating func list(_ name: String, digest: String) throws(RecordError) {
+        let path = "\(folder)/\(name)"
+        if AtomicFile.exists(path), !isOwn(name), self.digest(ofFile: name) != digest { throw .notOurs(path: path) }
+        guard listed[name]?.contains(digest) != true else { return }
+        let list = "\(folder)/\(Self.listName)"
+        // Save a reconstructed list along with the first new file.
+        let unlisted = AtomicFile.exists(list) ? [:] : listed
+        let lines = unlisted.flatMap { name, digests in digests.map { "\($0) \(name)\n" } }.sorted()
+        try AtomicFile.append(lines.joined() + "\(digest) \(name)\n", to: list)
+        listed[name, default: []].insert(digest)
     }
 
     mutating func removeAll() {

@@ -171,7 +171,7 @@ extension ResultsFolder {
     /// Reads a results folder as far as possible; unreadable files are among the result's problems.
     ///
     /// Includes a trial that was written just before a crash and is not yet listed in `run.json`. Other files are
-    /// ignored.
+    /// ignored, and so are copies of records.
     ///
     /// - Throws: ``RecordError/notResults(path:)`` if `run.json` is missing, or the error from reading it.
     public static func load(from path: String) throws(RecordError) -> LoadedResults {
@@ -179,8 +179,9 @@ extension ResultsFolder {
         let run = try RunRecord.load(from: "\(path)/run.json")
         let found = AtomicFile.names(in: "\(path)/trials").filter { $0.hasSuffix(".json") }.map { "trials/\($0)" }
         var loaded = LoadedResults(path: path, run: run, records: [], problems: [])
-        for name in run.trials {
-            guard found.contains(name) else {
+        let (present, listed) = (Set(found), Set(run.trials))
+        for name in run.trials.uniqued() {
+            guard present.contains(name) else {
                 loaded.problems.append(.trialMissing(path: "\(path)/\(name)"))
                 continue
             }
@@ -190,10 +191,11 @@ extension ResultsFolder {
                 loaded.problems.append(error)
             }
         }
-        for name in found where !run.trials.contains(name) {
-            guard let record = try? TrialRecord.load(from: "\(path)/\(name)"), record.started >= run.started else {
-                continue
-            }
+        var numbers = Set(loaded.records.map(\.plan.number))
+        for name in found where !listed.contains(name) {
+            guard let record = try? TrialRecord.load(from: "\(path)/\(name)"), record.started >= run.started,
+                name == "trials/\(fileStem(of: record.plan)).json", numbers.insert(record.plan.number).inserted
+            else { continue }
             loaded.records.append(record)
         }
         if run.ended == nil || run.isInterrupted || loaded.records.count < run.plannedTrials {

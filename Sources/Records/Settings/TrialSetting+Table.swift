@@ -59,9 +59,9 @@ extension TrialSetting {
         case .connect:
             SettingFacts(
                 help:
-                    "Measure running servers that speak the Redis protocol: host:port, or redis://host:port/2 to "
-                    + "select a database. Put a password in REDISCLI_AUTH or in the address.",
-                example: "127.0.0.1:6379, redis://127.0.0.1:6379/2", number: .several,
+                    "Measure running servers that speak the Redis protocol: host:port, unix:///path, or "
+                    + "redis://host:port/2 to select a database. Put a password in REDISCLI_AUTH or in the address.",
+                example: "127.0.0.1:6379, redis://127.0.0.1:6379/2", number: .several, keepsCommas: true,
                 matters: { $0.subject == .external },
                 values: { $0.connect.isEmpty ? [] : [$0.connect.joined(separator: ",")] },
                 cell: { $0.subject == .external ? ["at \($0.connect.joined(separator: " "))"] : [] })

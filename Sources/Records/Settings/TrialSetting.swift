@@ -51,6 +51,16 @@ package enum TrialSetting: String, Sendable, CaseIterable {
     /// Whether the setting affects the given trial.
     package func matters(to trial: PlannedTrial) -> Bool { facts.matters(trial) }
 
+    /// What ``text(for:)`` gives for a setting that needs no flag.
+    package static let usualText = "default"
+
+    /// A trial's values as a flag takes them; nil if the setting doesn't affect the trial.
+    package func text(for trial: PlannedTrial) -> String? {
+        guard matters(to: trial) else { return nil }
+        let values = facts.values(trial)
+        return values.isEmpty ? Self.usualText : values.joined(separator: "; ")
+    }
+
     /// The words after `coordbench run SYSTEM` that run a trial again.
     package static func commandWords(for trial: PlannedTrial) -> [String] {
         allCases.filter { $0.matters(to: trial) }.flatMap { setting in

@@ -1,45 +1,55 @@
+import UserText
+
 /// Parses numbers with units, returning nil for invalid input instead of trapping.
 public enum Quantity {
-    static let timeUnits: [(name: String, nanoseconds: Double)] = [
-        ("ns", 1), ("us", 1e3), ("µs", 1e3), ("ms", 1e6), ("s", 1e9), ("m", 60e9), ("h", 3600e9),
-    ]
-
-    /// `500ms`, `1.5s`, `2m` as nanoseconds. A unit is needed, except for `0`.
+    /// `500ms`, `1.5s`, `2min`, `1m30s` as nanoseconds. A unit is needed, except for `0`.
     public static func duration(_ text: String) -> UInt64? {
-        let (number, unit) = split(text)
-        guard let value = number, value >= 0 else { return nil }
-        if unit.isEmpty { return value == 0 ? 0 : nil }
-        guard let scale = timeUnits.first(where: { $0.name == unit })?.nanoseconds else { return nil }
-        return whole(value * scale)
+        if let (number, unit) = TypedNumber.split(text), unit.isEmpty { return number == 0 ? 0 : nil }
+        return TypedNumber.nanoseconds(text).flatMap(whole)
     }
 
-    /// `5000`, `20k/s`, `1.5M/s` as operations a second.
+    /// `5000`, `20k/s`, `1.5M/s`, `600/min` as operations a second.
     public static func rate(_ text: String) -> Double? {
-        let bare = text.hasSuffix("/s") ? String(text.dropLast(2)) : text
-        let (number, unit) = split(bare)
-        guard let value = number, let scale = decimalScale(unit), value > 0, (value * scale).isFinite else {
-            return nil
-        }
-        return value * scale
+        let sides = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+        guard let (number, rest) = TypedNumber.split(sides[0]),
+            let period = sides.count == 1 ? 1e9 : TypedNumber.nanoseconds(inUnit: sides[1].trimmed)
+        else { return nil }
+        let isNamed = ["ops", "rps", "qps", "req"].contains(where: rest.lowercased().hasSuffix)
+        guard let scale = decimalScale(isNamed ? rest.dropLast(3).trimmed : rest) else { return nil }
+        let rate = number * scale / (period / 1e9)
+        return rate > 0 && rate.isFinite ? rate : nil
     }
 
     /// `1000`, `10k`, `1M` as a count.
     public static func count(_ text: String) -> Int? {
-        let (number, unit) = split(text)
-        guard let value = number, let scale = decimalScale(unit), let result = whole(value * scale) else { return nil }
-        return Int(exactly: result)
+        guard let (number, unit) = TypedNumber.split(text), let scale = decimalScale(unit) else { return nil }
+        return whole(number * scale).flatMap { Int(exactly: $0) }
     }
 
-    /// `256`, `64B`, `4KiB`, `1kB`, `1MiB` as bytes.
+    /// `256`, `64B`, `1k`, `1kB`, `4KiB`, `1MiB` as bytes. Only the units with an `i` are powers of 1,024.
     public static func bytes(_ text: String) -> Int? {
-        let (number, unit) = split(text)
-        let scales: [(String, Double)] = [
-            ("", 1), ("B", 1), ("kB", 1e3), ("KB", 1e3), ("KiB", 1024), ("MB", 1e6), ("MiB", 1_048_576),
-        ]
-        guard let value = number, let scale = scales.first(where: { $0.0 == unit })?.1,
-            let result = whole(value * scale)
-        else { return nil }
-        return Int(exactly: result)
+        guard let (number, unit) = TypedNumber.split(text), let scale = bytes(inUnit: unit) else { return nil }
+        return whole(number * scale).flatMap { Int(exactly: $0) }
+    }
+
+    static func bytes(inUnit unit: String) -> Double? {
+        switch unit.lowercased() {
+        case "", "b", "byte", "bytes": 1
+        case "k", "kb": 1e3
+        case "m", "mb": 1e6
+        case "g", "gb": 1e9
+        case "ki", "kib": 1024
+        case "mi", "mib": 1_048_576
+        case "gi", "gib": 1_073_741_824
+        default: nil
+        }
+    }
+
+    /// A size as people write it: `300 B`, `15.6 GiB`.
+    package static func describe(bytes: Double) -> String {
+        let units = [("GiB", 1_073_741_824.0), ("MiB", 1_048_576), ("KiB", 1024)]
+        let (name, size) = units.first { bytes >= $0.1 } ?? ("B", 1)
+        return "\(short(min(bytes / size, 1e15))) \(name)"
     }
 
     /// A duration as people write it, rounded to three digits or so: `1.5 s`, `250 ms`, `2 min 5 s`.
@@ -65,7 +75,7 @@ public enum Quantity {
         switch unit {
         case "": 1
         case "k", "K": 1e3
-        case "M": 1e6
+        case "M", "m": 1e6
         default: nil
         }
     }
@@ -75,15 +85,5 @@ public enum Quantity {
         let rounded = value.rounded()
         guard value >= 0, value < 9.2e18, abs(value - rounded) <= 1e-9 * rounded else { return nil }
         return UInt64(rounded)
-    }
-
-    /// The leading decimal number and the rest, both without spaces around.
-    private static func split(_ text: String) -> (number: Double?, unit: String) {
-        let digits = text.prefix { $0.isASCII && ($0.isNumber || $0 == "." || $0 == "_") }
-        let unit = text.dropFirst(digits.count).drop { $0 == " " }
-        guard let first = digits.first, first != ".", first != "_", digits.last != ".", digits.count <= 24 else {
-            return (nil, String(unit))
-        }
-        return (Double(digits.filter { $0 != "_" }), String(unit))
     }
 }

@@ -1,3 +1,5 @@
+import UserText
+
 /// Columns of text, padded with spaces to line up.
 public struct TextTable: Sendable {
     /// The headings.
@@ -13,6 +15,7 @@ public struct TextTable: Sendable {
 
     /// The header and rows as newline-terminated lines, with numbers right-aligned.
     public var text: String {
+        let rows = rows.map { $0.map(Printable.line) }
         let columns = header.indices
         let widths = columns.map { column in ([header] + rows).map { $0[column].count }.max() ?? 0 }
         let isNumeric = columns.map { column in

@@ -3,7 +3,8 @@ import Records
 /// Caveats about a run's results.
 enum Doubts {
     static func sentences(for results: LoadedResults) -> [Sentence] {
-        unsound(results.records) + unproved(results.records) + incomplete(results) + single(results.records)
+        unsound(results.records) + causes(results.records) + unproved(results.records) + incomplete(results)
+            + single(results.records)
     }
 
     /// Reports missing or damaged parts of the run.
@@ -28,6 +29,18 @@ enum Doubts {
                 "The figures of \(of(reasons.count, records.count)) can't be relied upon: \(words)."
                     + (isOfMachine ? " Don't compare them with those of another run." : ""))
         ]
+    }
+
+    /// What the servers have said, except where errors are expected: under faults, and when a search overloads them.
+    private static func causes(_ records: [TrialRecord]) -> [Sentence] {
+        let unexpected = records.filter { record in
+            record.plan.faults.isEmpty && record.plan.search == nil
+                && (!record.plan.connect.isEmpty || record.arrivals.completed < record.arrivals.offered)
+        }
+        let errors = ServerErrorRecord.joined(unexpected.flatMap { $0.serverErrors ?? [] }).sorted {
+            $0.count > $1.count
+        }
+        return errors.prefix(3).map { Sentence(topic: "Errors", text: "\($0).", tone: .doubt) }
     }
 
     private static func unproved(_ records: [TrialRecord]) -> [Sentence] {

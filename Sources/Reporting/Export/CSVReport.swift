@@ -1,5 +1,6 @@
 import Records
 import Harness
+import UserText
 
 /// Records as comma-separated values (RFC 4180): a column for each metric of the registry, a row for each trial and
 /// kind of operation, then one with all kinds together.
@@ -9,18 +10,24 @@ public enum CSVReport {
 
     /// The header and all rows; lines end with CR LF.
     public static func text(of records: [TrialRecord]) -> String {
-        let rows = records.flatMap(MetricRow.rows).map { row in
-            Metric.all.map { metric in metric.value(in: row).map(MetricText.text) ?? "" }
-        }
-        return ([columns] + rows).map { $0.map(quoted).joined(separator: ",") + "\r\n" }.joined()
+        line(columns) + records.map(lines).joined()
     }
 
-    /// Quotes a cell that needs it.
-    static func quoted(_ cell: String) -> String {
-        let needsQuotes = cell.unicodeScalars.contains { ",\"\r\n".unicodeScalars.contains($0) }
-        return needsQuotes
-            ? "\""
-                + cell.split(separator: "\"", omittingEmptySubsequences: false)
-                .joined(separator: "\"\"") + "\"" : cell
+    /// Hands the text over trial by trial.
+    static func write<Failure>(_ records: [TrialRecord], to sink: (String) throws(Failure) -> Void) throws(Failure) {
+        try sink(line(columns))
+        for record in records { try sink(lines(of: record)) }
     }
+
+    private static func lines(of record: TrialRecord) -> String {
+        MetricRow.rows(of: record).map { row in line(Metric.all.map { $0.value(in: row).map(cell) ?? "" }) }.joined()
+    }
+
+    /// A text never becomes a formula of a spreadsheet.
+    private static func cell(_ value: Metric.Value) -> String {
+        guard case .text(let text) = value else { return MetricText.text(of: value) }
+        return SeparatedValues.quoted(Printable.cell(text))
+    }
+
+    private static func line(_ cells: [String]) -> String { cells.joined(separator: ",") + "\r\n" }
 }

@@ -1,6 +1,7 @@
 import Records
 import Harness
 import Measurement
+import UserText
 
 /// Exports latency histograms in HdrHistogram's file formats.
 public enum HistogramExport {
@@ -13,7 +14,7 @@ public enum HistogramExport {
     }
 
     /// A trial's files: an interval log (`.hlog`) with a tag for each kind of operation, for latency from the intended
-    /// start and for service time, and a percentile spectrum in milliseconds (`.hgrm`) of all kinds together.
+    /// start and for service time, after an untagged line for all kinds, which HdrHistogram's tools read by default; and a percentile spectrum in milliseconds (`.hgrm`) of all kinds together.
     public static func files(of record: TrialRecord) -> [File] {
         let stem = ResultsFolder.fileStem(of: record.plan)
         let seconds = Double(record.windowNanoseconds) / 1e9
@@ -21,10 +22,12 @@ public enum HistogramExport {
             startWallNanoseconds: record.started.nanosecondsSince1970,
             comments: [
                 "coordbench \(word(record.programVersion)), \(word(record.plan.variant)), seed \(record.plan.seed)",
-                "Values in nanoseconds; KIND from the intended start, KIND.service from the actual send",
+                "Values in nanoseconds; untagged all kinds, KIND from the intended start, KIND.service from the actual send",
             ]
                 + (record.operations.contains { $0.unserved != nil }
                     ? ["KIND.unserved: lower bounds for operations that were never served"] : []))
+        let all = record.allOperations.latency
+        log.append(all, startSeconds: 0, lengthSeconds: seconds)
         for operation in record.operations {
             log.append(operation.latency, tag: word(operation.kind), startSeconds: 0, lengthSeconds: seconds)
             if let service = operation.service {
@@ -34,12 +37,12 @@ public enum HistogramExport {
                 log.append(unserved, tag: "\(word(operation.kind)).unserved", startSeconds: 0, lengthSeconds: seconds)
             }
         }
-        let spectrum = record.allOperations.latency.percentileSpectrumText()
+        let spectrum = all.percentileSpectrumText()
         return [File(name: "\(stem).hlog", text: log.text), File(name: "\(stem).hgrm", text: spectrum)]
     }
 
     /// Replaces the characters that would break a tag or a comment line.
     private static func word(_ text: String) -> String {
-        String(text.map { $0 == "," || $0.isWhitespace ? "_" : $0 })
+        Printable.line(String(text.map { $0 == "," || $0.isWhitespace ? "_" : $0 }))
     }
 }

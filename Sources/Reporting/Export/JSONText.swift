@@ -1,5 +1,6 @@
 import Foundation
 import Records
+import UserText
 
 /// Encodes reports as JSON.
 enum JSONText {
@@ -14,5 +15,10 @@ enum JSONText {
         } catch {
             throw .wrongField(path: path, field: "a number", reason: "\(error)")
         }
+    }
+
+    /// A value as a part of a document, indented for its depth there, and without a last line feed.
+    static func of(_ value: some Encodable, path: String, depth: Int) throws(RecordError) -> String {
+        TextLines.indenting(try of(value, path: path), by: 2 * depth)
     }
 }

@@ -1,3 +1,5 @@
+import UserText
+
 /// Documents as Markdown with GitHub's tables, as pull requests and job summaries show them.
 struct MarkdownRenderer {
     /// Renders the document, with folded sections as `<details>` elements.
@@ -55,18 +57,18 @@ enum MarkdownText {
             default: escaped.append(character)
             }
         }
-        return escaped
+        return Printable.line(escaped.replacing("\t", with: " "))
     }
 
     /// Escapes text for use between HTML tags, where Markdown syntax is not interpreted.
     static func html(_ text: String) -> String {
-        text.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
-            .replacing("\n", with: " ")
+        Printable.line(text.replacing("\n", with: " ")).replacing("&", with: "&amp;").replacing("<", with: "&lt;")
+            .replacing(">", with: "&gt;")
     }
 
     /// Formats inline code.
     private static func code(_ text: String) -> String {
-        "`\(text.replacing("`", with: "'").replacing("|", with: "\\|").replacing("\n", with: " "))`"
+        "`\(Printable.line(text.replacing("`", with: "'").replacing("|", with: "\\|").replacing("\n", with: " ")))`"
     }
 
     private static func cell(_ cell: Table.Cell) -> String {
@@ -87,6 +89,7 @@ enum MarkdownText {
     static func fenced(_ text: String) -> [String] {
         var fence = "```"
         while text.contains(fence) { fence += "`" }
-        return [fence] + text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init) + [fence]
+        return [fence] + Printable.lines(text).split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+            + [fence]
     }
 }

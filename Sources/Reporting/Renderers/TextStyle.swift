@@ -1,3 +1,5 @@
+import UserText
+
 /// The capabilities of a terminal.
 public struct TextStyle: Sendable, Hashable {
     /// The width in columns.
@@ -26,21 +28,19 @@ public struct TextStyle: Sendable, Hashable {
         "█": "@", "─": "-", "’": "'", "“": "\"", "”": "\"",
     ]
 
-    /// Converts text to a single line, replacing control characters and any that the terminal can't show.
+    /// Converts text to a single line, escaping control characters and replacing any that the terminal can't show.
     func shown(_ text: String) -> String {
         var shown = ""
         for character in text {
             if character.isNewline || character == "\t" {
                 shown.append(" ")
-            } else if character.unicodeScalars.contains(where: { $0.value < 32 || (0x7F..<0xA0).contains($0.value) }) {
-                shown += isUnicode ? "\u{fffd}" : "?"
             } else if isUnicode || character.isASCII {
                 shown.append(character)
             } else {
                 shown += Self.replacements[character] ?? "?"
             }
         }
-        return shown
+        return Printable.line(shown)
     }
 
     /// The text in lines of at most `width` characters.

@@ -25,6 +25,17 @@ public enum Report {
         }
     }
 
+    /// Renders results piece by piece, so that a large export is never in memory whole.
+    package static func render(
+        _ results: LoadedResults, format: ReportFormat, to sink: (String) throws(RecordError) -> Void
+    ) throws(RecordError) {
+        switch format {
+        case .markdown, .html: try sink(try render(results, format: format))
+        case .csv: try CSVReport.write(results.records, to: sink)
+        case .json: try JSONReport.write(results, to: sink)
+        }
+    }
+
     /// The answers and the tables for a terminal.
     public static func summary(of results: LoadedResults, in style: TextStyle) -> String {
         TextRenderer(style: style).text(RunDocument.summary(of: results))
@@ -41,8 +52,11 @@ public enum Report {
         for record in results.records {
             for file in HistogramExport.files(of: record) { try files.write(file.text, to: "histograms/\(file.name)") }
         }
-        try files.write(try render(results, format: .csv), to: "results.csv")
-        try files.write(try render(results, format: .json), to: "results.json")
+        for format in [ReportFormat.csv, .json] {
+            try files.write(to: "results.\(format.rawValue)") { sink throws(RecordError) in
+                try render(results, format: format, to: sink)
+            }
+        }
         return try files.write(RunDocument.document(of: results), as: "report", to: folder)
     }
 }

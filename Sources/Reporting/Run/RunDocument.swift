@@ -1,6 +1,7 @@
 import Harness
 import Measurement
 import Records
+import UserText
 import Verification
 
 /// The report of a run: the findings, then the supporting data.

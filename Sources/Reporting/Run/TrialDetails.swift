@@ -79,6 +79,7 @@ enum TrialDetails {
             let errors = operation.errors.map { "\($0.name) \(HumanUnits.count($0.count))" }
             lines.append("Errors of \(operation.kind): \(errors.joined(separator: ", ")).")
         }
+        lines += (record.serverErrors ?? []).map { "\($0)." }
         for operation in record.operations {
             guard let declined = operation.declined, let median = declined.value(atPercentile: 50) else { continue }
             lines.append(

@@ -1,3 +1,5 @@
+import UserText
+
 /// Reads values of EDN (github.com/edn-format/edn) and JSON (RFC 8259) one after the other.
 ///
 /// The parser is lenient: commas are whitespace, tags are dropped (`#jepsen.history.Op{...}` is the map), lists and
@@ -11,7 +13,7 @@ struct DataReader {
     /// The placeholder for a discarded value.
     static let discarded = DataValue.symbol(Array("#_".utf8))
     private static let deepest = 64
-    private static let longestText = 1 << 20
+    private static let longestText = InputLimit.line.bytes
     private static let mostElements = 1 << 20
 
     let bytes: HistoryBytes
@@ -94,14 +96,6 @@ struct DataReader {
     private mutating func pairs(_ depth: Int) throws(HistoryError) -> [DataValue.Field] {
         let line = bytes.line
         bytes.advance()
-        return try pairsOfOpenMap(line, depth)
-    }
-
-    /// The rest of a map whose opening brace, on `line`, has been passed.
-    mutating func pairsOfOpenMap(
-        _ line: Int, _ depth: Int = 0
-    ) throws(HistoryError) -> [DataValue.Field] {
-        elementsLeft = depth == 0 ? Self.mostElements : elementsLeft
         var pairs: [DataValue.Field] = []
         while true {
             try skipSpace()

@@ -1,3 +1,5 @@
+import UserText
+
 /// A value of EDN or JSON, as far as histories need it.
 ///
 /// Equality follows the format's rules. Strings and symbols are compared bytewise, without Unicode normalisation, and
@@ -31,6 +33,9 @@ enum DataValue: Hashable, Sendable {
         default: nil
         }
     }
+
+    /// The word as a name of the format's vocabulary, for which letter case and a keyword's colon don't matter.
+    var term: String? { word.map { ($0.first == ":" ? String($0.dropFirst()) : $0).lowercased() } }
 
     /// The elements of a list, or `nil`.
     var elements: [DataValue]? {
@@ -98,17 +103,16 @@ extension DataValue: CustomStringConvertible {
         }
     }
 
-    /// Formats a string for display, escaping combining accents and invalid UTF-8.
+    /// Formats a string for display, escaping control characters, combining accents and invalid UTF-8.
     static func shown(_ text: [UInt8]) -> String {
         guard let valid = String(validating: text, as: UTF8.self) else {
-            return text.map { byte in
-                byte < 0x80 ? String(UnicodeScalar(byte)) : "\\x\(String(byte, radix: 16))"
-            }.joined()
+            return Printable.line(
+                text.map { $0 < 0x80 ? String(UnicodeScalar($0)) : "\\x\(String($0, radix: 16))" }.joined())
         }
         let accents: ClosedRange<UnicodeScalar> = "\u{300}"..."\u{36f}"
-        guard valid.unicodeScalars.contains(where: accents.contains) else { return valid }
-        return valid.unicodeScalars.map { scalar in
-            accents.contains(scalar) ? "\\u0\(String(scalar.value, radix: 16))" : String(scalar)
-        }.joined()
+        guard valid.unicodeScalars.contains(where: accents.contains) else { return Printable.line(valid) }
+        return Printable.line(
+            valid.unicodeScalars.map { accents.contains($0) ? "\\u0\(String($0.value, radix: 16))" : String($0) }
+                .joined())
     }
 }

@@ -3,59 +3,55 @@ struct HistoryBuilder {
     /// An operation in flight.
     private struct Open {
         var verb: HistoryModel.Verb
-        var key: UInt32
+        var key: DataValue?
         /// Whether the value came as `[key value]`.
         var isTuple: Bool
         var value: DataValue
+        var hasValue: Bool
         var time: UInt64
         var line: Int
     }
 
-    private let model: HistoryModel
-    private let failedCompareAndSet: HistoryReader.FailedCompareAndSet
-    private let limit: Int
-    private let ignoresTimes: Bool
+    private let reader: HistoryReader
+    private var model: HistoryModel { reader.model }
     private var vocabulary: HistoryVocabulary
     private var tuples: TupleReading
+    private var clock = HistoryClock()
     private var operations: [KeyValueOperation] = []
-    private var open: [Int64: Open] = [:]
+    private var open: [DataValue: Open] = [:]
     private var isKeyed = false
     private var events = 0
-    private var hasTimes = false
-    /// The time assigned to the latest event; `latest` has its time as written in the file.
-    private var clock: UInt64 = 0
-    private var latest: (time: Int64?, index: Int64?, line: Int) = (nil, nil, 0)
+    private var hasRecords = false
+    var notes = HistoryNotes()
 
-    init(_ reader: HistoryReader) {
-        model = reader.model
-        vocabulary = HistoryVocabulary(reader.model)
+    /// - Parameter initial: the value that every key begins with; nil for none.
+    init(_ reader: HistoryReader, initial: DataValue?) {
+        self.reader = reader
+        vocabulary = HistoryVocabulary(reader.model, initial: initial)
         tuples = TupleReading(reader.model)
-        failedCompareAndSet = reader.failedCompareAndSet
-        limit = reader.limit
-        ignoresTimes = reader.ignoresTimes
     }
 
     /// Whether the limit on operations is exceeded.
-    var isFull: Bool { operations.count + open.count + tuples.waiting.count / 2 > limit }
+    var isFull: Bool { operations.count + open.count + tuples.waiting.count / 2 > reader.limit }
 
     // MARK: Adding
 
     /// Adds the event or the operation that a map describes.
     mutating func add(_ value: DataValue, line: Int) throws(HistoryError) {
-        guard case .map(let fields) = value else {
+        guard case .map(let pairs) = value else {
             throw HistoryError(
                 line: line, "\(value.description.prefix(40)) where an event or operation should be",
                 remedy: "each is a map in braces, such as {:process 0, :type :invoke, :f :read, :value nil}")
         }
-        if fields.contains(where: { $0.key.word == "op" }) {
-            let record = OperationRecordReader(fields, line: line, model: model)
-            operations.append(try record.operation(&vocabulary))
-            events += 1
-            hasTimes = true
-            isKeyed = isKeyed || record.isKeyed
-        } else {
-            try add(try HistoryEvent(fields, line: line))
+        let fields = try HistoryFields(pairs, known: HistoryEvent.fieldNames, line: line)
+        guard fields["f"] == nil, fields.unknown.contains(where: { $0.lowercased() == "op" }) else {
+            return try add(try HistoryEvent(fields, &notes))
         }
+        let record = try OperationRecordReader(pairs, line: line, model: model)
+        try append(try record.operation(&vocabulary, &notes), line: line)
+        events += 1
+        hasRecords = true
+        isKeyed = isKeyed || record.isKeyed
     }
 
     mutating func add(_ event: HistoryEvent) throws(HistoryError) {
@@ -63,6 +59,7 @@ struct HistoryBuilder {
             tuples.wait(event)
             if tuples.isKeyed != nil { try addWaiting() }
         } else {
+            if event.client != nil { tuples.see(event) }
             try take(event)
         }
     }
@@ -72,8 +69,8 @@ struct HistoryBuilder {
     }
 
     private mutating func take(_ event: HistoryEvent) throws(HistoryError) {
-        try advanceClock(event)
-        guard case .number(let process) = event.process else { return }
+        if reader.ignoresTimes { clock.tick() } else { try clock.advance(to: event, &notes) }
+        guard let process = event.client else { return notes.count(.nemesis, line: event.line) }
         events += 1
         if event.type == .invoke {
             if let before = open[process] {
@@ -82,6 +79,7 @@ struct HistoryBuilder {
                     "process \(process) begins an operation while the one of line \(before.line) is under way",
                     remedy: "give every concurrent process a number of its own, or end the first with :info")
             }
+            if case .integer = process {} else { notes.count(.namedProcess, line: event.line) }
             open[process] = try begun(event)
             return
         }
@@ -95,68 +93,99 @@ struct HistoryBuilder {
                 line: event.line, "process \(process) ends '\(event.function)' but began '\(begun.verb.rawValue)'",
                 remedy: "the events of line \(begun.line) and of this one don't belong together")
         }
-        if let operation = try ended(begun, by: event, process) { operations.append(operation) }
-    }
-
-    /// Advances the clock to the event's time, and by at least one, since times may be equal or missing.
-    private mutating func advanceClock(_ event: HistoryEvent) throws(HistoryError) {
-        if ignoresTimes {
-            clock += 1
-            return
-        }
-        if let index = event.index, let before = latest.index, index <= before {
-            throw HistoryError(
-                line: event.line, "the event's index \(index) comes after \(before) of line \(latest.line)",
-                remedy: "sort the events by :index, or take them as they stand with --ignore-times")
-        }
-        if let time = event.time, let before = latest.time, time < before {
-            throw HistoryError(
-                line: event.line, "the event's time \(time) comes after \(before) of line \(latest.line)",
-                remedy: "sort the events by :time, or take them as they stand with --ignore-times")
-        }
-        hasTimes = hasTimes || event.time != nil
-        clock = max(clock + 1, event.time.map { UInt64(max(0, $0)) } ?? 0)
-        latest = (event.time ?? latest.time, event.index ?? latest.index, event.line)
+        try end(begun, by: event, process)
     }
 
     private mutating func begun(_ event: HistoryEvent) throws(HistoryError) -> Open {
         let verb = try model.verb(event.function, line: event.line)
+        if verb.sendsValue, let suspect = event.suspect {
+            throw HistoryFields.misnamed("value", as: suspect, line: event.line)
+        }
         var (key, value, isTuple) = (event.key, event.value, false)
         if key == nil, tuples.isKeyed == true, let elements = TupleReading.tuple(value, event.function) {
             (key, value, isTuple) = (elements[0], elements[1], true)
         }
-        isKeyed = isKeyed || key != nil
+        // Keys are numbered in the order in which they are first used.
+        if key != nil { _ = vocabulary.number(ofKey: key) }
         return Open(
-            verb: verb, key: vocabulary.number(ofKey: key), isTuple: isTuple, value: value, time: clock,
+            verb: verb, key: key, isTuple: isTuple, value: value, hasValue: event.hasValue, time: clock.now,
             line: event.line)
     }
 
-    /// The operation that `event` completes; `nil` for an indeterminate read.
-    private mutating func ended(
-        _ begun: Open, by event: HistoryEvent, _ process: Int64
-    ) throws(HistoryError) -> KeyValueOperation? {
-        var value = event.value
-        if begun.isTuple, let elements = value.elements, elements.count == 2 { value = elements[1] }
-        let outcome: KeyValueOperation.Outcome
-        switch event.type {
-        case .ok: outcome = .ok
-        case .fail where begun.verb == .cas && failedCompareAndSet == .mismatch: outcome = .mismatch
-        case .fail: outcome = .failed
-        default: outcome = .indeterminate
+    // MARK: Completing
+
+    private mutating func end(_ begun: Open, by event: HistoryEvent, _ process: DataValue) throws(HistoryError) {
+        var begun = begun
+        guard event.type == .ok else {
+            begun.key = begun.key ?? event.key
+            let isFailedCompareAndSet = event.type == .fail && begun.verb == .cas
+            let isMismatch = isFailedCompareAndSet && reader.failedCompareAndSet == .mismatch
+            if isFailedCompareAndSet, !isMismatch { notes.count(.failedCompareAndSet, line: event.line) }
+            let outcome: KeyValueOperation.Outcome =
+                isMismatch ? .mismatch : event.type == .fail ? .failed : .indeterminate
+            return try append(begun, answering: .null, outcome, process, line: event.line)
         }
-        if outcome == .indeterminate, begun.verb.kind == .get { return nil }
-        return try operation(begun, answering: value, outcome, process, line: event.line)
+        var (key, answer) = (event.key, event.value)
+        if begun.isTuple, let elements = TupleReading.tuple(answer, event.function) {
+            (key, answer) = (elements[0], elements[1])
+        }
+        if let key, let asked = begun.key, key != asked {
+            throw HistoryError(
+                line: event.line, "process \(process) ends on key \(key) but began on key \(asked)",
+                remedy: "the events of line \(begun.line) and of this one don't belong together")
+        }
+        begun.key = begun.key ?? key
+        if begun.verb.kind == .get, !event.hasValue {
+            if let suspect = event.suspect { throw HistoryFields.misnamed("value", as: suspect, line: event.line) }
+            notes.count(.missingValue, line: event.line)
+        }
+        if begun.verb.sendsValue, answer != begun.value { try takeWritten(answer, into: &begun, line: event.line) }
+        try append(begun, answering: answer, .ok, process, line: event.line)
     }
 
-    private mutating func operation(
-        _ begun: Open, answering answer: DataValue, _ outcome: KeyValueOperation.Outcome, _ process: Int64, line: Int
-    ) throws(HistoryError) -> KeyValueOperation {
+    /// Takes what a write has written from its completion, as Jepsen's checkers do, if the completion says it.
+    private mutating func takeWritten(_ answer: DataValue, into begun: inout Open, line: Int) throws(HistoryError) {
+        if begun.verb == .cas, answer == .boolean(false) {
+            throw HistoryError(
+                line: line, "a cas that is :ok with the value false",
+                remedy: "a cas that changed nothing ends with :fail")
+        }
+        // The answer to an append may be the list or its length.
+        let saysIt = begun.verb == .cas ? answer.elements?.count == 2 : begun.verb != .append || begun.value == .null
+        guard answer != .null, saysIt else { return notes.count(.keptValue, line: line) }
+        (begun.value, begun.hasValue) = (answer, true)
+        notes.count(.changedValue, line: line)
+    }
+
+    private mutating func append(
+        _ begun: Open, answering answer: DataValue, _ outcome: KeyValueOperation.Outcome, _ process: DataValue,
+        line: Int
+    ) throws(HistoryError) {
+        // A read without an answer says nothing.
+        if outcome == .indeterminate, begun.verb.kind == .get { return }
+        guard begun.hasValue || !begun.verb.sendsValue || outcome == .failed else {
+            throw HistoryError(
+                line: begun.line, "a \(begun.verb.rawValue) without 'value'", remedy: "it says what was written")
+        }
         let values = OperationValues(model: model, verb: begun.verb, isAnswered: outcome == .ok)
         let (kind, argument, result) = try values.identities(
             sent: begun.value, answer: answer, line: line, begunOn: begun.line, &vocabulary)
-        return KeyValueOperation(
-            kind, key: begun.key, client: vocabulary.session(of: .integer(process)), argument: argument, result: result,
-            outcome: outcome, invokedNanoseconds: begun.time, returnedNanoseconds: clock)
+        isKeyed = isKeyed || begun.key != nil
+        try append(
+            KeyValueOperation(
+                kind, key: vocabulary.number(ofKey: begun.key), client: vocabulary.session(of: process),
+                argument: argument, result: result, outcome: outcome, invokedNanoseconds: begun.time,
+                returnedNanoseconds: clock.now), line: line)
+    }
+
+    private mutating func append(_ operation: KeyValueOperation, line: Int) throws(HistoryError) {
+        if reader.initial != nil, model == .mutex || ![.get, .put, .compareAndSet].contains(operation.kind) {
+            throw HistoryError(
+                line: line, "an operation that can't be judged with --initial",
+                remedy: "that flag is for reads, writes and cas; begin the history with a write instead")
+        }
+        if operation.outcome == .indeterminate, operation.kind != .get { notes.count(.unanswered, line: line) }
+        operations.append(operation)
     }
 
     // MARK: Ending
@@ -172,16 +201,34 @@ struct HistoryBuilder {
         }
         var history = ReadHistory()
         history.format = format
-        if isFull { history.obstacle = "the history has more than \(limit) operations" }
-        for (process, begun) in open.sorted(by: { $0.key < $1.key }) where begun.verb.kind != .get {
-            operations.append(try operation(begun, answering: .null, .indeterminate, process, line: begun.line))
+        if isFull { history.obstacle = "the history has more than \(reader.limit) operations" }
+        for (process, begun) in open.sorted(by: { $0.value.time < $1.value.time }) {
+            try append(begun, answering: .null, .indeterminate, process, line: begun.line)
         }
         vocabulary.word(as: model.wording(isKeyed: isKeyed))
         history.operations = operations
         history.names = vocabulary.names
         // Without timestamps, an event's position in the file serves as its time.
-        if !hasTimes { history.names.unit = "events" }
+        if !clock.hasTimes, !hasRecords { history.names.unit = "events" }
         history.areSessionsTold = !vocabulary.isOutOfSessions
+        notes.assumptions = [start, tuples.assumption, keyless].compactMap { $0 }
+        history.notes = notes.sentences
         return history
+    }
+
+    private var start: String {
+        switch model {
+        case .mutex: "every lock starts free"
+        case .append: "every list starts empty"
+        case .register, .casRegister, .kv:
+            "\(isKeyed ? "every key" : "the register") starts as "
+                + (vocabulary.initial.map { "\($0)" } ?? "nil (--initial)")
+        }
+    }
+
+    /// Says that operations without a key were put on one key, where others have one or the model has keys.
+    private var keyless: String? {
+        guard vocabulary.hasKeyless, isKeyed || model == .kv else { return nil }
+        return "operations without a key are taken to be on one key of their own"
     }
 }

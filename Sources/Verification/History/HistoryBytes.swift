@@ -14,6 +14,12 @@ final class HistoryBytes {
         self.source = source
     }
 
+    /// The bytes of a short text.
+    convenience init(of text: [UInt8]) {
+        self.init { [] }
+        chunk = text
+    }
+
     /// Returns the next byte without consuming it; `nil` at the end.
     @inline(__always)
     func peek() throws(HistoryError) -> UInt8? {
@@ -36,6 +42,16 @@ final class HistoryBytes {
         return chunk.first
     }
 
+    /// Up to `count` of the next bytes, which stay unconsumed.
+    func lookAhead(_ count: Int) throws(HistoryError) -> ArraySlice<UInt8> {
+        while chunk.count - place < count, !isAtEnd {
+            let more = try source()
+            isAtEnd = more.isEmpty
+            chunk += more
+        }
+        return chunk[place...].prefix(count)
+    }
+
     /// The rest of the line without its terminator; `nil` at the end of the bytes.
     func restOfLine(atMost limit: Int) throws(HistoryError) -> [UInt8]? {
         guard try peek() != nil else { return nil }
@@ -51,7 +67,6 @@ final class HistoryBytes {
                     remedy: "a history has one operation or event on a line")
             }
         }
-        if text.last == UInt8(ascii: "\r") { text.removeLast() }
         return text
     }
 }

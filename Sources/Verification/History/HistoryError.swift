@@ -1,3 +1,5 @@
+import UserText
+
 /// Why a file can't be read as a history, where, and what to do about it.
 public struct HistoryError: Error, Hashable, CustomStringConvertible {
     /// The line, from 1; 0 for the file as a whole.
@@ -10,7 +12,7 @@ public struct HistoryError: Error, Hashable, CustomStringConvertible {
     /// Creates an error.
     public init(line: Int, _ what: String, remedy: String) {
         self.line = line
-        self.what = what
+        self.what = Printable.line(what)
         self.remedy = remedy
     }
 

@@ -16,6 +16,9 @@ public enum HistoryModel: String, Sendable, Hashable, CaseIterable {
     enum Verb: String, CaseIterable {
         case read, get, write, put, cas, delete, append, acquire, release
 
+        /// Whether the operation's value says what it writes.
+        var sendsValue: Bool { self == .write || self == .put || self == .cas || self == .append }
+
         /// The corresponding kind of operation. Reads and writes each have two names.
         var kind: KeyValueOperation.Kind {
             switch self {

@@ -1,3 +1,5 @@
+import UserText
+
 /// A parsed history, with the names that its file used.
 public struct ReadHistory: Sendable {
     /// One record for each operation.
@@ -10,6 +12,8 @@ public struct ReadHistory: Sendable {
     public var obstacle: String?
     /// Whether every process has its own session. False with more than 65,535 processes.
     public var areSessionsTold = true
+    /// What was skipped or assumed while reading, a sentence each.
+    package var notes: [String] = []
 
     /// A history without operations.
     public init() {}
@@ -29,7 +33,7 @@ public enum HistoryFormat: String, Sendable, Hashable, CaseIterable {
 ///
 /// The format is detected from the first bytes. An *event* records that a process began an operation (`invoke`) or
 /// completed it: `ok` (it happened), `fail` (it certainly didn't) or `info` (unknown). Events are processed in file
-/// order, and their times, if any, must be in the same order. An *operation* record combines invocation and completion
+/// order, which their times and indices must confirm (``HistoryClock``). An *operation* record combines invocation and completion
 /// (``OperationRecordReader``).
 public struct HistoryReader {
     /// The meaning of `fail` for a compare-and-set.
@@ -48,6 +52,8 @@ public struct HistoryReader {
     public var limit: Int
     /// Whether to use file order and ignore the events' times and indices.
     public var ignoresTimes: Bool
+    /// The value that every key begins with, written as in the file; nil for none.
+    package var initial: String?
 
     /// A reader of histories of `model`.
     public init(
@@ -64,70 +70,91 @@ public struct HistoryReader {
     ///
     /// - Parameter source: returns the next chunk, or an empty array at the end.
     public func read(_ source: @escaping () throws(HistoryError) -> [UInt8]) throws(HistoryError) -> ReadHistory {
-        let bytes = HistoryBytes(source)
-        // A byte order mark.
-        for byte in [0xef, 0xbb, 0xbf] as [UInt8] where try bytes.peek() == byte { bytes.advance() }
+        let bytes = HistoryBytes(Self.decoded(source))
         var reader = DataReader(bytes, isJSON: false)
         try reader.skipSpace()
-        var history = HistoryBuilder(self)
-        let format: HistoryFormat
-        switch try bytes.peek() {
-        case nil: throw HistoryError(line: 0, "the file is empty", remedy: "a history has at least one operation")
-        case UInt8(ascii: "{"), UInt8(ascii: "["), UInt8(ascii: "("), UInt8(ascii: "#"):
-            format = try readMaps(bytes, into: &history)
-        default:
+        let start = try bytes.lookAhead(1 << 16)
+        guard !start.isEmpty else {
+            throw HistoryError(line: 0, "the file is empty", remedy: "a history has at least one operation")
+        }
+        let format = Self.format(ofStart: start)
+        var history = HistoryBuilder(self, initial: try initialValue(isJSON: format == .json))
+        if format == .log {
             try LogLines(bytes: bytes).read(into: &history)
-            format = .log
+        } else {
+            try readMaps(DataReader(bytes, isJSON: format == .json), into: &history)
         }
         return try history.finished(format)
     }
 
-    private func readMaps(_ bytes: HistoryBytes, into history: inout HistoryBuilder) throws(HistoryError)
-        -> HistoryFormat
-    {
-        var opening: UInt8?
-        if let byte = try bytes.peek(), byte == UInt8(ascii: "[") || byte == UInt8(ascii: "(") {
-            opening = byte
-            bytes.advance()
+    private static func decoded(_ source: @escaping HistoryBytes.Source) -> HistoryBytes.Source {
+        var decoder = TextDecoder()
+        var hasEnded = false
+        return { () throws(HistoryError) -> [UInt8] in
+            while !hasEnded {
+                let piece = try source()
+                hasEnded = piece.isEmpty
+                do throws(TextDecoder.Failure) {
+                    let text = try decoder.decode(piece, isLast: hasEnded)
+                    if !text.isEmpty { return text }
+                } catch {
+                    throw HistoryError(line: 0, error.what, remedy: error.remedy)
+                }
+            }
+            return []
         }
-        var lookahead = DataReader(bytes, isJSON: false)
-        try lookahead.skipSpace()
+    }
+
+    /// The format that a text begins in. The lines of a log may begin with a bracket too: `[2024-05-01 ...`.
+    private static func format(ofStart start: ArraySlice<UInt8>) -> HistoryFormat {
+        func skippingSpace(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+            var rest = text.drop { $0 <= 32 || $0 == UInt8(ascii: ",") }
+            while rest.first == UInt8(ascii: ";") { rest = rest.drop { $0 != UInt8(ascii: "\n") }.drop { $0 <= 32 } }
+            return rest
+        }
+        let isList = start.first.map("[(".utf8.contains) == true
+        let rest = isList ? skippingSpace(start.dropFirst()) : start
+        switch rest.first {
         // The first key of the first map identifies the format: a keyword means EDN, a string means JSON.
-        var isFirst = true
-        var reader = lookahead
-        while true {
+        case UInt8(ascii: "{"): return skippingSpace(rest.dropFirst()).first == UInt8(ascii: "\"") ? .json : .edn
+        case UInt8(ascii: "#"): return rest.dropFirst().first.map { $0 > 32 && !$0.isDigit } == true ? .edn : .log
+        case nil, UInt8(ascii: "]"), UInt8(ascii: ")"), UInt8(ascii: "["): return isList ? .edn : .log
+        default: return .log
+        }
+    }
+
+    /// The initial value; nil if there is none. A word that is no keyword is a string, since a shell removes quotes.
+    private func initialValue(isJSON: Bool) throws(HistoryError) -> DataValue? {
+        guard let initial else { return nil }
+        var reader = DataReader(HistoryBytes(of: Array(initial.utf8)), isJSON: isJSON)
+        guard let value = try? reader.next(), (try? reader.skipSpace()) != nil, try reader.bytes.peek() == nil else {
+            return .text(Array(initial.utf8))
+        }
+        if case .symbol(let word) = value, word.first != UInt8(ascii: ":") { return .text(word) }
+        return value == .null ? nil : value
+    }
+
+    private func readMaps(_ reader: DataReader, into history: inout HistoryBuilder) throws(HistoryError) {
+        var reader = reader
+        let bytes = reader.bytes
+        var isInList = try bytes.peek().map("[(".utf8.contains) == true
+        if isInList { bytes.advance() }
+        while !history.isFull {
             try reader.skipSpace()
             guard let byte = try bytes.peek() else {
-                if opening == nil { break }
+                guard isInList else { return }
                 throw HistoryError(
                     line: bytes.line, "the file ends before its outer list is closed",
                     remedy: "it was cut off: copy it again, or close the list after the last event")
             }
-            if opening != nil, byte == UInt8(ascii: "]") || byte == UInt8(ascii: ")") {
+            if isInList, byte == UInt8(ascii: "]") || byte == UInt8(ascii: ")") {
                 bytes.advance()
-                opening = nil
+                isInList = false
                 continue
             }
-            if isFirst, byte == UInt8(ascii: "{") {
-                isFirst = false
-                if try Self.isJSON(bytes) { reader = DataReader(bytes, isJSON: true) }
-                let line = bytes.line
-                try history.add(.map(try reader.pairsOfOpenMap(line)), line: line)
-            } else {
-                let line = bytes.line
-                guard let value = try reader.next(), value != DataReader.discarded else { continue }
-                try history.add(value, line: line)
-            }
-            if history.isFull { break }
+            let line = bytes.line
+            guard let value = try reader.next(), value != DataReader.discarded else { continue }
+            try history.add(value, line: line)
         }
-        return reader.isJSON ? .json : .edn
-    }
-
-    /// Consumes a map's opening brace and returns whether its first key is a string.
-    private static func isJSON(_ bytes: HistoryBytes) throws(HistoryError) -> Bool {
-        bytes.advance()
-        var reader = DataReader(bytes, isJSON: false)
-        try reader.skipSpace()
-        return try bytes.peek() == UInt8(ascii: "\"")
     }
 }

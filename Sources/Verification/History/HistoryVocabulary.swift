@@ -17,15 +17,36 @@ struct HistoryVocabulary {
     /// Whether there were more processes than session numbers.
     private(set) var isOutOfSessions = false
 
-    init(_ model: HistoryModel) {
+    /// The value that every key begins with, if it isn't nil.
+    let initial: DataValue?
+    /// The identity that the initial value would have otherwise. The checkers begin with an absent value, so the two
+    /// change places.
+    private var displaced = ValueIdentity.absent
+
+    init(_ model: HistoryModel, initial: DataValue? = nil) {
         isEmptyTextAbsent = model == .kv
         names.areValuesIntegers = true
+        self.initial = initial
+        guard let initial else { return }
+        displaced =
+            initial.elements.flatMap { model == .kv ? ownIdentity(ofList: $0) : nil } ?? ownIdentity(of: initial)
+        names.values[displaced] = "nil"
+        names.values[ValueIdentity.absent] = initial.description
     }
 
     // MARK: Values
 
-    /// The identity of a value; null maps to ``ValueIdentity/absent``.
-    mutating func identity(of value: DataValue) -> UInt64 {
+    /// The identity of a value; the initial value, usually null, maps to ``ValueIdentity/absent``.
+    mutating func identity(of value: DataValue) -> UInt64 { exchanged(ownIdentity(of: value)) }
+
+    /// The identity of a list that was read.
+    mutating func identity(ofList pieces: [DataValue]) -> UInt64 { exchanged(ownIdentity(ofList: pieces)) }
+
+    private func exchanged(_ identity: UInt64) -> UInt64 {
+        identity == displaced ? ValueIdentity.absent : identity == ValueIdentity.absent ? displaced : identity
+    }
+
+    private mutating func ownIdentity(of value: DataValue) -> UInt64 {
         switch value {
         case .null: return ValueIdentity.absent
         case .integer(let number) where number >= 0 && number < 1 << 60:
@@ -50,9 +71,8 @@ struct HistoryVocabulary {
         }
     }
 
-    /// The identity of a list that was read.
-    mutating func identity(ofList pieces: [DataValue]) -> UInt64 {
-        let whole = ValueIdentity.list(pieces.map { identity(of: $0) })
+    private mutating func ownIdentity(ofList pieces: [DataValue]) -> UInt64 {
+        let whole = ValueIdentity.list(pieces.map { ownIdentity(of: $0) })
         return pieces.count > 1 ? named(whole) { DataValue.list(pieces).description } : whole
     }
 
@@ -74,6 +94,9 @@ struct HistoryVocabulary {
         names.keys.append(key.map(Self.name) ?? "")
         return number
     }
+
+    /// Whether an operation had no key.
+    var hasKeyless: Bool { keys[nil] != nil }
 
     /// The session number of a process. Once the numbers run out, further processes share the last one.
     mutating func session(of process: DataValue) -> UInt16 {

@@ -1,56 +1,77 @@
+import UserText
+
 /// Reads events from the lines of a log, as Jepsen writes them:
 ///
 ///     INFO  jepsen.util - 4	:invoke	:write	0
-///     2024-05-01 10:00:00,123 INFO jepsen.util: 2 :ok :cas [1 0]
+///     [2024-05-01 10:00:00,123] INFO jepsen.util: 2 :ok :cas [1 0]
 ///
-/// A line with a process (a number or a keyword), directly followed by a type, is an event: function and value follow.
-/// All other lines are skipped, but an event of an unknown type is an error.
+/// A line with a process, directly followed by a type and a function, is an event, whatever comes before them. All
+/// other lines are skipped and counted, but an event of an unknown type is an error.
 struct LogLines {
-    private static let longestLine = 1 << 20
     let bytes: HistoryBytes
 
     func read(into history: inout HistoryBuilder) throws(HistoryError) {
+        var (hasEvents, firstMap) = (false, Int?.none)
         while !history.isFull {
             let line = bytes.line
-            guard let text = try bytes.restOfLine(atMost: Self.longestLine) else { return }
-            guard let event = try event(text, line) else { continue }
-            try history.add(event)
+            guard let text = try bytes.restOfLine(atMost: InputLimit.line.bytes) else { break }
+            if let event = try event(text, line, &history.notes) {
+                hasEvents = true
+                try history.add(event)
+            } else if !text.allSatisfy(\.isSpace) {
+                history.notes.count(.otherLine, line: line)
+                if text.contains(UInt8(ascii: "{")) { firstMap = firstMap ?? line }
+            }
         }
+        guard !hasEvents, let firstMap else { return }
+        throw HistoryError(
+            line: firstMap, "a map in a file that begins with other text",
+            remedy: "a history of maps has nothing else in it: remove titles and the prefixes of lines")
     }
 
-    private func event(_ text: [UInt8], _ line: Int) throws(HistoryError) -> HistoryEvent? {
-        let words = text.split { $0 == 32 || $0 == 9 }
+    private func event(_ text: [UInt8], _ line: Int, _ notes: inout HistoryNotes) throws(HistoryError) -> HistoryEvent?
+    {
+        let words = text.split(whereSeparator: \.isSpace)
         for index in words.indices.dropLast(2) {
-            guard let process = Self.process(words[index]), words[index + 1].first == UInt8(ascii: ":"),
-                words[index + 2].first == UInt8(ascii: ":")
-            else { continue }
-            let type = String(decoding: words[index + 1].dropFirst(), as: UTF8.self)
-            let function = String(decoding: words[index + 2].dropFirst(), as: UTF8.self)
-            return HistoryEvent(
-                process: process, type: try HistoryEvent.EventType(parsing: type, line: line), function: function,
-                value: try Self.value(Array(text[words[index + 2].endIndex...]), line), line: line)
+            guard words[index + 1].first == UInt8(ascii: ":"), words[index + 2].first == UInt8(ascii: ":") else {
+                continue
+            }
+            let type = String(decoding: words[index + 1].dropFirst(), as: UTF8.self).lowercased()
+            guard let process = Self.process(words[index], before: type) else { continue }
+            let function = String(decoding: words[index + 2].dropFirst(), as: UTF8.self).lowercased()
+            var event = HistoryEvent(
+                client: HistoryEvent.client(process, doing: function),
+                type: try HistoryEvent.EventType(parsing: type, line: line), function: function, value: .null,
+                line: line)
+            // The nemesis logs any text as its value.
+            if event.client != nil { try Self.readValue(text[words[index + 2].endIndex...], into: &event, &notes) }
+            return event
         }
         return nil
     }
 
-    /// A process, by its number or name; a colon may follow it.
-    private static func process(_ word: ArraySlice<UInt8>) -> HistoryEvent.Process? {
+    /// The process that a word is: a number or the nemesis, or any other name before a known type.
+    private static func process(_ word: ArraySlice<UInt8>, before type: String) -> DataValue? {
         let text = String(decoding: word, as: UTF8.self)
-        if let number = Int64(text) { return .number(number) }
-        return text == ":nemesis" || text == "nemesis" ? .other : nil
+        if let number = Int64(text) { return .integer(number) }
+        if text == ":nemesis" || text == "nemesis" { return .symbol(Array(word)) }
+        // `:type :ok :f` is a part of a map, as in the analysis at the end of a log.
+        guard HistoryEvent.EventType(rawValue: type) != nil, !text.hasSuffix(":type") else { return nil }
+        let number = text.split { $0 == ":" || $0 == "]" }.last.flatMap { Int64($0) }
+        return number.map { .integer($0) } ?? .symbol(Array(word.filter { $0 != UInt8(ascii: "\"") }))
     }
 
-    private static func value(_ text: [UInt8], _ line: Int) throws(HistoryError) -> DataValue {
-        var rest = text
-        var reader = DataReader(
-            HistoryBytes { () throws(HistoryError) -> [UInt8] in
-                defer { rest = [] }
-                return rest
-            }, isJSON: false)
+    private static func readValue(
+        _ text: ArraySlice<UInt8>, into event: inout HistoryEvent, _ notes: inout HistoryNotes
+    ) throws(HistoryError) {
+        var reader = DataReader(HistoryBytes(of: Array(text)), isJSON: false)
         do {
-            return try reader.next() ?? .null
+            let value = try reader.next()
+            (event.value, event.hasValue) = (value ?? .null, value != nil)
+            try reader.skipSpace()
+            if event.type == .ok, try reader.bytes.peek() != nil { notes.count(.trailingText, line: event.line) }
         } catch {
-            throw HistoryError(line: line, error.what, remedy: error.remedy)
+            throw HistoryError(line: event.line, error.what, remedy: error.remedy)
         }
     }
 }

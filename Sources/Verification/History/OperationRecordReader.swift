@@ -19,26 +19,31 @@
 /// A value is a number, a text, a list, or an object: `{"integer":5}` is what a counter holds and
 /// `{"identity":"c0…"}` the hexadecimal identity of a value of which no more is known (``ValueIdentity``).
 struct OperationRecordReader {
-    private let fields: [String: DataValue]
-    private let line: Int
-    private let model: HistoryModel
+    private static let fieldNames = [
+        "op", "client", "key", "value", "outcome", "invoked", "returned", "expected", "delta", "count", "removed",
+    ]
 
-    init(_ fields: [DataValue.Field], line: Int, model: HistoryModel) {
-        var found: [String: DataValue] = [:]
-        for field in fields { if let word = field.key.word { found[word] = field.value } }
-        self.fields = found
-        self.line = line
+    private let fields: HistoryFields
+    private let model: HistoryModel
+    private var line: Int { fields.line }
+
+    init(_ pairs: [DataValue.Field], line: Int, model: HistoryModel) throws(HistoryError) {
+        fields = try HistoryFields(pairs, known: Self.fieldNames, line: line)
         self.model = model
     }
 
     /// Whether the operation names a key.
     var isKeyed: Bool { fields["key"].map { $0 != .null } ?? false }
 
-    func operation(_ vocabulary: inout HistoryVocabulary) throws(HistoryError) -> KeyValueOperation {
+    func operation(_ vocabulary: inout HistoryVocabulary, _ notes: inout HistoryNotes) throws(HistoryError)
+        -> KeyValueOperation
+    {
         vocabulary.readsIdentities = true
-        guard let word = fields["op"]?.word else { throw error("an operation's 'op' isn't a name", "such as \"get\"") }
+        guard let word = fields["op"]?.term else { throw error("an operation's 'op' isn't a name", "such as \"get\"") }
         let outcome = try outcome()
         let parts = try identities(word, outcome, &vocabulary)
+        try checkValues(of: parts.kind, outcome, &notes)
+        notes.skip(unknownOf: fields)
         let client: DataValue
         switch fields["client"] {
         case .integer?, .text?: client = fields["client"] ?? .null
@@ -56,14 +61,31 @@ struct OperationRecordReader {
             returnedNanoseconds: returned)
     }
 
+    /// Checks that the values which the operation needs are there.
+    private func checkValues(
+        of kind: KeyValueOperation.Kind, _ outcome: KeyValueOperation.Outcome, _ notes: inout HistoryNotes
+    ) throws(HistoryError) {
+        guard outcome != .failed, model != .mutex else { return }
+        if kind == .compareAndSet { try fields.checkNotMisnamed("expected") }
+        let isAnswerless = (kind == .get || kind == .increment) && outcome != .ok
+        guard fields["value"] == nil, kind != .delete, !isAnswerless else { return }
+        try fields.checkNotMisnamed("value")
+        if kind == .get {
+            notes.count(.missingValue, line: line)
+        } else if kind != .increment {
+            throw error("a write without 'value'", "it says what was written")
+        }
+    }
+
     private func outcome() throws(HistoryError) -> KeyValueOperation.Outcome {
         let outcomes: [String: KeyValueOperation.Outcome] = [
             "ok": .ok, "mismatch": .mismatch, "failed": .failed, "indeterminate": .indeterminate,
         ]
         guard let given = fields["outcome"], given != .null else {
+            try fields.checkNotMisnamed("returned")
             return (fields["returned"] ?? .null) == .null ? .indeterminate : .ok
         }
-        guard let outcome = given.word.flatMap({ outcomes[$0] }) else {
+        guard let outcome = given.term.flatMap({ outcomes[$0] }) else {
             throw error("no outcome \(given)", "there are ok, mismatch, failed, indeterminate")
         }
         return outcome

@@ -22,7 +22,8 @@ struct OperationValues {
         case .cas:
             guard let pair = sent.elements, pair.count == 2 else {
                 throw HistoryError(
-                    line: begun, "a cas of \(sent)", remedy: "its value is [old new], or [key [old new]] with keys")
+                    line: begun, "a cas of \(sent)",
+                    remedy: "its value is [old new], or with keys [key [old new]] or [key old new]")
             }
             return (
                 .compareAndSet, stored(pair[1], &vocabulary), stored(pair[0], &vocabulary)

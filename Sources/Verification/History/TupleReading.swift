@@ -2,7 +2,7 @@
 /// whether a value such as `[1 2]` is a list that a register holds.
 ///
 /// An event with a value of another shape, or with an explicit key, proves that values are plain. A read invoked with
-/// `[key nil]` proves that they are keyed. Events are buffered until one decides the question. If none does before the
+/// `[key nil]` proves that they are keyed, and so does a cas of `[key old new]`. Events are buffered until one decides the question. If none does before the
 /// buffer is full, values are assumed to be keyed.
 struct TupleReading {
     private static let mostWaiting = 100_000
@@ -11,6 +11,9 @@ struct TupleReading {
     private(set) var isKeyed: Bool?
     /// The events buffered while `isKeyed` is undecided.
     private(set) var waiting: [HistoryEvent] = []
+    /// Whether an invocation with a list of two came before it was known what such a list is.
+    private var hadPair = false
+    private var isProved = false
 
     init(_ model: HistoryModel) {
         // A map always has keys, and a lock's value is never a list.
@@ -21,13 +24,28 @@ struct TupleReading {
     mutating func wait(_ event: HistoryEvent) {
         waiting.append(event)
         if waiting.count == Self.mostWaiting { isKeyed = true }
-        guard event.type == .invoke, case .number = event.process else { return }
+        guard event.type == .invoke, event.client != nil else { return }
         guard event.key == nil, let tuple = Self.tuple(event.value, event.function) else {
             isKeyed = false
             return
         }
+        hadPair = true
         let isRead = HistoryModel.Verb(rawValue: event.function)?.kind == .get
-        if isRead, tuple[1] == .null { isKeyed = true }
+        if (isRead && tuple[1] == .null) || event.value.elements?.count == 3 { (isKeyed, isProved) = (true, true) }
+    }
+
+    /// Notes an event that is read after the question was decided.
+    mutating func see(_ event: HistoryEvent) {
+        guard isKeyed == false, !hadPair, event.key == nil, event.type == .invoke else { return }
+        hadPair = Self.tuple(event.value, event.function) != nil
+    }
+
+    /// How lists of two were read, unless the history proves that they have keys; nil if it has none.
+    var assumption: String? {
+        guard hadPair, !isProved else { return nil }
+        return isKeyed == true
+            ? "a value such as [1 2] is a key and its value"
+            : "a value such as [1 2] is a list and no [key value], since other invocations have no key"
     }
 
     /// Removes and returns the buffered events in order. If still undecided, values are assumed to be keyed.
@@ -39,7 +57,11 @@ struct TupleReading {
 
     /// Splits an argument into key and value, if it has that shape.
     static func tuple(_ value: DataValue, _ function: String) -> [DataValue]? {
-        guard let elements = value.elements, elements.count == 2 else { return nil }
+        guard let elements = value.elements else { return nil }
+        if function == HistoryModel.Verb.cas.rawValue, elements.count == 3 {
+            return [elements[0], .list([elements[1], elements[2]])]
+        }
+        guard elements.count == 2 else { return nil }
         // A plain `[old new]` isn't a key-value pair.
         if function == HistoryModel.Verb.cas.rawValue, elements[1].elements == nil { return nil }
         return elements

@@ -1,0 +1,2 @@
+// zlib, for input files that are compressed with gzip.
+#include <zlib.h>

@@ -1,0 +1,80 @@
+import Measurement
+import ProtocolKit
+import Records
+import Workload
+
+extension MatrixExpansion {
+    /// The memory that is free when planning begins.
+    private static let freeBytes = FreeMemory.bytes().map { Double($0) } ?? .infinity
+    /// The open files that a trial needs besides its clients' connections.
+    private static let ownFiles = 32
+
+    /// Refuses a trial that this machine certainly has too little memory or too few open files for.
+    func checkResources(_ trial: PlannedTrial, _ one: TrialMatrix, _ entry: CatalogueEntry) throws(ScenarioError) {
+        guard trial.subject == .cluster || trial.subject == .external else { return }
+        let files = trial.clients * (trial.isolation == .shared ? 2 : 1) + Self.ownFiles
+        guard files <= OpenFiles.limit else {
+            throw ScenarioError(
+                "\(trial.clients) clients need \(files) open files, and the limit is \(OpenFiles.limit); raise it with "
+                    + "'ulimit -Hn', or take fewer clients", at: one.clients.first?.place ?? matrix.place)
+        }
+        guard TrialSetting.valueSize.matters(to: trial) else { return }
+        let place = one.valueSize.first?.place ?? one.keyCount.first?.place ?? matrix.place
+        if trial.leastBytes > Self.freeBytes {
+            throw ScenarioError(
+                "\(trial.workload.keyCount) keys of \(Quantity.describe(bytes: trial.meanValueBytes)) need at least "
+                    + "\(Quantity.describe(bytes: trial.leastBytes)) of memory here, and "
+                    + "\(Quantity.describe(bytes: Self.freeBytes)) are free; lower value-size, key-count or clients",
+                at: place)
+        }
+        if trial.subject == .cluster, let limit = entry.cluster?.largestValueBytes, trial.valueBytes.upperBound > limit
+        {
+            throw ScenarioError(
+                "\(trial.variant) takes values of at most \(Quantity.describe(bytes: Double(limit)))", at: place)
+        }
+    }
+
+    /// A warning if a trial's nodes can't hold all the keys that it may write.
+    static func memoryWarning(about trial: PlannedTrial) -> String? {
+        let bytes = trial.storedBytes * Double(trial.nodes)
+        guard trial.subject == .cluster, TrialSetting.valueSize.matters(to: trial), bytes > freeBytes else {
+            return nil
+        }
+        return "\(trial.variant): if all \(trial.workload.keyCount) keys are written, its nodes need "
+            + "\(Quantity.describe(bytes: bytes)) of memory, and \(Quantity.describe(bytes: freeBytes)) are free"
+    }
+}
+
+extension PlannedTrial {
+    /// The keys that a load which reads writes before it begins.
+    private static let loadedKeys = 1000
+    /// What a store needs for a key besides its value: the name and the entry of its table.
+    private static let bytesOfKey = 100.0
+
+    var valueBytes: ClosedRange<Int> {
+        switch workload.valueSize {
+        case .fixed(let bytes): bytes...bytes
+        case .uniform(let range): range
+        }
+    }
+
+    var meanValueBytes: Double { Double(valueBytes.lowerBound + valueBytes.upperBound) / 2 }
+
+    /// The memory that one server needs for all keys that the load may write.
+    var storedBytes: Double {
+        let seconds = Double(warmUpNanoseconds + windowNanoseconds) / 1e9
+        let arrivals = search == nil ? offeredPerSecond.map { $0 * seconds + Double(Self.loadedKeys) } : nil
+        let value = TrialSetting.valueSize.matters(to: self) ? meanValueBytes : 0
+        return min(Double(workload.keyCount), arrivals ?? .infinity) * (value + Self.bytesOfKey)
+    }
+
+    /// The memory that the trial takes on this machine however slow the system is.
+    fileprivate var leastBytes: Double {
+        let kinds = workload.mix.kinds
+        let (users, copies) = (Double(clients * inFlight), subject == .cluster ? Double(nodes) : 0)
+        // The generator holds the values that it loads, and each user has a template and a request.
+        let loaded = kinds.contains("get") ? Double(min(workload.keyCount, Self.loadedKeys)) * (1 + copies) : 0
+        let lastSeen = kinds.contains("cas") ? users * Double(workload.keyCount) * 8 : 0
+        return (loaded + 2 * users) * meanValueBytes + lastSeen
+    }
+}

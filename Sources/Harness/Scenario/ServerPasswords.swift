@@ -1,0 +1,31 @@
+import Glibc
+
+/// The passwords of external servers, kept out of plans and records because those are written to disk.
+package struct ServerPasswords: Sendable {
+    private var byAddress: [String: String] = [:]
+    /// The password for addresses that have none of their own.
+    private let usual: String?
+
+    /// Creates a store with an optional default password.
+    package init(usual: String? = nil) { self.usual = usual }
+
+    /// A store whose default is the password that `redis-cli` would use.
+    package static var ofEnvironment: ServerPasswords {
+        ServerPasswords(usual: getenv("REDISCLI_AUTH").map { String(cString: $0) })
+    }
+
+    /// The password for an address without one.
+    subscript(address: String) -> String? { byAddress[address] ?? usual }
+
+    /// Strips the password from an address and stores it. Any other text is returned unchanged.
+    package mutating func takePassword(from text: String) -> String {
+        guard let address = try? ServerAddress(parsing: text), let password = address.password else { return text }
+        byAddress[address.description] = password
+        return address.description
+    }
+
+    /// The addresses of a list with commas, without their passwords, which are stored.
+    package mutating func takePasswords(fromList text: String) -> [String] {
+        ServerAddress.list(text).map { takePassword(from: $0) }
+    }
+}

@@ -1,0 +1,109 @@
+import Records
+import UserText
+
+/// A workload file of YCSB, as settings. Properties that it leaves out have the defaults of YCSB's `CoreWorkload`.
+struct WorkloadFile {
+    private(set) var settings: [(setting: TrialSetting, value: Placed<String>)] = []
+    /// What the file asks for that is done differently or not at all.
+    private(set) var notes: [String] = []
+
+    private let path: String
+    private var properties: [String: Placed<String>] = [:]
+    private var start: ScenarioPlace { .file(path: path, line: 1, column: 1) }
+
+    /// Whether an argument names such a file. YCSB's own are called `workloada`, `workloadb` and so on.
+    static func isNamed(_ argument: String) -> Bool {
+        let name = argument.split(separator: "/").last?.lowercased() ?? ""
+        if name.hasSuffix(".properties") || name.hasSuffix(".spec") { return true }
+        guard AtomicFile.size(of: argument) != nil,
+            argument.contains("/") || name.contains(".") || name.hasPrefix("workload"),
+            let bytes = try? TextFile.bytes(of: argument, limit: .settings)
+        else { return false }
+        return String(decoding: bytes, as: UTF8.self).split(separator: "\n").contains {
+            $0.trimmed.hasPrefix("recordcount") || $0.trimmed.hasPrefix("readproportion")
+        }
+    }
+
+    init(path: String) throws(ScenarioError) {
+        // Such files are often in Latin-1, which only their comments show.
+        try self.init(String(decoding: try ScenarioFile.bytes(of: path), as: UTF8.self), path: path)
+    }
+
+    init(_ text: String, path: String) throws(ScenarioError) {
+        self.path = path
+        for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).map(\.trimmed).enumerated() {
+            guard let first = line.first, first != "#", first != "!" else { continue }
+            let place = ScenarioPlace.file(path: path, line: index + 1, column: 1)
+            let name = line.prefix { $0 != "=" && $0 != ":" }
+            guard name.count < line.count else { throw ScenarioError("a line of a workload is name=value", at: place) }
+            properties[name.trimmed.lowercased()] = Placed(line.dropFirst(name.count + 1).trimmed, at: place)
+        }
+        guard properties.keys.contains(where: { $0 == "recordcount" || $0.hasSuffix("proportion") }) else {
+            throw ScenarioError("this is no workload of YCSB: it has neither recordcount nor a proportion", at: start)
+        }
+        try takeMix()
+        try takeKeys()
+        try takeValueSize()
+        take("threadcount", as: .clients)
+        take("target", as: .rate)
+        take("operationcount", as: .requests)
+        take("maxexecutiontime", as: .duration, unit: "s")
+        properties["workload"] = nil
+        if !properties.isEmpty {
+            notes.append("\(path): not used: \(properties.keys.sorted().joined(separator: ", "))")
+        }
+    }
+
+    /// Takes a number for which 0 means that there is none.
+    private mutating func take(_ name: String, as setting: TrialSetting, unit: String = "") {
+        guard let text = properties.removeValue(forKey: name), !text.value.isEmpty, text.value != "0" else { return }
+        settings.append((setting, text.map { $0 + unit }))
+    }
+
+    private mutating func number(_ name: String, usually usual: Double) throws(ScenarioError) -> Double {
+        guard let text = properties.removeValue(forKey: name) else { return usual }
+        guard let number = Double(text.value), (0...1e9).contains(number) else {
+            throw ScenarioError("\(name) can't be '\(text.value)': a number such as \(usual) is needed", at: text.place)
+        }
+        return number
+    }
+
+    private mutating func takeMix() throws(ScenarioError) {
+        let place = properties["scanproportion"]?.place ?? start
+        guard try number("scanproportion", usually: 0) == 0 else {
+            throw ScenarioError("the stores here have no scans; set scanproportion=0", at: place)
+        }
+        let (read, update) = (
+            try number("readproportion", usually: 0.95), try number("updateproportion", usually: 0.05)
+        )
+        let (insert, change) = (
+            try number("insertproportion", usually: 0), try number("readmodifywriteproportion", usually: 0)
+        )
+        if insert > 0 {
+            notes.append("\(path): an insert is a put of one of the recordcount keys; their number doesn't grow")
+        }
+        if change > 0 { notes.append("\(path): a read-modify-write is one cas, not a read and a write") }
+        let shares = [("get", read), ("put", update + insert), ("cas", change)].filter { $0.1 > 0 }
+        guard !shares.isEmpty else { throw ScenarioError("all proportions are 0", at: start) }
+        settings.append((.mix, Placed(shares.map { "\($0)=\($1)" }.joined(separator: ","), at: start)))
+    }
+
+    private mutating func takeKeys() throws(ScenarioError) {
+        if properties["recordcount"].flatMap({ Quantity.count($0.value) }) ?? 0 > 1000 {
+            notes.append("\(path): only the first 1000 keys are loaded before the run; other reads may find no value")
+        }
+        take("recordcount", as: .keyCount)
+        var law = properties.removeValue(forKey: "requestdistribution") ?? Placed("uniform", at: start)
+        if law.value.lowercased() == "hotspot" {
+            law.value +=
+                ":\(try number("hotspotdatafraction", usually: 0.2)),\(try number("hotspotopnfraction", usually: 0.8))"
+        }
+        settings.append((.keys, law))
+    }
+
+    private mutating func takeValueSize() throws(ScenarioError) {
+        let bytes = try number("fieldcount", usually: 10) * number("fieldlength", usually: 100)
+        if properties["fieldlengthdistribution"]?.value == "constant" { properties["fieldlengthdistribution"] = nil }
+        settings.append((.valueSize, Placed("\(Int(bytes))", at: start)))
+    }
+}

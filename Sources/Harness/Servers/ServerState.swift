@@ -1,0 +1,73 @@
+import Records
+import UserText
+
+/// What a running server says about itself before a load, and whether it can take that load without harm.
+struct ServerState: Sendable {
+    /// The address as the plan has it.
+    let address: String
+    /// The answer to `INFO`; empty without one.
+    var facts: [String: String] = [:]
+    /// Whether the user may not run `INFO`.
+    var hidesFacts = false
+    /// Whether it is a node of a Redis Cluster that spreads keys over several nodes.
+    var isSharded = false
+
+    /// What a connection takes in Redis besides its requests, and what an allocator's size classes add to a value.
+    private static let bytesOfConnection = 40_000.0
+    private static let allocationFactor = 1.25
+
+    private func number(_ name: String) -> Double? {
+        facts[name].flatMap { Double($0) }.flatMap { $0.isFinite && $0 >= 0 ? $0 : nil }
+    }
+
+    /// The policy by which a full server deletes keys; nil if it never does.
+    var evictionPolicy: String? {
+        guard number("maxmemory") ?? 0 > 0, let policy = facts["maxmemory_policy"], policy != "noeviction" else {
+            return nil
+        }
+        return Printable.line(String(policy.prefix(40)))
+    }
+
+    var evictedKeys: UInt64? { facts["evicted_keys"].flatMap { UInt64($0) } }
+
+    /// What couldn't be checked.
+    var doubt: String? {
+        hidesFacts
+            ? "this user may not run INFO on \(address), so it isn't known whether the load makes it evict keys" : nil
+    }
+
+    func check(_ trial: PlannedTrial, allowsEviction: Bool) throws(TrialError) {
+        // The keys of one hash tag are all on one node, which a single address leads to.
+        let tag = trial.workload.keyPrefix?.drop { $0 != "{" }.dropFirst() ?? ""
+        if isSharded, trial.connect.count > 1 || tag.first == "}" || !tag.contains("}") {
+            throw .redisCluster(address: address)
+        }
+        if let most = number("maxclients"), let present = number("connected_clients"),
+            present + Double(trial.clients) > most
+        {
+            throw .refusesConnection(
+                address: address,
+                reason:
+                    "it takes \(MetricText.number(most)) clients (maxclients) and has \(MetricText.number(present)), and "
+                    + "the load has \(trial.clients) more")
+        }
+        if !allowsEviction, let danger = evictionDanger(trial) { throw .wouldEvict(address: address, reason: danger) }
+    }
+
+    /// Why the load would make the server evict keys of its users; nil if it wouldn't.
+    private func evictionDanger(_ trial: PlannedTrial) -> String? {
+        let holdsKeys = facts.contains {
+            $0.key.hasPrefix("db") && $0.value.hasPrefix("keys=") && !$0.value.hasPrefix("keys=0,")
+        }
+        guard let policy = evictionPolicy, holdsKeys, let most = number("maxmemory") else { return nil }
+        let room = max(0, most - (number("used_memory") ?? most))
+        let situation = "it evicts keys when it is full (\(policy)) and has \(Quantity.describe(bytes: room)) left"
+        if trial.workload.mix.kinds.contains("append") {
+            return "\(situation), and appended values grow without a bound"
+        }
+        let connections =
+            Double(trial.clients) * (Self.bytesOfConnection + 2 * Double(trial.inFlight) * trial.meanValueBytes)
+        let needed = Self.allocationFactor * trial.storedBytes + connections
+        return needed > room ? "\(situation), and the load takes about \(Quantity.describe(bytes: needed))" : nil
+    }
+}

@@ -1,0 +1,82 @@
+/// The counters of a histogram that aren't zero, in about two bytes each.
+///
+/// Each is two numbers of seven bits a byte: how many counters were skipped before it, and its count.
+struct PackedCounts: Sendable, Equatable, Sequence {
+    private var bytes: [UInt8] = []
+
+    var isEmpty: Bool { bytes.isEmpty }
+
+    /// Packs counters by rising index.
+    struct Writer {
+        private var bytes: [UInt8] = []
+        private var next = 0
+
+        mutating func append(_ count: UInt64, at index: Int) {
+            append(UInt64(index - next))
+            append(count)
+            next = index + 1
+        }
+
+        private mutating func append(_ number: UInt64) {
+            var rest = number
+            while rest > 0x7F {
+                bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+                rest >>= 7
+            }
+            bytes.append(UInt8(truncatingIfNeeded: rest))
+        }
+
+        /// The counters, without the spare room of a growing array.
+        var finished: PackedCounts { PackedCounts(bytes: bytes.withUnsafeBufferPointer { Array($0) }) }
+    }
+
+    struct Iterator: IteratorProtocol {
+        fileprivate let bytes: [UInt8]
+        fileprivate var place = 0
+        fileprivate var index = -1
+
+        mutating func next() -> (index: Int, count: UInt64)? {
+            guard place < bytes.count else { return nil }
+            index += Int(number()) + 1
+            return (index, number())
+        }
+
+        private mutating func number() -> UInt64 {
+            var (value, shift): (UInt64, UInt64) = (0, 0)
+            while true {
+                let byte = bytes[place]
+                place += 1
+                value |= UInt64(byte & 0x7F) &<< shift
+                if byte < 0x80 { return value }
+                shift += 7
+            }
+        }
+    }
+
+    func makeIterator() -> Iterator { Iterator(bytes: bytes) }
+
+    /// The sums of both sets of counters; a sum that is too large stays at the largest count.
+    func adding(_ other: PackedCounts) -> PackedCounts {
+        guard !isEmpty, !other.isEmpty else { return isEmpty ? other : self }
+        var writer = Writer()
+        var theirs = other.makeIterator()
+        var waiting = theirs.next()
+        for (index, count) in self {
+            while let earlier = waiting, earlier.index < index {
+                writer.append(earlier.count, at: earlier.index)
+                waiting = theirs.next()
+            }
+            guard let same = waiting, same.index == index else {
+                writer.append(count, at: index)
+                continue
+            }
+            writer.append(saturatingSum(count, same.count), at: index)
+            waiting = theirs.next()
+        }
+        while let later = waiting {
+            writer.append(later.count, at: later.index)
+            waiting = theirs.next()
+        }
+        return writer.finished
+    }
+}

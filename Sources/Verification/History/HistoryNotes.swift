@@ -1,0 +1,59 @@
+/// What the reader of a history has skipped or assumed. Each of these could change a verdict, so the output says it.
+struct HistoryNotes {
+    /// Something that is counted.
+    enum Kind: Int, CaseIterable {
+        case otherLine, nemesis, namedProcess, unknownField, trailingText
+        case missingValue, changedValue, keptValue, earlyTime, unreadableTime, failedCompareAndSet, unanswered
+
+        /// What is counted, and what was done with it.
+        fileprivate var words: (subject: String, treatment: String) {
+            switch self {
+            case .otherLine: ("lines without an event", "skipped")
+            case .nemesis: ("events of the nemesis or another process that is no client", "skipped")
+            case .namedProcess: ("operations whose process has a name and no number", "judged as a client's")
+            case .unknownField: ("fields that aren't read", "skipped")
+            case .trailingText: ("ok lines with more text after the value", "that text is skipped")
+            case .missingValue: ("answered reads without a value", "taken to have read nil")
+            case .changedValue: ("writes that ended with another value than they began with", "the last one counts")
+            case .keptValue: ("writes that ended without their value", "the invocation's value counts")
+            case .earlyTime: ("events whose time is before an earlier event's", "taken in the order of their indices")
+            case .unreadableTime: ("times or indices that are no whole number", "taken in the order of the file")
+            case .failedCompareAndSet: ("failed cas", "taken to have had no effect, for any reason (--failed-cas)")
+            case .unanswered: ("writes without an answer", "each may have happened at any later time, or never")
+            }
+        }
+    }
+
+    private static let mostFieldNames = 8
+
+    private var counts = [Int](repeating: 0, count: Kind.allCases.count)
+    private var firstLines = [Int](repeating: 0, count: Kind.allCases.count)
+    private var fieldNames: [String] = []
+    /// What was assumed about the history as a whole.
+    var assumptions: [String] = []
+
+    mutating func count(_ kind: Kind, line: Int) {
+        if counts[kind.rawValue] == 0 || line < firstLines[kind.rawValue] { firstLines[kind.rawValue] = line }
+        counts[kind.rawValue] += 1
+    }
+
+    mutating func skip(unknownOf fields: HistoryFields) {
+        for name in fields.unknown {
+            count(.unknownField, line: fields.line)
+            guard fieldNames.count < Self.mostFieldNames else { continue }
+            let shown = "'\(DataValue.shown(Array(name.prefix(40).utf8)))'"
+            if !fieldNames.contains(shown) { fieldNames.append(shown) }
+        }
+    }
+
+    /// One sentence for each assumption, and for each kind that was met.
+    var sentences: [String] {
+        assumptions
+            + Kind.allCases.filter { counts[$0.rawValue] > 0 }.map { kind in
+                let names = kind == .unknownField ? " (\(fieldNames.joined(separator: ", ")))" : ""
+                let (subject, treatment) = kind.words
+                return
+                    "\(subject)\(names): \(counts[kind.rawValue]), from line \(firstLines[kind.rawValue]); \(treatment)"
+            }
+    }
+}

@@ -1,0 +1,80 @@
+import UserText
+
+/// Reads the lines of a trace: one time a line, or a table with a column of times.
+///
+/// Lines before the first time are titles, and the last of them may name the columns. `#` begins a comment.
+package struct TraceReader {
+    private static let mostTitles = 20
+
+    private let name: String
+    private var times: [UInt64] = []
+    private var titles: [(line: ArraySlice<UInt8>, number: Int)] = []
+    private var layout: TraceLayout?
+    /// The first row that could be one number with commas as well as several cells, as long as all rows could.
+    private var ambiguousRow: (text: String, number: Int)?
+
+    /// A reader whose errors begin with `name`.
+    package init(name: String) { self.name = name }
+
+    /// What was assumed about the file's columns and units; nil if there was nothing to assume.
+    package var note: String? { layout?.assumptions.map { "\(name): \($0)" } }
+
+    /// Reads a line that isn't blank.
+    package mutating func read(_ line: ArraySlice<UInt8>, number: Int) throws(WorkloadError) {
+        func refuse(_ reason: String) -> WorkloadError { .impossible(subject: "\(name):\(number)", reason: reason) }
+        let isEmptyRow = line.allSatisfy {
+            $0.isSpace || $0 == UInt8(ascii: "\"") || SeparatedValues.separators.contains($0)
+        }
+        guard !isEmptyRow, line.first(where: { !$0.isSpace }) != UInt8(ascii: "#") else { return }
+        if layout == nil {
+            layout = TraceLayout(firstRow: line, header: titles.last?.line)
+            guard let layout else { return try keep(title: line, number) }
+            if layout.mayHaveSplitNumber(in: line) { ambiguousRow = (Self.shown(line), number) }
+        } else if ambiguousRow != nil, line.contains(UInt8(ascii: ",")), layout?.mayHaveSplitNumber(in: line) == false {
+            ambiguousRow = nil
+        }
+        guard let time = layout?.nanoseconds(in: line) else { throw refuse(Self.notATime(line)) }
+        if let last = times.last, time < last { throw refuse("this time is earlier than the one before it; sort them") }
+        if let first = times.first, time - first > ArrivalTrace.longestNanoseconds {
+            throw refuse("this time is more than a day after the first; if it isn't in seconds, add its unit (250ms)")
+        }
+        guard times.count < ArrivalTrace.largestCount else {
+            throw refuse("the trace has more than \(ArrivalTrace.largestCount) arrivals")
+        }
+        times.append(time)
+    }
+
+    private mutating func keep(title line: ArraySlice<UInt8>, _ number: Int) throws(WorkloadError) {
+        // A line that begins like a number is a wrong time, which must not pass for a title.
+        let start = line.drop { $0.isSpace || "\"+-.".utf8.contains($0) }
+        guard start.first?.isDigit != true else {
+            throw .impossible(subject: "\(name):\(number)", reason: Self.notATime(line))
+        }
+        titles.append((Array(line)[...], number))
+        if titles.count > Self.mostTitles { _ = try trace() }
+    }
+
+    /// The trace of all lines.
+    package func trace() throws(WorkloadError) -> ArrivalTrace {
+        if let row = ambiguousRow {
+            throw .impossible(
+                subject: "\(name):\(row.number)",
+                reason: "'\(row.text)' may be one number or several columns; write times with a point and without "
+                    + "thousands separators, or add a header such as time,size")
+        }
+        guard times.isEmpty else { return try ArrivalTrace(times) }
+        if let first = titles.first {
+            throw .impossible(subject: "\(name):\(first.number)", reason: Self.notATime(first.line))
+        }
+        throw .impossible(subject: name, reason: "the trace has no arrivals; write one time a line, in seconds")
+    }
+
+    private static func shown(_ line: ArraySlice<UInt8>) -> String {
+        Printable.line(String(decoding: line.prefix(40), as: UTF8.self).trimmed)
+    }
+
+    private static func notATime(_ line: ArraySlice<UInt8>) -> String {
+        "'\(shown(line))' isn't a time; write seconds (12.5), a number with its unit (250ms) or a date "
+            + "(2024-05-01T10:00:00.250Z), in the first column or in one that is headed 'time'"
+    }
+}
