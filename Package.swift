@@ -145,7 +145,7 @@ let package = Package(
             name: "FuzzTargets",
             dependencies: [
                 "Analysis", "ByteCoding", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit",
-                "RESP", "Records", "Simulation", "Systems", "Verification", "Workload",
+                "RESP", "Records", "Simulation", "Systems", "UserText", "Verification", "Workload",
             ]),
 
         // tests, by room
@@ -211,7 +211,7 @@ let package = Package(
             name: "ReportingTests",
             dependencies: [
                 "Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Reporting", "Statistics",
-                "Systems", "Verification", "Workload",
+                "Systems", "UserText", "Verification", "Workload",
             ],
             exclude: ["Golden"]),
         .testTarget(
@@ -226,7 +226,7 @@ let package = Package(
             dependencies: [
                 "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Harness", "KeyValue",
                 "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics",
-                "Systems", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
+                "Systems", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ]),
     ],
     swiftLanguageModes: [.v6]

@@ -1,4 +1,5 @@
 import Records
+import UserText
 import Verification
 
 /// Reads a history from a file and judges it.
@@ -56,7 +57,7 @@ struct HistoryCheck {
                 && $0.returnedNanoseconds <= firstWrites[$0.key] ?? .max
         }
         return early.map { history.names.value($0.result) }.map {
-            "\($0) was seen before any write; if it was there from the start, add --initial \($0)"
+            "\($0) was seen before any write; if it was there from the start, add --initial \(ShellText.text(of: [$0]))"
         }
     }
 }

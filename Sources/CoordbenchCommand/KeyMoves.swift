@@ -13,6 +13,8 @@ struct KeyMoves {
     private var after: any KeyPlacer
     /// The nodes of both sets, by their IDs.
     private var tallies: [Tally]
+    /// Whether the result depends on the order in which nodes leave and join.
+    private var isInSteps = false
     private var holders: [PlacementNodeID] = []
 
     init(
@@ -37,8 +39,12 @@ struct KeyMoves {
         let (weights, kept) = (
             Dictionary(uniqueKeysWithValues: placer.nodes.map { ($0.id, $0.weight) }), Set(nodes.map(\.id))
         )
+        // A new node can take the place of one that has left. One node has to stay until the first has joined.
+        let leaving = placer.nodes.reversed().filter { !kept.contains($0.id) }
+        for node in leaving.prefix(placer.nodes.count - 1) { try changed.remove(node.id) }
         for node in nodes where weights[node.id] != node.weight { try changed.set(node) }
-        for node in placer.nodes.reversed() where !kept.contains(node.id) { try changed.remove(node.id) }
+        for node in leaving.dropFirst(placer.nodes.count - 1) { try changed.remove(node.id) }
+        isInSteps = !leaving.isEmpty && nodes.contains { weights[$0.id] == nil }
         after = changed
     }
 
@@ -69,7 +75,8 @@ struct KeyMoves {
         let (keys, moved) = (tallies.reduce(0) { $0 + $1.before }, tallies.reduce(0) { $0 + $1.lost })
         let rows = tallies.map { [$0.name] + [$0.before, $0.after, $0.gained, $0.lost].map { "\($0)" } }
         return "\(moved) of \(keys) keys move (\(percent(Double(moved) / Double(max(1, keys))))). "
-            + "Even shares need \(percent(leastShare)) to move.\n\n"
+            + "Even shares need \(percent(leastShare)) to move."
+            + (isInSteps ? " Nodes leave before the new ones join.\n\n" : "\n\n")
             + TextTable(header: ["node", "before", "after", "gains", "loses"], rows: rows).text
     }
 }

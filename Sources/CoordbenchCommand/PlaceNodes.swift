@@ -6,9 +6,8 @@ import UserText
 /// The nodes of the command line, numbered in their order.
 struct PlaceNodes {
     private(set) var all: [PlacementNode]
-    /// The names as they were typed, and as they are printed.
-    private let names: [String]
-    private var ids: [String: PlacementNodeID] = [:]
+    /// The nodes with the names that were typed, and that are printed.
+    private let typed: [PlacementNode]
 
     /// The maximum value of `--nodes`.
     private static let most = 1_000_000
@@ -34,15 +33,19 @@ struct PlaceNodes {
                 throw ScenarioError("'\(name)' can't be in both \(other) and \(zone)", at: .commandLine("--zone"))
             }
         }
-        let texts = count.map { (0..<$0).map { "\($0)" } } ?? named
-        all = try texts.enumerated().map { index, text in
-            let (name, weight) = try count == nil ? Self.node(text, flag) : (text, 1)
-            return PlacementNode(
-                id: PlacementNodeID(rawValue: UInt32(index)), name: name, weight: weight,
-                zone: zoneOfName.removeValue(forKey: name))
+        all =
+            try count.map(PlacementNode.numbered)
+            ?? named.enumerated().map { index, text in
+                let (name, weight) = try Self.node(text, flag)
+                return PlacementNode(id: PlacementNodeID(rawValue: UInt32(index)), name: name, weight: weight)
+            }
+        if !zones.isEmpty {
+            all = all.map {
+                PlacementNode(
+                    id: $0.id, name: $0.name, weight: $0.weight, zone: zoneOfName.removeValue(forKey: $0.name))
+            }
         }
-        names = all.map(\.name)
-        for node in all { ids[node.name] = node.id }
+        typed = all
         if let stranger = zoneOfName.keys.min() {
             throw ScenarioError("there is no node '\(stranger)'", at: .commandLine("--zone"))
         }
@@ -59,6 +62,7 @@ struct PlaceNodes {
         guard !name.isEmpty else {
             throw ScenarioError("'\(text)' has no name: write ID or ID=WEIGHT", at: .commandLine(flag))
         }
+        if name.contains(",") { Terminal.warn(["'\(name)' is one node; repeat \(flag) for several"]) }
         guard let weight else { return (name, 1) }
         guard let number = Int(weight), PlacementNode.weights.contains(number) else {
             throw ScenarioError(
@@ -88,11 +92,12 @@ struct PlaceNodes {
         }
     }
 
-    func name(of id: PlacementNodeID) -> String { Printable.line(names[Int(id.rawValue)]) }
+    func name(of id: PlacementNodeID) -> String { Printable.line(typed[Int(id.rawValue)].name) }
 
     /// Looks up a node named by `--remove`.
     func id(of name: String) throws -> PlacementNodeID {
-        guard let id = ids[name] else {
+        let numbered = Int(name).flatMap { typed.indices.contains($0) && typed[$0].name == name ? typed[$0] : nil }
+        guard let id = (numbered ?? typed.first { $0.name == name })?.id else {
             throw ScenarioError("there is no node '\(name)'", at: .commandLine("--remove"))
         }
         return id

@@ -3,6 +3,7 @@ import ProtocolKit
 import Records
 import Simulation
 import Systems
+import UserText
 import Workload
 
 extension FuzzTarget {
@@ -15,6 +16,27 @@ extension FuzzTarget {
         text("text/value-size") { try SizeDistribution(parsing: $0) },
         text("text/rate-shape") { try RateShape(parsing: $0) },
         text("text/population") { try UserGroup(parsing: $0) },
+        FuzzTarget("text/address") { region throws(FuzzFailure) in
+            var passwords = ServerPasswords()
+            let shown = passwords.takePasswords(fromList: string(region))
+            let addresses = shown.compactMap { text in unlessRefused { try ServerAddress(parsing: text) } }
+            guard addresses.allSatisfy({ $0.password == nil }) else {
+                throw FuzzFailure("a password is left in \(shown)")
+            }
+            return addresses.count == shown.count
+        },
+        FuzzTarget("text/encoding") { region throws(FuzzFailure) in
+            let whole = unlessRefused { try TextDecoder.decode(Array(region)) }
+            var decoder = TextDecoder()
+            let pieces = unlessRefused {
+                try region.flatMap { try decoder.decode([$0], isLast: false) } + decoder.decode([], isLast: true)
+            }
+            guard whole == pieces else { throw FuzzFailure("the text differs when it arrives byte by byte") }
+            return whole != nil
+        },
+        FuzzTarget("text/workload") { region throws(FuzzFailure) in
+            unlessRefused { try WorkloadFile(string(region), path: "workload") } != nil
+        },
         FuzzTarget("text/fault-script") { region throws(FuzzFailure) in
             guard let faults = unlessRefused({ try FaultScript.read(string(region)) }) else { return false }
             let written = FaultScript.write(faults)

@@ -38,3 +38,10 @@ public struct PlacementNode: Hashable, Sendable {
         self.zone = zone
     }
 }
+
+extension PlacementNode {
+    /// Nodes called 0, 1, 2 and so on.
+    package static func numbered(_ count: Int) -> [PlacementNode] {
+        (0..<count).map { PlacementNode(id: PlacementNodeID(rawValue: UInt32($0)), name: "\($0)", weight: 1) }
+    }
+}

@@ -7,39 +7,88 @@ struct TraceLayout {
     ]
     private static let unitNames = [9: "seconds", 6: "milliseconds", 3: "microseconds", 0: "nanoseconds"]
 
+    private static let unitPrefixes = ["millis": 6, "micros": 3, "nanos": 0]
+
     private let separator: UInt8
     private var column = 0
     private let hasHeader: Bool
-    /// The unit of numbers without one, as a power of ten of nanoseconds.
-    private var power = 9
+    /// The unit of numbers without one: a power of ten of nanoseconds, and a factor for minutes and hours.
+    private var unit = (power: 9, factor: UInt64(1))
+    /// Whether a comma in a date is followed by milliseconds, as in Python's logs.
+    private var hasCommaInDate = false
+    /// The decimal marks that times have shown, and whether one had a comma that could be either.
+    private var marks = (point: false, comma: false, unclear: false)
     /// What the file doesn't say itself.
     private(set) var assumptions: String?
 
+    /// Whether the times so far mix the decimal marks, or leave open what their commas mean.
+    var hasUnclearMarks: Bool { marks.comma ? marks.point : marks.unclear }
+
     /// The layout that a row with a time has; nil if the line has no time.
     init?(firstRow row: ArraySlice<UInt8>, header: ArraySlice<UInt8>?) {
-        let separator = Self.separator(of: row)
-        self.separator = separator
+        separator = Self.separator(of: row)
         guard let cells = SeparatedValues.cells(of: row, separator: separator) else { return nil }
-        let names = header.flatMap { SeparatedValues.cells(of: $0, separator: separator) } ?? []
-        let words = names.map { $0.lowercased().split { !$0.isLetter }.map(String.init) }
-        let named = words.indices.filter { $0 < cells.count && words[$0].contains(where: Self.timeWords.contains) }
+        let names = header.flatMap { [separator] in SeparatedValues.cells(of: $0, separator: separator) } ?? []
+        let words = names.prefix(cells.count).map(Self.words)
         hasHeader = names.count > 1
-        column = named.first ?? cells.firstIndex { !$0.isEmpty } ?? 0
-        var assumed: [String] = []
-        if cells.count(where: { !$0.isEmpty }) > 1, named.count != 1 {
-            assumed.append("the times are taken from column \(column + 1)")
+        let found = Self.timeColumn(words, cells)
+        column = found.column
+        let (cell, next) = (cells[column], cells.dropFirst(column + 1).first ?? "")
+        hasCommaInDate =
+            separator == UInt8(ascii: ",") && names.count != cells.count && cell.count == 19 && cell.contains(":")
+            && next.utf8.prefix(while: \.isDigit).count == 3
+        var assumed = hasCommaInDate ? ["the three digits after a date's comma are milliseconds"] : []
+        if cells.count(where: { !$0.isEmpty }) > (hasCommaInDate ? 2 : 1), !found.isClear {
+            let name = column < names.count ? " ('\(names[column].prefix(40))')" : ""
+            assumed.append("the times are taken from column \(column + 1)\(name)")
         }
-        if column < words.count, let unit = words[column].reversed().lazy.compactMap(TraceTime.power(ofUnit:)).first {
-            power = unit
-        } else if let number = Self.plain(cells[column], separator).flatMap({ Double($0) }) {
+        let name = column < words.count ? words[column] : []
+        if let named = name.reversed().lazy.compactMap(Self.unit).first {
+            unit = named
+        } else if let number = plain(cell).flatMap({ Double($0) }) {
             // Seconds since 1970 reach 10¹¹ in the year 5138, and milliseconds passed it in 1973.
-            power = [(1e17, 0), (1e14, 3), (1e11, 6)].first { number >= $0.0 }?.1 ?? 9
-            if power != 9 || !assumed.isEmpty {
+            let power = [(1e17, 0), (1e14, 3), (1e11, 6)].first { number >= $0.0 }?.1 ?? 9
+            unit.power = power
+            if power != 9 || !assumed.isEmpty || !name.allSatisfy(Self.timeWords.contains) {
                 assumed.append("the times are read as \(Self.unitNames[power] ?? "")\(power == 9 ? "" : " since 1970")")
             }
         }
         assumptions = assumed.isEmpty ? nil : assumed.joined(separator: ", and ")
         guard nanoseconds(in: row) != nil else { return nil }
+    }
+
+    /// A column that is named for nothing but a time, else one of dates, else one such as `send_time`, else the first.
+    private static func timeColumn(_ names: [[String]], _ cells: [String]) -> (column: Int, isClear: Bool) {
+        let named = names.indices.filter { names[$0].contains(where: timeWords.contains) }
+        let exact = named.filter { names[$0].allSatisfy { timeWords.contains($0) || unit($0) != nil } }
+        if let first = exact.first { return (first, exact.count == 1) }
+        let dated = cells.firstIndex { $0.contains(":") && TraceTime.nanoseconds(Array($0.utf8)[...], power: 9) != nil }
+        return (dated ?? named.first ?? cells.firstIndex { !$0.isEmpty } ?? 0, false)
+    }
+
+    private static func unit(_ word: String) -> (power: Int, factor: UInt64)? {
+        if let power = unitPrefixes[word] ?? TraceTime.power(ofUnit: word) { return (power, 1) }
+        return TypedNumber.nanoseconds(inUnit: word).map { (9, UInt64($0 / 1e9)) }
+    }
+
+    /// The words of a name such as `arrival_time` or `timeMs`, in lower case.
+    private static func words(of text: String) -> [String] {
+        let spaced = zip(" " + text, text).map { $0.isLowercase && $1.isUppercase ? " \($1)" : "\($1)" }
+        return spaced.joined().lowercased().split { !$0.isLetter }.map(String.init)
+    }
+
+    /// Whether a line has a name for a column of times.
+    static func namesTimes(_ line: ArraySlice<UInt8>) -> Bool {
+        words(of: String(decoding: line, as: UTF8.self)).contains(where: timeWords.contains)
+    }
+
+    /// Whether a line has as many cells as a header of several columns, and is no header itself.
+    static func isRow(_ line: ArraySlice<UInt8>, below header: ArraySlice<UInt8>) -> Bool {
+        guard let separator = SeparatedValues.separators.first(where: header.contains),
+            let names = SeparatedValues.cells(of: header, separator: separator), !names.contains("")
+        else { return false }
+        return namesTimes(header) && !namesTimes(line)
+            && SeparatedValues.cells(of: line, separator: separator)?.count == names.count
     }
 
     private static func separator(of row: ArraySlice<UInt8>) -> UInt8 {
@@ -52,10 +101,19 @@ struct TraceLayout {
     }
 
     /// A cell with a decimal point. A comma that the separator leaves in a cell is a decimal comma.
-    private static func plain(_ cell: String, _ separator: UInt8) -> String? {
-        guard cell.contains(",") else { return cell }
+    private mutating func plain(_ cell: String) -> String? {
         if cell.contains(":") { return cell.replacing(",", with: ".") }
-        return (DecimalMark(shownBy: cell) ?? (separator == UInt8(ascii: ",") ? nil : .comma))?.plain(cell)
+        guard cell.contains(",") else {
+            marks.point = marks.point || cell.contains(".")
+            return cell
+        }
+        let shown = DecimalMark(shownBy: cell)
+        switch shown {
+        case .point: marks.point = true
+        case .comma: marks.comma = true
+        case nil: marks.unclear = true
+        }
+        return (shown ?? .comma).plain(cell)
     }
 
     /// Whether a row without a header could be a single number as well: `0,25` or `1,700,000`.
@@ -66,9 +124,20 @@ struct TraceLayout {
     }
 
     /// The time in a row; nil if it has none.
-    func nanoseconds(in row: ArraySlice<UInt8>) -> UInt64? {
-        if column == 0, let time = TraceTime.nanoseconds(row.prefix { $0 != separator }, power: power) { return time }
+    mutating func nanoseconds(in row: ArraySlice<UInt8>) -> UInt64? {
+        guard let time = count(in: row) else { return nil }
+        let (product, overflows) = time.multipliedReportingOverflow(by: unit.factor)
+        return overflows ? nil : product
+    }
+
+    private mutating func count(in row: ArraySlice<UInt8>) -> UInt64? {
+        let first = row.prefix { $0 != separator }
+        if column == 0, !hasCommaInDate, let time = TraceTime.nanoseconds(first, power: unit.power) {
+            marks.point = marks.point || first.contains(UInt8(ascii: "."))
+            return time
+        }
         guard let cells = SeparatedValues.cells(of: row, separator: separator), column < cells.count else { return nil }
-        return Self.plain(cells[column], separator).flatMap { TraceTime.nanoseconds(Array($0.utf8)[...], power: power) }
+        let fraction = hasCommaInDate ? "." + (cells.dropFirst(column + 1).first?.prefix(3) ?? "") : ""
+        return plain(cells[column] + fraction).flatMap { TraceTime.nanoseconds(Array($0.utf8)[...], power: unit.power) }
     }
 }

@@ -31,6 +31,35 @@ struct PlaceTests {
             "\(result.testDescription)")
     }
 
+    @Test("kafka gives the partitions of kafka-python's default partitioner")
+    func kafka() async throws {
+        let result = try await place(
+            Data("order-1\norder-2\norder-3\norder-4\n".utf8), ["--algorithm", "kafka", "--nodes", "12"])
+        #expect(result.output == "order-1 10\norder-2 3\norder-3 3\norder-4 2\n", "\(result.testDescription)")
+    }
+
+    @Test("a host name is hashed with its address, as spymemcached 2.12.3 does")
+    func hostNames() async throws {
+        func points(_ host: String) async throws -> [Substring] {
+            let nodes = (11211...11213).flatMap { ["--node", "\(host):\($0)"] }
+            return try await place(Data("a\nb\nc\n".utf8), ["--algorithm", "ketama[naming=spymemcached]"] + nodes)
+                .output.split(separator: "\n").map { $0.split(separator: " ")[1] }
+        }
+        let named = try await points("localhost")
+        #expect(try await named.count == 3 && named == points("localhost/127.0.0.1"))
+    }
+
+    @Test("the keys that move are those whose places differ", arguments: ["ring", "modulo", "jump"])
+    func moves(algorithm: String) async throws {
+        let keys = Data((1...500).map { "key\($0)\n" }.joined().utf8)
+        func output(_ nodes: String...) async throws -> String {
+            try await place(keys, ["--algorithm", algorithm, "--nodes"] + nodes).output
+        }
+        let moved = try await zip(output("4").split(separator: "\n"), output("5").split(separator: "\n")).count(
+            where: !=)
+        #expect(try await output("4", "--to-nodes", "5").hasPrefix("\(moved) of 500 keys move"))
+    }
+
     @Test("slots, hash functions, replicas and removed nodes can be chosen")
     func choices() async throws {
         // Slot 11,058 of 16,384.

@@ -44,6 +44,14 @@ enum WrittenSeeds {
         "keys": KeyDistribution.validForms,
         "value-size": SizeDistribution.validForms,
         "rate-shape": ["steady", "ramp:0.1..1", "steps:0.25,0.5,1", "spike:5@0.5+0.1", "sine:0.5x3"],
+        "address": [
+            "127.0.0.1:6379,[::1]:7000", "redis://ann:s,cret@cache.example:6379/2",
+            "unix:///run/redis.sock?db=2&password=x",
+        ],
+        "encoding": ["\u{FEFF}one\r\ntwo\rthree\n", "a\0b\0\r\0\n\0c\0d\0"],
+        "workload": [
+            "recordcount=1000\nreadproportion=0.5\nupdateproportion=0.5\nrequestdistribution=hotspot\nfieldlength=8\n"
+        ],
         "population": UserGroup.validForms,
         "threshold": [
             "p99 > 5ms", "throughput < 20k/s", "put.p999 >= 10ms", "verdict != correct",

@@ -41,7 +41,8 @@ struct SettlingTests {
 
     @Test("histories of locks and transfers are judged in pieces", arguments: ["lock-server", "2pc"])
     func others(system: String) async throws {
-        let record = try await Self.run("systems: \(system), duration: 300ms, warm-up: 20ms, key-count: 6", piece: 100)
+        let load = system == "2pc" ? "key-count: 6" : "key-count: 4, hold: 2ms"
+        let record = try await Self.run("systems: \(system), duration: 300ms, warm-up: 20ms, \(load)", piece: 100)
         #expect(record.windowNanoseconds == 300_000_000)
         #expect(!record.verdicts.contains { $0.verdict.isViolated }, "\(record.verdicts)")
         #expect(record.verdicts.first?.verdict == .correct, "\(record.verdicts)")

@@ -73,6 +73,21 @@ struct LockClientTests {
                 == [.acquire(name: ShortName("lock:", 1), owner: ShortName("user:", 2), leaseMilliseconds: 50)])
     }
 
+    @Test("a holder's write doesn't wait behind an acquisition of the same connection")
+    func holderPasses() {
+        _ = bench.step(.invoke(OperationID(1), Bench.acquire(1)))
+        _ = bench.step(.response(Bench.grant(9), to: bench.lastRequest, from: NodeID(0)))
+        _ = bench.step(.invoke(OperationID(2), Bench.acquire(2)))
+        let wait = bench.lastRequest
+        let write = LockOperation.fencedWrite(lock: 1, owner: 1, token: 9)
+        #expect(
+            Bench.requests(bench.step(.invoke(OperationID(3), write)))
+                == [.cancel(name: ShortName("lock:", 1), owner: ShortName("user:", 2)), LockRequest(write)])
+        let resent = bench.step(.response(Bench.grant(10), to: wait, from: NodeID(0)))
+        #expect(Bench.completions(resent).isEmpty, "the cancellation behind it ends this grant")
+        #expect(Bench.requests(resent) == [LockRequest(Bench.acquire(2))])
+    }
+
     @Test("an acquisition that was never sent is a definite failure")
     func unsent() {
         _ = bench.step(.invoke(OperationID(1), Bench.acquire(1)))

@@ -4,6 +4,7 @@ import Harness
 import Measurement
 import ProtocolKit
 import Testing
+import UserText
 
 @testable import Reporting
 

@@ -21,11 +21,12 @@ struct WitnessTests {
             reader = HistogramLogReader(sys.argv[1], HdrHistogram(1, 3600000000000, 3))
             found = {}
             while (histogram := reader.get_next_interval_histogram()) is not None:
-                found[histogram.get_tag()] = [histogram.get_total_count(), histogram.get_value_at_percentile(99)]
+                found[histogram.get_tag() or ""] = [histogram.get_total_count(), histogram.get_value_at_percentile(99)]
             print(json.dumps(found))
             """)
         let found = try JSONDecoder().decode([String: [UInt64]].self, from: read)
-        #expect(found.keys.sorted() == ["get", "put", "put.service"])
+        #expect(found.keys.sorted() == ["", "get", "put", "put.service"])
+        #expect(found[""]?.first == Fixtures.raft.allOperations.latency.totalCount)
         for operation in Fixtures.raft.operations {
             let expected = [operation.latency.totalCount, try #require(operation.latency.value(atPercentile: 99))]
             #expect(found[operation.kind] == expected, "\(operation.kind)")
@@ -44,7 +45,7 @@ struct WitnessTests {
             """)
         let rows = try JSONDecoder().decode([[String: String]].self, from: read)
         #expect(rows.map { $0["operation"] } == ["lookup", "all"])
-        #expect(rows.allSatisfy { $0["group"] == record.plan.group && $0.count == CSVReport.columns.count })
+        #expect(rows.allSatisfy { $0["group"] == #"a "b", c\r\nd"# && $0.count == CSVReport.columns.count })
     }
 
     @Test("an XML reader finds JUnit's suites and what failed")

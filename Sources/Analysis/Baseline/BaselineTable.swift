@@ -65,6 +65,7 @@ struct BaselineTable {
         }
         var cells = places.map { $0 < found.count ? Printable.text(ofCell: found[$0]) : "" }
         cells[0] = cells[0].lowercased()
+        cells[1] = cells[1].replacing("\u{A0}", with: " ")
         rows.append((number, cells))
     }
 

@@ -40,8 +40,12 @@ public struct CellTrials: Sendable {
 
     /// Groups trials by cell in order of first appearance, skipping warm-up trials.
     public static func of(_ records: [TrialRecord]) -> [CellTrials] {
-        let measured = records.filter { $0.plan.pairing?.isWarmUp != true }
-        return measured.orderedGroups { Cell($0.plan) }.map { CellTrials(cell: $0.key, records: $0.members) }
+        grouping(records).map { CellTrials(cell: $0.key, records: $0.members) }
+    }
+
+    /// The same groups without their rows.
+    package static func grouping(_ records: [TrialRecord]) -> [(key: Cell, members: [TrialRecord])] {
+        records.filter { $0.plan.pairing?.isWarmUp != true }.orderedGroups { Cell($0.plan) }
     }
 
     /// The operation kinds followed by their aggregate, or only the aggregate if there is one kind.

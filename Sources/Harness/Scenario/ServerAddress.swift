@@ -5,7 +5,7 @@ import UserText
 /// `unix:///path`.
 package struct ServerAddress: Sendable, Hashable {
     /// The reason why a text isn't an address. It doesn't quote the text, any part of which may be a password.
-    struct Refusal: Error {
+    package struct Refusal: Error {
         let reason: String
     }
 
@@ -24,7 +24,7 @@ package struct ServerAddress: Sendable, Hashable {
     package var password: String?
     package var database = 0
 
-    init(parsing text: String) throws(Refusal) {
+    package init(parsing text: String) throws(Refusal) {
         let (scheme, body) = Self.scheme(of: text.trimmed)
         let isLocal = ["unix", "redis+unix", "redis-socket"].contains(scheme) || (scheme == nil && body.first == "/")
         guard isLocal || scheme == nil || scheme == "redis" || scheme == "valkey" else {
@@ -138,9 +138,11 @@ package struct ServerAddress: Sendable, Hashable {
                 addresses.append(part)
                 continue
             }
-            let isComplete =
-                open.contains("@") && (try? ServerAddress(parsing: open)) != nil && open.last?.isNumber == true
-            let isInLogin = !isComplete && parts[place...].prefix { !hasScheme($0) }.contains { $0.contains("@") }
+            // What follows an `@` may still be a password, unless it has a port and the next login has a form of its own.
+            let login = parts[place...].prefix { !hasScheme($0) }.first { $0.contains("@") }?.prefix { $0 != "@" }
+            let hasPort = open.lastIndex(of: "@").map { open[$0...].contains(":") } == true
+            let isComplete = hasPort && (try? ServerAddress(parsing: open)) != nil && open.last?.isNumber == true
+            let isInLogin = login.map { !isComplete || !$0.contains(":") } ?? false
             if isInLogin || open.lowercased().contains("password=") {
                 addresses[addresses.count - 1] += "," + part
             } else {

@@ -17,7 +17,7 @@ struct TypedValues {
     init(_ setting: TrialSetting, flags: [String], at place: ScenarioPlace) {
         for flag in flags {
             if Self.numeric.contains(setting) {
-                add(CommaList(flag), at: [place])
+                add(CommaList(setting.facts.number == .one ? TypedNumber.ungrouped(flag) : flag), at: [place])
             } else if setting.facts.keepsCommas {
                 texts.append(Placed(flag, at: place))
             } else {
@@ -39,8 +39,12 @@ struct TypedValues {
                 continue
             }
             let list = CommaList(run.map(\.value).joined(separator: ","))
-            // A single item is no list. If it looks like one, reading it as one value fails with an example.
-            if run.count == 1, list.values.count > 1 { texts += run } else { add(list, at: run.map(\.place)) }
+            // A single item such as "2,500" is no list. Reading it as one value fails with an example.
+            if run.count == 1, list.values.count > 1, list.doubt != nil {
+                texts += run
+            } else {
+                add(list, at: run.map(\.place))
+            }
         }
         if setting == .mix { joinMix() }
     }

@@ -2,7 +2,7 @@ import Records
 import UserText
 
 /// A workload file of YCSB, as settings. Properties that it leaves out have the defaults of YCSB's `CoreWorkload`.
-struct WorkloadFile {
+package struct WorkloadFile {
     private(set) var settings: [(setting: TrialSetting, value: Placed<String>)] = []
     /// What the file asks for that is done differently or not at all.
     private(set) var notes: [String] = []
@@ -29,7 +29,7 @@ struct WorkloadFile {
         try self.init(String(decoding: try ScenarioFile.bytes(of: path), as: UTF8.self), path: path)
     }
 
-    init(_ text: String, path: String) throws(ScenarioError) {
+    package init(_ text: String, path: String) throws(ScenarioError) {
         self.path = path
         for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).map(\.trimmed).enumerated() {
             guard let first = line.first, first != "#", first != "!" else { continue }

@@ -71,11 +71,15 @@ struct YAMLText {
 
     /// The parser's problem, or its cause if the line shows one.
     private func cause(onLine number: Int, _ problem: String) -> String {
-        let line =
-            text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).dropFirst(number - 1).first ?? ""
+        let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        let line = lines.dropFirst(number - 1).first ?? ""
         let indentation = line.prefix { $0.isWhitespace || $0 == "-" }
         if indentation.contains("\t") { return "the line is indented with a tab; YAML takes only spaces" }
-        if line.contains("\u{A0}") { return "the line has a no-break space; replace it by a plain one" }
+        // After a key, it makes the parser fail on a later line.
+        if let place = lines.prefix(number).lastIndex(where: { $0.prefix { $0 != "#" }.contains("\u{A0}") }) {
+            return "\(problem); line \(place + 1) has a no-break space, which YAML doesn't take for a space"
+        }
+        if line.hasPrefix("```") { return "the line is a code fence of Markdown; remove it" }
         if line.contains(where: "“”‘’".contains) {
             return "\(problem); the line has typographic quotes, which YAML doesn't take for quotes"
         }

@@ -172,8 +172,10 @@ final class ClusterTrial {
         else {
             return nil
         }
+        let denial = session.loop.ask { [session] in session.serverErrors }.last { $0.text.hasPrefix("NOPERM") }
         let client = ShellText.text(of: ["redis-cli", "-c"] + address.clientArguments)
         return "the keys that begin with '\(plan.workload.keyPrefix ?? "")' could not all be removed from \(address); "
+            + (denial.map { "it answered '\($0.text)', so a user with more rights is needed; " } ?? "")
             + "this removes them: " + left.map { "\($0) | \(client) > /dev/null" }.joined(separator: "; ")
     }
 
@@ -270,6 +272,7 @@ extension ClusterTrial {
         record.serverErrors = errors.isEmpty ? nil : errors
         let evictions = environment.interruption.isRequested ? nil : running?.evictions()
         if let left = removeWrites() { record.warnings.append(left) }
+        let possibleEvictions = environment.interruption.isRequested ? nil : running?.possibleEvictions()
         record.windowNanoseconds = recorder.windowNanoseconds
         record.arrivals = recorder.account
         record.operations = recorder.operationRecords()
@@ -285,7 +288,8 @@ extension ClusterTrial {
         record.isInterrupted = environment.interruption.isRequested
         if !record.isInterrupted { record.warnings += session.loop.queue.sync { session.unmetSettings } }
         judge(recorder)
-        if let evictions { record.note(evictions: evictions) }
+        if let evictions { record.note(evictions: evictions, areCertain: true) }
+        if let possibleEvictions { record.note(evictions: possibleEvictions, areCertain: false) }
         TrialValidity.judge(&record)
         return record
     }

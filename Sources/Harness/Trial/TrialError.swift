@@ -15,6 +15,8 @@ package enum TrialError: Error, Sendable, CustomStringConvertible {
     case redisCluster(address: String)
     /// The load would make a server delete keys that aren't the load's.
     case wouldEvict(address: String, reason: String)
+    /// Two addresses lead to one server.
+    case sameServer(first: String, second: String)
     /// The file of a trace isn't what it was when the trial was planned.
     case traceChanged(path: String)
 
@@ -38,6 +40,7 @@ package enum TrialError: Error, Sendable, CustomStringConvertible {
         case .wouldEvict(let address, let reason):
             "the load would make \(address) evict its users' keys: \(reason); lower --key-count or --value-size, or go on "
                 + "with --allow-eviction"
+        case .sameServer(let first, let second): "\(first) and \(second) are the same server; name each server once"
         case .traceChanged(let path): "the trace \(path) has changed since the trial was planned; run it again"
         }
     }

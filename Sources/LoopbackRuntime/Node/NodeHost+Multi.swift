@@ -48,7 +48,7 @@ extension NodeHost {
         }
         if command.matches("MULTI") { return "MULTI calls can not be nested" }
         if command.matches("PING") || command.matches("ECHO") { return nil }
-        return objection(to: command)?.description
+        return objection(to: command).map { "\($0) (within MULTI, which takes only the commands of the service)" }
     }
 
     /// Answers with the header of an array, and puts the commands before the rest of the input. Their own answers then

@@ -1,8 +1,12 @@
-/// The counters of a histogram that aren't zero, in about two bytes each.
+/// The counters of a histogram that aren't zero, in little more than a byte each.
 ///
-/// Each is two numbers of seven bits a byte: how many counters were skipped before it, and its count.
+/// A counter's first byte has three bits for how many counters were skipped before it, and five for its count. Where
+/// all bits of a part are set, its number follows, in seven bits a byte.
 struct PackedCounts: Sendable, Equatable, Sequence {
     private var bytes: [UInt8] = []
+
+    private static let longGap = 7
+    private static let largeCount: UInt64 = 31
 
     var isEmpty: Bool { bytes.isEmpty }
 
@@ -12,8 +16,10 @@ struct PackedCounts: Sendable, Equatable, Sequence {
         private var next = 0
 
         mutating func append(_ count: UInt64, at index: Int) {
-            append(UInt64(index - next))
-            append(count)
+            let gap = index - next
+            bytes.append(UInt8(Swift.min(gap, longGap)) << 5 | UInt8(Swift.min(count, largeCount)))
+            if gap >= longGap { append(UInt64(gap)) }
+            if count >= largeCount { append(count) }
             next = index + 1
         }
 
@@ -37,8 +43,10 @@ struct PackedCounts: Sendable, Equatable, Sequence {
 
         mutating func next() -> (index: Int, count: UInt64)? {
             guard place < bytes.count else { return nil }
-            index += Int(number()) + 1
-            return (index, number())
+            let (gap, count) = (Int(bytes[place] >> 5), UInt64(bytes[place]) & largeCount)
+            place += 1
+            index += (gap == longGap ? Int(number()) : gap) + 1
+            return (index, count == largeCount ? number() : count)
         }
 
         private mutating func number() -> UInt64 {

@@ -17,8 +17,15 @@ struct Contest {
     ///
     /// - Parameter heading: what the sentences stand under. A group of that name isn't named again.
     static func all(of records: [TrialRecord], under heading: String = "") -> [Contest] {
-        let rows = ResultRow.all(of: records.filter { $0.plan.search == nil && $0.plan.faults.isEmpty })
-        return rows.orderedGroups { $0.plan.group }.flatMap { group, rows in
+        all(
+            among: ResultRow.all(of: records.filter { $0.plan.search == nil && $0.plan.faults.isEmpty }), under: heading
+        )
+    }
+
+    /// The same from rows that are there already.
+    static func all(among rows: [ResultRow], under heading: String = "") -> [Contest] {
+        rows.filter { $0.plan.search == nil && $0.plan.faults.isEmpty }.orderedGroups { $0.plan.group }.flatMap {
+            group, rows in
             let table = ResultTable(rows)
             let group = group.lowercased() == heading.lowercased() ? "" : group
             return table.parts(by: table.independent).map { part in

@@ -117,17 +117,17 @@ struct ResultCharts {
         let others = table.independent.filter { $0.name != axis.name }
         let isOffered = axis.name == "offered"
         return table.parts(by: others).prefix(Self.mostCharts).map { part in
-            let names = part.rows.map(\.name).uniqued()
+            let systems = part.rows.orderedGroups { $0.name }
             func panel(_ title: String, _ figure: Figure, isPower: Bool) -> Plot.Panel? {
-                let lines = names.enumerated().map { colour, name in
-                    let points = part.rows.filter { $0.name == name }.compactMap { row -> Plot.Point? in
+                let lines = systems.enumerated().map { colour, system in
+                    let points = system.members.compactMap { row -> Plot.Point? in
                         guard let x = axis.number(row.plan), let y = figure.reading(of: row),
                             y.certainty != .tooFewSamples
                         else { return nil }
                         let isSure = row.tone == .plain && y.certainty == .measured
                         return Plot.Point(x: x, y: y.middle, mark: isSure ? .full : .hollow)
                     }
-                    return Plot.Line(name: name, colour: colour, points: points.sorted { $0.x < $1.x })
+                    return Plot.Line(name: system.key, colour: colour, points: points.sorted { $0.x < $1.x })
                 }
                 let values = lines.flatMap { $0.points.map(\.y) }
                 guard !values.isEmpty else { return nil }

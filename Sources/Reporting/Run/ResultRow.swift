@@ -6,20 +6,24 @@ import Verification
 struct ResultRow: Sendable {
     /// Each repetition, all kinds of operation together.
     let repetitions: [MetricRow]
+    /// The version that an external server reported, or else the variant.
+    let name: String
+
+    init(repetitions: [MetricRow]) {
+        self.repetitions = repetitions
+        name = repetitions[0].record.subjectVersion ?? repetitions[0].plan.variant
+    }
 
     /// The records by setting, in the order in which the settings first ran. Trials under different headings stay
     /// apart.
     static func all(of records: [TrialRecord]) -> [ResultRow] {
         records.orderedGroups { $0.plan.group }.flatMap { group -> [ResultRow] in
-            CellTrials.of(group.members).map { ResultRow(repetitions: $0.records.map(MetricRow.whole)) }
+            CellTrials.grouping(group.members).map { ResultRow(repetitions: $0.members.map(MetricRow.whole)) }
         }
     }
 
     var records: [TrialRecord] { repetitions.map(\.record) }
     var plan: PlannedTrial { repetitions[0].plan }
-
-    /// The version that an external server reported, or else the variant.
-    var name: String { repetitions[0].record.subjectVersion ?? plan.variant }
 
     /// The worst verdict.
     var verdict: Verdict { Verdict.combined(records.map(\.verdict)) }

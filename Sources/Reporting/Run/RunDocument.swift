@@ -102,7 +102,7 @@ enum RunDocument {
             let sentences = answers.details(among: all)
             return .section(
                 topic.name, fold: .inMarkdown,
-                (sentences.isEmpty ? [] : [.sentences(sentences)]) + topic.overview(Contest.all(of: records).byWeight)
+                (sentences.isEmpty ? [] : [.sentences(sentences)]) + topic.overview(Contest.all(among: rows).byWeight)
                     + sections)
         }
     }

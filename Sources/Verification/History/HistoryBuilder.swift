@@ -105,6 +105,14 @@ struct HistoryBuilder {
         if key == nil, tuples.isKeyed == true, let elements = TupleReading.tuple(value, event.function) {
             (key, value, isTuple) = (elements[0], elements[1], true)
         }
+        if model == .mutex, value != .null || isTuple {
+            notes.count(isTuple ? .lockPair : .lockValue, line: event.line)
+        }
+        if model == .kv, isKeyed, key == nil, !verb.sendsValue, value != .null {
+            throw HistoryError(
+                line: event.line, "a \(verb.rawValue) of \(value.description.prefix(40)) among operations with keys",
+                remedy: "write its value as [key nil], or give it a :key")
+        }
         // Keys are numbered in the order in which they are first used.
         if key != nil { _ = vocabulary.number(ofKey: key) }
         return Open(
@@ -121,6 +129,7 @@ struct HistoryBuilder {
             let isFailedCompareAndSet = event.type == .fail && begun.verb == .cas
             let isMismatch = isFailedCompareAndSet && reader.failedCompareAndSet == .mismatch
             if isFailedCompareAndSet, !isMismatch { notes.count(.failedCompareAndSet, line: event.line) }
+            if event.type == .info, begun.verb.sendsValue { takeUncertain(event, into: &begun) }
             let outcome: KeyValueOperation.Outcome =
                 isMismatch ? .mismatch : event.type == .fail ? .failed : .indeterminate
             return try append(begun, answering: .null, outcome, process, line: event.line)
@@ -139,22 +148,31 @@ struct HistoryBuilder {
             if let suspect = event.suspect { throw HistoryFields.misnamed("value", as: suspect, line: event.line) }
             notes.count(.missingValue, line: event.line)
         }
-        if begun.verb.sendsValue, answer != begun.value { try takeWritten(answer, into: &begun, line: event.line) }
+        if answer == .boolean(false), begun.verb == .acquire || (begun.verb == .cas && begun.value != answer) {
+            throw HistoryError(
+                line: event.line, "\(begun.verb == .cas ? "a cas" : "an acquire") that is :ok with the value false",
+                remedy: "an operation that changed nothing ends with :fail")
+        }
+        if begun.verb.sendsValue, answer != begun.value { takeWritten(answer, into: &begun, line: event.line) }
         try append(begun, answering: answer, .ok, process, line: event.line)
     }
 
     /// Takes what a write has written from its completion, as Jepsen's checkers do, if the completion says it.
-    private mutating func takeWritten(_ answer: DataValue, into begun: inout Open, line: Int) throws(HistoryError) {
-        if begun.verb == .cas, answer == .boolean(false) {
-            throw HistoryError(
-                line: line, "a cas that is :ok with the value false",
-                remedy: "a cas that changed nothing ends with :fail")
-        }
+    private mutating func takeWritten(_ answer: DataValue, into begun: inout Open, line: Int) {
         // The answer to an append may be the list or its length.
         let saysIt = begun.verb == .cas ? answer.elements?.count == 2 : begun.verb != .append || begun.value == .null
-        guard answer != .null, saysIt else { return notes.count(.keptValue, line: line) }
+        let isStatus = answer.isStatus && !begun.value.isStatus && begun.value != .null
+        guard answer != .null, saysIt, !isStatus else { return notes.count(.keptValue, line: line) }
         (begun.value, begun.hasValue) = (answer, true)
         notes.count(.changedValue, line: line)
+    }
+
+    /// An `:info` often has a reason for its value, so that counts only if the invocation had none.
+    private mutating func takeUncertain(_ event: HistoryEvent, into begun: inout Open) {
+        let value = begun.isTuple ? TupleReading.tuple(event.value, event.function)?[1] ?? event.value : event.value
+        guard value != begun.value, value != .null, !value.isStatus else { return }
+        guard begun.value == .null else { return notes.count(.keptValue, line: event.line) }
+        takeWritten(value, into: &begun, line: event.line)
     }
 
     private mutating func append(
@@ -162,7 +180,7 @@ struct HistoryBuilder {
         line: Int
     ) throws(HistoryError) {
         // A read without an answer says nothing.
-        if outcome == .indeterminate, begun.verb.kind == .get { return }
+        if outcome == .indeterminate, begun.verb.kind == .get { return notes.count(.unansweredRead, line: begun.line) }
         guard begun.hasValue || !begun.verb.sendsValue || outcome == .failed else {
             throw HistoryError(
                 line: begun.line, "a \(begun.verb.rawValue) without 'value'", remedy: "it says what was written")
@@ -211,7 +229,8 @@ struct HistoryBuilder {
         // Without timestamps, an event's position in the file serves as its time.
         if !clock.hasTimes, !hasRecords { history.names.unit = "events" }
         history.areSessionsTold = !vocabulary.isOutOfSessions
-        notes.assumptions = [start, tuples.assumption, keyless].compactMap { $0 }
+        let order = format == .log ? "events happened in the order of the lines; a log's times aren't read" : nil
+        notes.assumptions = [start, order, tuples.assumption, keyless].compactMap { $0 }
         history.notes = notes.sentences
         return history
     }
@@ -230,5 +249,15 @@ struct HistoryBuilder {
     private var keyless: String? {
         guard vocabulary.hasKeyless, isKeyed || model == .kv else { return nil }
         return "operations without a key are taken to be on one key of their own"
+    }
+}
+
+extension DataValue {
+    /// Whether the value looks like a store's word for how an operation ended: a keyword, `true` or `"OK"`.
+    fileprivate var isStatus: Bool {
+        switch self {
+        case .symbol, .boolean: true
+        default: term == "ok"
+        }
     }
 }

@@ -4,6 +4,7 @@ struct HistoryNotes {
     enum Kind: Int, CaseIterable {
         case otherLine, nemesis, namedProcess, unknownField, trailingText
         case missingValue, changedValue, keptValue, earlyTime, unreadableTime, failedCompareAndSet, unanswered
+        case unansweredRead, missingExpectation, increment, lockPair, lockValue
 
         /// What is counted, and what was done with it.
         fileprivate var words: (subject: String, treatment: String) {
@@ -12,7 +13,7 @@ struct HistoryNotes {
             case .nemesis: ("events of the nemesis or another process that is no client", "skipped")
             case .namedProcess: ("operations whose process has a name and no number", "judged as a client's")
             case .unknownField: ("fields that aren't read", "skipped")
-            case .trailingText: ("ok lines with more text after the value", "that text is skipped")
+            case .trailingText: ("lines with more text after the value", "that text is skipped")
             case .missingValue: ("answered reads without a value", "taken to have read nil")
             case .changedValue: ("writes that ended with another value than they began with", "the last one counts")
             case .keptValue: ("writes that ended without their value", "the invocation's value counts")
@@ -20,6 +21,11 @@ struct HistoryNotes {
             case .unreadableTime: ("times or indices that are no whole number", "taken in the order of the file")
             case .failedCompareAndSet: ("failed cas", "taken to have had no effect, for any reason (--failed-cas)")
             case .unanswered: ("writes without an answer", "each may have happened at any later time, or never")
+            case .unansweredRead: ("reads without an answer", "skipped")
+            case .missingExpectation: ("cas without 'expected'", "taken to expect nil")
+            case .increment: ("increments", #"a read or write of their counter has {"integer":5}; 5 is another value"#)
+            case .lockPair: ("lock operations with a value such as [1 2]", "its first part names the lock")
+            case .lockValue: ("lock operations with a value", "it is skipped; a lock's name goes in :key")
             }
         }
     }

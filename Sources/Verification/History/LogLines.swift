@@ -69,7 +69,9 @@ struct LogLines {
             let value = try reader.next()
             (event.value, event.hasValue) = (value ?? .null, value != nil)
             try reader.skipSpace()
-            if event.type == .ok, try reader.bytes.peek() != nil { notes.count(.trailingText, line: event.line) }
+            if event.type == .ok || event.type == .invoke, try reader.bytes.peek() != nil {
+                notes.count(.trailingText, line: event.line)
+            }
         } catch {
             throw HistoryError(line: event.line, error.what, remedy: error.remedy)
         }

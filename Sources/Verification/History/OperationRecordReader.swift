@@ -41,6 +41,7 @@ struct OperationRecordReader {
         vocabulary.readsIdentities = true
         guard let word = fields["op"]?.term else { throw error("an operation's 'op' isn't a name", "such as \"get\"") }
         let outcome = try outcome()
+        try checkTypes(isIncrement: word == "increment" && outcome == .ok)
         let parts = try identities(word, outcome, &vocabulary)
         try checkValues(of: parts.kind, outcome, &notes)
         notes.skip(unknownOf: fields)
@@ -61,12 +62,30 @@ struct OperationRecordReader {
             returnedNanoseconds: returned)
     }
 
+    /// Checks the fields that have a single type, so that none is lost for having another.
+    private func checkTypes(isIncrement: Bool) throws(HistoryError) {
+        for name in ["delta", "count", "removed"] + (isIncrement ? ["value"] : []) {
+            switch fields[name] ?? .null {
+            case .null, .integer: continue
+            case .boolean where name == "removed": continue
+            case .map where name == "value": continue
+            case let other:
+                let type = name == "removed" ? "true or false" : "a whole number"
+                throw error("'\(name)' is \(other.description.prefix(40))", "it must be \(type), without quotes")
+            }
+        }
+    }
+
     /// Checks that the values which the operation needs are there.
     private func checkValues(
         of kind: KeyValueOperation.Kind, _ outcome: KeyValueOperation.Outcome, _ notes: inout HistoryNotes
     ) throws(HistoryError) {
         guard outcome != .failed, model != .mutex else { return }
-        if kind == .compareAndSet { try fields.checkNotMisnamed("expected") }
+        if kind == .compareAndSet, fields["expected"] == nil {
+            try fields.checkNotMisnamed("expected")
+            notes.count(.missingExpectation, line: line)
+        }
+        if kind == .increment { notes.count(.increment, line: line) }
         let isAnswerless = (kind == .get || kind == .increment) && outcome != .ok
         guard fields["value"] == nil, kind != .delete, !isAnswerless else { return }
         try fields.checkNotMisnamed("value")
@@ -125,6 +144,8 @@ struct OperationRecordReader {
     private func increment(_ value: DataValue, _ isAnswered: Bool) throws(HistoryError) -> OperationValues.Identities {
         var delta: Int64 = 1
         if case .integer(let given)? = fields["delta"] { delta = given }
+        var value = value
+        if case .map(let pairs) = value, pairs.count == 1, pairs[0].key.word == "integer" { value = pairs[0].value }
         guard isAnswered, case .integer(let result) = value else {
             return (.increment, UInt64(bitPattern: delta), KeyValueOperation.unreported)
         }

@@ -1,0 +1,105 @@
+import Foundation
+import Testing
+
+@Suite("A Redis in the state that people have it in", .serialized)
+struct ServerInUseTests {
+    private func withRedis(_ commands: String..., body: (RedisServer) async throws -> Void) async throws {
+        try await TemporaryFolder.with { folder in
+            let server = try await RedisServer(in: folder)
+            defer { server.stop() }
+            for command in commands { #expect(try await server.ask(command) == "OK", "\(command)") }
+            try await body(server)
+        }
+    }
+
+    @Test("a load that would evict is refused, and eviction is named if it is allowed")
+    func eviction() async throws {
+        try await withRedis("config set maxmemory 4mb maxmemory-policy allkeys-random") { server in
+            let before = try await server.digest()
+            let line = "coordbench run --connect 127.0.0.1:\(server.port) --clients 2 --value-size 10k"
+            try await Command.script(line).expect(status: 69, error: "--allow-eviction")
+            #expect(try await server.digest() == before)
+            let allowed = try await Command.script(line + " --allow-eviction")
+            #expect(allowed.errors.contains("was full and evicted"), "\(allowed.testDescription)")
+        }
+    }
+
+    @Test("without INFO, lost keys are reported as possible evictions")
+    func hiddenEviction() async throws {
+        let full = "config set maxmemory 4mb maxmemory-policy allkeys-random"
+        try await withRedis(full, "debug populate 5000", "acl setuser default -info") { server in
+            try await Command.script("coordbench run --connect 127.0.0.1:\(server.port) --clients 2 --value-size 10k")
+                .expect(status: 4, error: "keys fewer than before the load, and may have evicted")
+        }
+    }
+
+    @Test("one server under two names isn't two servers")
+    func twoNames() async throws {
+        try await withRedis { server in
+            let names = ["127.0.0.1", "localhost", "redis://localhost"].enumerated().map {
+                "\($1):\(server.port)" + ($0 == 2 ? "/1" : "")
+            }
+            try await Command.script("coordbench run redlock --connect " + names.joined(separator: ","))
+                .expect(status: 69, error: "are the same server")
+        }
+    }
+
+    @Test(
+        "the server's own words name the cause",
+        arguments: [
+            ("config set maxmemory 1", "OOM command not allowed"), ("config set min-replicas-to-write 1", "NOREPLICAS"),
+            ("acl setuser default -set", "NOPERM"), ("config set maxclients 3", "maxclients"),
+        ])
+    func causes(command: String, words: String) async throws {
+        try await withRedis(command) { server in
+            let result = try await Command.script("coordbench run --connect 127.0.0.1:\(server.port)")
+            result.expect(status: 69, error: words)
+            #expect(!result.errors.contains("xargs"), "no key was written, so none is left")
+        }
+    }
+
+    @Test("a host name and a user without a password reach the server")
+    func login() async throws {
+        try await withRedis("acl setuser ann on nopass '~*' +@all", "acl setuser default -set") { server in
+            let result = try await Command.script(
+                "coordbench run --connect redis://ann:@localhost:\(server.port) --clients 2 --format csv")
+            #expect(result.output.contains(",correct,"), "\(result.testDescription)")
+        }
+    }
+
+    @Test("a Unix socket reaches the server")
+    func unixSocket() async throws {
+        let result = try await Command.script(
+            """
+            redis-server --port 0 --unixsocket "$PWD/s" --save '' > /dev/null &
+            server=$!
+            until redis-cli -s s ping > /dev/null 2>&1; do kill -0 $server || exit; done
+            coordbench run --connect "unix://$PWD/s" --clients 2 --format csv
+            kill -KILL $server
+            """)
+        #expect(result.output.contains(",correct,"), "\(result.testDescription)")
+    }
+
+    @Test("a server of another protocol is said to be one")
+    func otherProtocol() async throws {
+        let server = """
+            import socket
+            listener = socket.create_server(("127.0.0.1", 0))
+            print(listener.getsockname()[1], flush=True)
+            while True:
+                client = listener.accept()[0]
+                client.recv(4096)
+                client.sendall(b"HTTP/1.1 400 Bad Request\\r\\n\\r\\n")
+                client.close()
+            """
+        let result = try await Command.script(
+            """
+            python3 server.py > port &
+            server=$!
+            trap 'kill -KILL $server' EXIT
+            until [ -s port ]; do kill -0 $server || exit; done
+            coordbench run --connect "127.0.0.1:$(cat port)"
+            """, files: ["server.py": server])
+        result.expect(status: 69, error: "HTTP")
+    }
+}

@@ -1,0 +1,48 @@
+import Testing
+import UserText
+
+@Suite("Text as it is typed and shown")
+struct TypedTextTests {
+    @Test("durations have several parts and spellings")
+    func durations() {
+        let read = ["1m30s": 90e9, "2min": 120e9, "500\u{3BC}s": 5e5, "500\u{B5}s": 5e5, " 1.5 S": 1.5e9, "1e3ms": 1e9]
+        for (text, nanoseconds) in read { #expect(TypedNumber.nanoseconds(text) == nanoseconds, "\(text)") }
+        for text in ["", "5", "5M", "30s1m", "1m30", "-1s", "1,5s"] {
+            #expect(TypedNumber.nanoseconds(text) == nil, "\(text)")
+        }
+    }
+
+    @Test(
+        "a comma that may separate thousands is never read in silence",
+        arguments: [
+            ("1,8", ["1", "8"], false), ("2, 500", ["2", "500"], false), ("1000,2000", ["1000", "2000"], false),
+            ("4,096", ["4096"], true), ("1,000,000", ["1000000"], true), ("2,500", ["2", "500"], true),
+            ("10,000/s", ["10000/s"], true),
+        ])
+    func commas(text: String, values: [String], isDoubtful: Bool) {
+        #expect(CommaList(text).values == values)
+        #expect((CommaList(text).doubt != nil) == isDoubtful)
+    }
+
+    @Test("control characters and formulas are shown as text")
+    func printable() {
+        #expect(Printable.line("a\u{1B}[31m\n\u{9B}\u{202E}é") == #"a\u001b[31m\n\u009b\u202eé"#)
+        #expect(Printable.lines("a\tb\nc\rd") == "a\tb\nc\\rd")
+        for formula in ["=1+1", "@SUM(A1)", "+1", " -x"] {
+            #expect(Printable.cell(formula) == "'" + formula)
+            #expect(Printable.text(ofCell: Printable.cell(formula)) == formula)
+        }
+        #expect(Printable.cell("a=1") == "a=1")
+    }
+
+    @Test(
+        "passwords are hidden in any message",
+        arguments: [
+            "redis://:S3CRET@h:1", "can't reach redis://ann:S3,CR@ET@h:1/2", "h:1?password=S3CRET",
+            "redis-server --requirepass 'a S3CRET'",
+        ])
+    func credentials(text: String) {
+        let shown = Credentials.hidden(in: text)
+        #expect(!shown.contains("S3") && shown.contains(Credentials.mask), "\(shown)")
+    }
+}
