@@ -90,7 +90,9 @@ struct CompareTests {
     @Test("two folders matches cells with equal settings, and refuses incomparable results")
     func folders() async throws {
         try await TemporaryFolder.with { folder in
-            let load = ["run", "pthread", "--duration", "300ms", "--warm-up", "0", "--allow-debug", "--output"]
+            let load = [
+                "run", "pthread", "--hold", "1ms", "--duration", "300ms", "--warm-up", "0", "--allow-debug", "--output",
+            ]
             for name in ["one", "two"] {
                 let run = try await Command.run(load + ["r/\(name)", "--clients", "2"], in: folder)
                 #expect(run.status == 5, "\(run.testDescription)")

@@ -18,7 +18,8 @@ struct ExamplePackageTests {
             -Xcc "-fmodule-map-file=$bin/CLinux.build/module.modulemap" -Xcc "-I$3/Sources/CLinux/include" \
             -Xcc "-fmodule-map-file=$yaml/module.modulemap" -Xcc "-I$yaml" \
             -Xcc "-fmodule-map-file=$3/Sources/CJemalloc/module.modulemap" \
-            Sources/own-system/*.swift "@$2/objects" $(pkg-config --libs jemalloc) -o "$2/own-system"
+            -Xcc "-fmodule-map-file=$3/Sources/CZlib/module.modulemap" \
+            Sources/own-system/*.swift "@$2/objects" $(pkg-config --libs jemalloc) -lz -o "$2/own-system"
         """
 
     @Test(

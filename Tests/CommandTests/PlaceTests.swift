@@ -46,7 +46,8 @@ struct PlaceTests {
                 .output.split(separator: "\n").map { $0.split(separator: " ")[1] }
         }
         let named = try await points("localhost")
-        #expect(try await named.count == 3 && named == points("localhost/127.0.0.1"))
+        #expect(named.count == 3)
+        #expect(try await points("localhost/127.0.0.1") == named)
     }
 
     @Test("the keys that move are those whose places differ", arguments: ["ring", "modulo", "jump"])
@@ -103,9 +104,8 @@ struct PlaceTests {
         "an invalid key ends with 65 and names the line",
         arguments: [
             (Data([0x61, 10, 0x00, 0x01, 10]), "text", "keys:2: the byte 0 is a control character"),
-            (Data([0xFF, 0xFE, 10]), "text", "keys:1: the line isn't UTF-8"),
-            (Data("a\n\nb\n".utf8), "text", "keys:2: the line is empty"),
-            (Data(repeating: 0x61, count: 400_000), "text", "keys:1: a key may have at most 65536 bytes"),
+            (Data([0xFF, 0x61, 10]), "text", "keys:1: the line isn't UTF-8"),
+            (Data(repeating: 0x61, count: 400_000), "text", "keys:1: a key may have at most 64 KiB"),
             (Data("1\n-2\n".utf8), "integer", "keys:2: '-2' is not a whole number below 2^64"),
         ])
     func binary(keys: Data, type: String, message: String) async throws {

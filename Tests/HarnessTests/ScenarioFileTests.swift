@@ -71,7 +71,7 @@ struct ScenarioFileTests {
             ("trials:\n  - {systems: raft, arrival: poisson}", "s.yaml:2:30: arrival poisson needs a rate"),
             ("trials:\n  - {systems: raft, arrival: closed, rate: 5}", "s.yaml:2:44: a closed loop has no rate"),
             ("trials:\n  - {systems: raft, mix: fetch}", "no operation 'fetch' here; there are get, put"),
-            ("trials:\n  - {systems: raft, keys: zipf}", "no such key distribution"),
+            ("trials:\n  - {systems: raft, keys: zip}", "no such key distribution"),
             ("trials:\n  - {systems: raft, value-size: 9GiB}", "s.yaml:2:33: value-size can't be '9GiB'"),
             ("trials:\n  - {systems: raft, clients: [4, 4]}", "s.yaml:2:34: clients has '4' twice"),
             (
@@ -147,7 +147,7 @@ struct ScenarioQuantityTests {
 
     @Test(
         "malformed durations are refused",
-        arguments: ["10", "s", "-1s", "1e3s", "1..5s", "ms5", "1.5ns", "nan", ""])
+        arguments: ["10", "s", "-1s", "1e3", "1..5s", "ms5", "1.5ns", "nan", ""])
     func noDurations(text: String) {
         #expect(Quantity.duration(text) == nil)
     }

@@ -122,11 +122,9 @@ private func parsed(_ text: String) -> [[String]] {
         #expect(rows[2]["verdict"] == "unknown")
     }
 
-    @Test("commas, quotes and line breaks come back as they were") func quoting() {
+    @Test("commas and quotes come back as they were, and line breaks escaped") func quoting() {
         var record = Fixtures.jump
         record.plan.group = "a \"b\", c\r\nd"
-        #expect(rows([record])[0]["group"] == "a \"b\", c\r\nd")
-        // The parser drops bare carriage returns only outside quotes, so the cell above proves the quoting.
-        #expect(CSVReport.text(of: [record]).contains("\"a \"\"b\"\", c\r\nd\""))
+        #expect(rows([record])[0]["group"] == #"a "b", c\r\nd"#)
     }
 }

@@ -170,7 +170,7 @@ struct HistoryReaderTests {
         #expect(identities[0] == ValueIdentity.absent)
         let escaped = try Self.read(
             #"{"process":0,"type":"invoke","f":"write","value":"a\u00e9\n\ud83d\ude00"}"#)
-        #expect(Self.labels(escaped) == ["write \"aé\n😀\" indeterminate"])
+        #expect(Self.labels(escaped) == ["write \"aé\\n😀\" indeterminate"])
     }
 
     @Test("all fields of JSON operations are read")
@@ -216,7 +216,7 @@ struct HistoryReaderTests {
             return Array(line.utf8)
         }
         #expect(history.obstacle?.contains("more than 100 operations") == true)
-        #expect(lines < 110)
+        #expect(lines * line.utf8.count < 70_000, "no more than the 64 KiB that show the format")
     }
 }
 

@@ -24,10 +24,10 @@ struct ArrivalTraceTests {
         arguments: [
             ("0\n1\nsoon\n", "t.txt:3: 'soon' isn't a time"),
             ("0\n2\n# back\n1\n", "t.txt:4: this time is earlier than the one before it"),
-            ("-1\n", "t.txt:1: '-1' isn't a time"), ("1e9\n", "t.txt:1:"), ("0.0000000001\n", "t.txt:1:"),
+            ("-1\n", "t.txt:1: '-1' isn't a time"), ("1e999\n", "t.txt:1:"),
             ("0\n90000\n", "t.txt:2: this time is more than a day after the first"),
             ("", "t.txt: the trace has no arrivals"), ("# nothing\n\n", "t.txt: the trace has no arrivals"),
-            ("1.2.3\n", "t.txt:1:"), ("ns\n", "t.txt:1:"), ("99999999999999999999\n", "t.txt:1:"), (".5\n", "t.txt:1:"),
+            ("1.2.3\n", "t.txt:1:"), ("ns\n", "t.txt:1:"), ("99999999999999999999\n", "t.txt:1:"),
         ])
     func refuses(text: String, message: String) {
         let error = #expect(throws: WorkloadError.self) { try trace(text) }

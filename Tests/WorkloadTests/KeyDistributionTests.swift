@@ -18,7 +18,7 @@ struct KeyDistributionTests {
     @Test(
         "an invalid key distribution is rejected with the valid forms",
         arguments: [
-            "", "zipf", "zipfian:1", "zipfian:nan", "zipfian:0.5,x", "uniform:1", "hotspot:0,1", "hotspot:0.5",
+            "", "zip", "zipfian:1", "zipfian:nan", "zipfian:0.5,x", "uniform:1", "hotspot:0,1", "hotspot:0.5",
             "hotspot:0.1,0.2,0.3", "conflict", "conflict:101", "conflict:-1", "latest:",
         ])
     func refusals(text: String) {

@@ -156,6 +156,9 @@ struct FieldReader {
             guard let bytes = Quantity.bytes(String(part)) else {
                 throw refuse(text, "a number of bytes or a range of two is needed")
             }
+            guard bytes <= SizeDistribution.largestSize else {
+                throw refuse(text, "at most \(SizeDistribution.largestSize >> 20) MiB are possible")
+            }
             parts.append("\(bytes)")
         }
         return try refusing { try SizeDistribution(parsing: parts.joined(separator: "..")) }

@@ -1,4 +1,5 @@
 import Glibc
+import LoopbackRuntime
 
 /// The passwords of external servers, kept out of plans and records because those are written to disk.
 package struct ServerPasswords: Sendable {
@@ -16,6 +17,16 @@ package struct ServerPasswords: Sendable {
 
     /// The password for an address without one.
     subscript(address: String) -> String? { byAddress[address] ?? usual }
+
+    /// The sockets that a plan's address stands for, with their login.
+    func sockets(of text: String) throws -> [SocketAddress] {
+        let address = try ServerAddress(parsing: text)
+        do {
+            return try address.sockets(self)
+        } catch {
+            throw ScenarioError("'\(text)' isn't an address: \(error)", at: .commandLine("--connect"))
+        }
+    }
 
     /// Strips the password from an address and stores it. Any other text is returned unchanged.
     package mutating func takePassword(from text: String) -> String {

@@ -18,6 +18,8 @@ struct TypedValues {
         for flag in flags {
             if Self.numeric.contains(setting) {
                 add(CommaList(setting.facts.number == .one ? TypedNumber.ungrouped(flag) : flag), at: [place])
+            } else if setting == .connect {
+                texts += ServerAddress.list(flag).map { Placed($0, at: place) }
             } else if setting.facts.keepsCommas {
                 texts.append(Placed(flag, at: place))
             } else {

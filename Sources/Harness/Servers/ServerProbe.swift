@@ -24,20 +24,15 @@ struct ServerProbe {
     private static func connect(_ text: String, _ passwords: ServerPasswords) throws -> (
         SocketAddress, ControlConnection
     ) {
-        let address = try ServerAddress(parsing: text)
         var reasons: [String] = []
-        do throws(RuntimeError) {
-            for socket in try address.sockets(passwords) {
-                var bare = socket
-                bare.login = nil
-                do throws(RuntimeError) {
-                    return (socket, try ControlConnection(to: bare))
-                } catch {
-                    reasons.append("\(error)")
-                }
+        for socket in try passwords.sockets(of: text) {
+            var bare = socket
+            bare.login = nil
+            do throws(RuntimeError) {
+                return (socket, try ControlConnection(to: bare))
+            } catch {
+                reasons.append("\(error)")
             }
-        } catch {
-            reasons.append("\(error)")
         }
         throw TrialError.cannotReach(address: text, reason: reasons.joined(separator: "; "))
     }

@@ -100,6 +100,7 @@ package enum MetricDocumentation {
         ("promise", "The system's promise to its clients, on which the verdicts are based."),
         ("schema", "`\(TrialRecord.currentSchema)`."),
         ("server", "The resources that all servers together used."),
+        ("serverErrors", "The first error of each kind that each server answered with, and how often it came."),
         ("started", "When it began, ISO 8601 in UTC."),
         ("steadiness", "Whether throughput was stable, with the test's numbers."),
         ("subjectVersion", "The version that an external server reports."),

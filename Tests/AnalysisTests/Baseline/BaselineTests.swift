@@ -83,7 +83,7 @@ struct BaselineTests {
         "a baseline that is damaged is refused at its line",
         arguments: [
             (0, "section,subject", ":1: the baseline header is missing"),
-            (3, "host,,,processor", ":4: not 8 cells"), (14, "measured,\"raft", ":15: not 8 cells"),
+            (3, "host,,,processor", ":4: not 8 cells"), (14, "measured,\"raft", ":15: a quote isn't closed"),
             (14, "measured,raft,all,latency_p98_ns,1,1,1,3", ":15: no metric 'latency_p98_ns'; did you mean"),
             (14, "measured,raft,all,latency_p99_ns,fast,1,1,3", ":15: the value 'fast' is not a number"),
             (14, "measured,raft,all,latency_p99_ns,1,1,1,none", ":15: repetitions 'none'"),

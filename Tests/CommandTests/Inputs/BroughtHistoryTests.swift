@@ -12,7 +12,7 @@ struct BroughtHistoryTests {
 
     private static let stale = edn(
         "0 invoke write 1", "0 ok write 1", "0 invoke write 2", "0 ok write 2", "7 invoke read nil", "7 ok read 1")
-    private static let zero = edn("0 invoke read nil", "0 ok read 0")
+    private static let zero = edn("0 invoke read nil", "0 ok read 0", "0 invoke write 3", "0 ok write 3")
 
     private static func changed(reading value: Int) -> String {
         edn("0 invoke write 1", "0 ok write 2", "1 invoke read nil", "1 ok read \(value)")
@@ -20,6 +20,7 @@ struct BroughtHistoryTests {
 
     private static func timed(step: Int) -> String {
         edn("0 invoke write 1 :index 0 :time 5000000000", "0 ok write 1 :index 1 :time \(5_000_000_000 - step)")
+            + edn("1 invoke read nil", "1 ok read 1")
     }
 
     private static let log = ["0 :invoke :write 1", "0 :ok :write 1", "1 :invoke :read nil", "1 :ok :read nil"]
@@ -51,7 +52,8 @@ struct BroughtHistoryTests {
 
     @Test("nothing that could change a verdict is skipped or assumed in silence", arguments: samples)
     func verdicts(history: String, flags: String, status: Int32, words: String) async throws {
-        let result = try await Command.script("coordbench check h --model cas-register \(flags)", files: ["h": history])
+        let model = flags.hasPrefix("--model") ? "" : "--model cas-register"
+        let result = try await Command.script("coordbench check h \(model) \(flags)", files: ["h": history])
         #expect(result.status == status, "\(result.testDescription)")
         #expect((result.output + result.errors).contains(words), "\(result.testDescription)")
     }

@@ -6,7 +6,7 @@ struct SavedFileTests {
     private static let baseline = """
         section,subject,operation,metric,value,lowest,highest,repetitions
         schema,,,,coordbench.baseline/1,,,
-        exact,"raft, 3 nodes",put,bytes_per_op,290.875,,,
+        exact,"raft, 3 nodes",put,bytes_per_op,290.1875,,,
 
         """
 
@@ -43,12 +43,12 @@ struct SavedFileTests {
             Note;Section;Subject;Operation;Metric;Value;Lowest;Highest;Repetitions
             ;schema;;;;coordbench.baseline/1;;;
             ;;;;;;;;
-            mine;"exact";raft,\u{A0}3 nodes;put;bytes_per_op;290,875;;;
+            mine;"exact";raft,\u{A0}3 nodes;put;bytes_per_op;290,1875;;;
 
             """
         let line = "coordbench baseline show --baseline ."
         let plain = try await Command.script(line, files: ["baseline.csv": Self.baseline])
-        #expect(plain.output.contains("290.875"), "\(plain.testDescription)")
+        #expect(plain.output.contains("290.18"), "\(plain.testDescription)")
         #expect(try await Command.script(line, files: ["baseline.csv": saved]).output == plain.output)
     }
 

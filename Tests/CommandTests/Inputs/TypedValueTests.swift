@@ -24,7 +24,8 @@ struct TypedValueTests {
         ])
     func commas(flags: String, shown: String, warning: String) async throws {
         let result = try await Command.script(
-            "coordbench run \(flags) --dry-run", files: ["s.yaml": "trials:\n  - {systems: raft, mix: [get=95,put=5]}"])
+            "unset COORDBENCH_QUICK; coordbench run \(flags) --dry-run",
+            files: ["s.yaml": "trials:\n  - {systems: raft, mix: [get=95,put=5]}"])
         result.expect(status: 0, error: warning)
         #expect(result.output.contains(shown), "\(result.testDescription)")
     }

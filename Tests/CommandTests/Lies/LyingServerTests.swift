@@ -137,7 +137,9 @@ struct LyingServerTests {
                     }
                     // Other tests may keep this process busy for longer than an operation's timeout.
                     for _ in 0..<5 {
-                        do { return try verdicts() } catch TrialError.preparationFailed(_, _, "timed_out") {}
+                        do { return try verdicts() } catch TrialError.preparationFailed(_, _, let cause)
+                            where cause.hasPrefix("timed_out")
+                        {}
                     }
                     return try verdicts()
                 }

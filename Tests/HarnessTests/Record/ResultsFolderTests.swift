@@ -48,7 +48,8 @@ import Testing
         try folder.finish(at: .now(), isInterrupted: false)
         try AtomicFile.write(Array(try AtomicFile.read(first).prefix(300)), to: first)
         unlink(second)
-        try RecordExamples.record(number: 3).write(to: "\(scratch.path)/trials/003-x.json")
+        let third = try RecordExamples.record(number: 3)
+        try third.write(to: "\(scratch.path)/trials/\(ResultsFolder.fileStem(of: third.plan)).json")
         let loaded = try ResultsFolder.load(from: scratch.path)
         #expect(loaded.records.map(\.plan.number) == [3])
         #expect(

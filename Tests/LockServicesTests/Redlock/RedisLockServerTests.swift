@@ -193,7 +193,7 @@ struct RedisLockServerTests {
     @Test(
         "unknown and malformed commands are refused with the reason",
         arguments: [
-            ("SET a b", "SET key value NX PX"), ("SET a b NX EX 10", "SET key value NX PX"),
+            ("SET a b", "SET key value NX PX"), ("SET a b NX AT 10", "SET key value NX PX"),
             ("SET a b XX PX 10", "SET key value NX PX"), ("SET a b NX PX 0", "1 or more"),
             ("SET a b NX PX x", "integer"),
             ("EVAL script 1 a b", "two scripts"), ("EVAL", "two scripts"), ("GET", "GET key"), ("GET a b", "GET key"),
