@@ -22,7 +22,7 @@ struct RunningServers {
             try probe.state.check(plan, allowsEviction: environment.allowsEviction || environment.server != nil)
             if probe.state.evictionPolicy != nil { evicting.append((probe.socket, probe.state)) }
             if probe.state.hidesFacts { silent.append((probe.socket, text, Self.keyCount(of: probe.socket))) }
-            if let run = probe.state.facts["run_id"], let other = addressOfRun.updateValue(text, forKey: run) {
+            if let run = probe.state.run, let other = addressOfRun.updateValue(text, forKey: run) {
                 throw TrialError.sameServer(first: other, second: text)
             }
             let elsewhere = plan.connect.count == 1 ? try probe.redirection(prefix: plan.workload.keyPrefix ?? "") : nil

@@ -28,6 +28,9 @@ struct ServerState: Sendable {
         return Printable.line(String(policy.prefix(40)))
     }
 
+    /// What tells this server from others. Nodes of coordbench that share a process have the same.
+    var run: String? { facts["coordbench_wire_version"] == nil ? facts["run_id"] : nil }
+
     var evictedKeys: UInt64? { facts["evicted_keys"].flatMap { UInt64($0) } }
 
     /// What couldn't be checked.
