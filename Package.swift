@@ -20,7 +20,8 @@ let package = Package(
         .library(
             name: "CoordbenchCommand",
             targets: [
-                "CoordbenchCommand", "Harness", "KeyValue", "ProtocolKit", "Replication", "ThreadLocks", "Verification",
+                "ByteCoding", "CoordbenchCommand", "Harness", "KeyValue", "LoopbackRuntime", "ProtocolKit",
+                "Replication", "ThreadLocks", "Verification",
             ]),
         // The parsers of external input, for `Benchmarks/Fuzzing`.
         .library(name: "FuzzTargets", targets: ["FuzzTargets"]),
@@ -111,7 +112,7 @@ let package = Package(
         .target(
             name: "Reporting",
             dependencies: [
-                "Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText",
+                "Analysis", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText",
                 "Verification",
             ]),
 
@@ -198,7 +199,8 @@ let package = Package(
         .testTarget(
             name: "HarnessTests",
             dependencies: [
-                "ByteCoding", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP",
+                "ByteCoding", "Consensus", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit",
+                "RESP",
                 "Records", "Simulation", "Statistics", "Systems", "ThreadLocks", "Verification", "Workload",
             ]),
         .testTarget(

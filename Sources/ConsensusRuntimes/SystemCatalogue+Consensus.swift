@@ -12,10 +12,10 @@ extension SystemCatalogue {
     package mutating func addServersElsewhere() {
         add(
             CatalogueEntry(
-                elsewhere: SystemDescriptor(
+                SystemDescriptor(
                     name: "resp", family: .consensus,
                     summary: "any server that speaks the Redis protocol; needs connect: host:port",
                     source: "Redis serialization protocol specification, version 2", defaultNodes: 1, nodeRange: 1...64),
-                aliases: ServerIdentity.names, client: ClusterEntry(UnreplicatedSystem.self)))
+                subject: .external, aliases: ServerIdentity.names, client: ClusterEntry(UnreplicatedSystem.self).load))
     }
 }

@@ -60,7 +60,9 @@ struct PairedRequest {
         let elsewhere: Set<TrialSetting> = [.connect, .keyPrefix]
         var request = try RunRequest(
             arguments: Array(subjects.dropFirst()), flags: fields.filter { !places.contains($0.field) })
-        let servers = isDryRun ? KnownServers.none : try KnownServers(of: request.scenarios, passwords: passwords)
+        let servers =
+            isDryRun
+            ? KnownServers.none : try KnownServers(of: request.scenarios, passwords: passwords, catalogue: .offered)
         let address = request.scenarios.first?.matrices.first?.connect.first?.value ?? ""
         let durability =
             servers[address]?.durability.map { [(setting: TrialSetting.durability, value: $0.rawValue)] } ?? []

@@ -119,7 +119,7 @@ struct RunCommand: ParsableCommand {
         for limit in try plan.judgingLimits(catalogue: .offered) { Terminal.note("note: \(limit)") }
         if dryRun { return try Terminal.write(format == .json ? JSONText.of(plan) : plan.text) }
         try DebugBuild.refuse(unless: allowDebug)
-        let servers = try KnownServers(of: request.scenarios, passwords: load.passwords)
+        let servers = try KnownServers(of: request.scenarios, passwords: load.passwords, catalogue: .offered)
         plan = try planned(on: servers)
         Terminal.warn(try servers.check(plan.trials, allowsEviction: eviction.allowEviction))
         if let earlier {

@@ -25,7 +25,9 @@ struct SimulateCoverage {
             ("batched turns", coverage.batchedPasses), ("runs with a quorum healed", coverage.quorumsHealed),
             ("runs with replicas agreed", coverage.convergences),
         ]
-        let events = ProtocolEvent.allCases.map { (Self.words("\($0)"), coverage[$0]) }
+        let events =
+            ProtocolEvent.allCases.map { (Self.words("\($0)"), coverage[$0]) }
+            + coverage.ownEvents.sorted(by: <).map { (Self.words($0), $1) }
         counts = (events + own).filter { $0.1 > 0 }
     }
 

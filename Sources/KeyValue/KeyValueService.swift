@@ -20,6 +20,8 @@ public enum KeyValueService: Service {
 
     /// `key-value`.
     public static var name: String { "key-value" }
+    /// Its users hold no locks.
+    public static var holdsLocks: Bool { false }
     /// The kinds of operation.
     public static var kinds: [String] { ["get", "put", "delete", "cas", "increment", "append"] }
     /// Half reads, half writes, as YCSB's workload A.

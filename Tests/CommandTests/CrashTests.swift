@@ -6,6 +6,7 @@ import Foundation
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
+import Systems
 import Testing
 import Verification
 import Workload
@@ -81,9 +82,11 @@ private struct CrashRun {
         defer { cluster.stop() }
         let leader = try cluster.waitUntilReady()
         let loop = try EventLoop(label: "coordbench.crash-test")
-        let session = ServiceSession(
-            system: try RaftSystem(options: VariantOptions(), mutation: nil), plan: plan,
-            addresses: cluster.addresses.map(\.client), preferred: leader, loop: loop)
+        var settings = DriverSettings(loop: loop, addresses: cluster.addresses.map(\.client))
+        (settings.preferred, settings.clients, settings.timeoutNanoseconds) = (
+            leader, plan.clients, plan.timeoutNanoseconds
+        )
+        let session = try SystemCatalogue.all.cluster(named: "raft").load.makeSession(plan, settings, nil)
         defer { session.close() }
         let phases = PhaseSignal()
         session.onPhase = { phase, _ in phases.enter(phase) }

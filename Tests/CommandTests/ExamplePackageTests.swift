@@ -42,10 +42,30 @@ struct ExamplePackageTests {
             try await run("simulate fixed-leader --seeds 1..10", expecting: 0)
             try await run("simulate --audit fixed-leader", expecting: 0)
             try await run("simulate fixed-leader --seeds 1 --operations 200 --mutation send-before-sync", expecting: 4)
+            func output(_ script: String) async throws -> Command.Result {
+                try await Command.run([], in: scratch, environment: ["COORDBENCH_QUICK": "1"], shell: script)
+            }
+            let events = try await output(
+                "./own-system simulate fixed-leader --seeds 1 --coverage; cat results/latest/trials/*fixed-leader*")
+            #expect(events.output.contains("heartbeat sent") && events.output.contains("heartbeatSent"))
+            for (flag, verdict) in [("", ",correct,"), ("--forget", ",violated,")] {
+                let result = try await output(
+                    """
+                    rm -f port
+                    python3 '\(Command.package.path)/\(Self.folder)/tiny_store.py' \(flag) > port &
+                    server=$!
+                    trap 'kill -KILL $server' EXIT
+                    until [ -s port ]; do kill -0 $server || exit; done
+                    ./own-system run tiny-store --connect "127.0.0.1:$(cat port)" --clients 2 --format csv
+                    """)
+                #expect(result.output.contains(verdict), "\(result.testDescription)")
+                #expect(!result.errors.contains("could not all be removed"), "\(result.testDescription)")
+            }
         }
     }
 
-    @Test("the example package is small: at most 150 lines of code for the protocol, 100 for the lock")
+    @Test(
+        "the example package is small: at most 150 lines of code for the protocol, 100 for the lock, 80 for the driver")
     func size() throws {
         func lines(_ files: String...) throws -> Int {
             try files.reduce(0) { sum, file in
@@ -59,5 +79,6 @@ struct ExamplePackageTests {
         }
         #expect(try lines("FixedLeader", "FixedLeaderSystem") <= 150)
         #expect(try lines("FlagLock") <= 100)
+        #expect(try lines("TinyStore") <= 80)
     }
 }

@@ -49,29 +49,3 @@ struct TimerTableTests {
         #expect(popAll(&table, at: 100) == [2])
     }
 }
-
-@Suite("Request queue")
-struct RequestQueueTests {
-    @Test("requests come out in the order they went in, through growth and wrap-around")
-    func order() {
-        var queue = RequestQueue()
-        var next: UInt64 = 0
-        var expected: UInt64 = 0
-        #expect(queue.popFirst() == nil)
-        for round in 0..<200 {
-            for _ in 0..<(round % 13) {
-                queue.append(RequestID(next))
-                next += 1
-            }
-            for _ in 0..<(round % 7) where expected < next {
-                #expect(queue.popFirst() == RequestID(expected))
-                expected += 1
-            }
-        }
-        while let id = queue.popFirst() {
-            #expect(id == RequestID(expected))
-            expected += 1
-        }
-        #expect(expected == next)
-    }
-}

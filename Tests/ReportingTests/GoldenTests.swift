@@ -1,3 +1,4 @@
+import ProtocolKit
 import Systems
 import Records
 import Foundation
@@ -26,6 +27,10 @@ import Testing
 
     @Test("Documentation/systems.md is what the catalogue prints") func systems() throws {
         try Golden.expect(CatalogueListing(.all).markdown, "../../../Documentation/systems.md")
+        for family in SystemDescriptor.Family.allCases {
+            let page = CatalogueListing(.all).markdown(of: family)
+            try Golden.expect(page, "../../../Documentation/systems/\(family.rawValue).md")
+        }
     }
 
     @Test("the rows of Documentation/results.schema.json have the columns of the registry") func schema() throws {

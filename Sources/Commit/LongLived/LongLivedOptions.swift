@@ -34,14 +34,14 @@ struct LongLivedOptions: Sendable {
 
 /// Planted faults of sagas, TCC and the outbox, for tests of the checkers.
 enum LongLivedFault: String, PlantedFault {
-    case forgetBegin = "forget-begin: participants are asked before the transaction's record is durable"
-    case forgetStep = "forget-step: a participant answers before its log record is durable"
-    case skipCompensation = "skip-compensation: the saga's first step isn't compensated"
-    case repeatCompensation = "repeat-compensation: a participant compensates a step again when it is asked again"
+    case forgetBegin = "forget-begin: the transaction's record is durable before participants are asked"
+    case forgetStep = "forget-step: a participant's log record is durable before it answers"
+    case skipCompensation = "skip-compensation: every step that was done is compensated, the first too"
+    case repeatCompensation = "repeat-compensation: a participant compensates a step once"
     case compensateAtOnce =
         "compensate-at-once: all steps are compensated at the same time, not in the reverse order of their execution"
-    case refuseEmptyCancel = "refuse-empty-cancel: a participant refuses a cancel whose try hasn't arrived"
-    case acceptLateTry = "accept-late-try: a participant accepts a try that comes after its cancel"
-    case forgetMessage = "forget-message: a message isn't in the record of the local transaction that sends it"
-    case consumeTwice = "consume-twice: a receiver executes duplicates of a message"
+    case refuseEmptyCancel = "refuse-empty-cancel: a participant accepts a cancel whose try hasn't arrived"
+    case acceptLateTry = "accept-late-try: a participant refuses a try that comes after its cancel"
+    case forgetMessage = "forget-message: a message is in the record of the local transaction that sends it"
+    case consumeTwice = "consume-twice: a receiver executes a message once"
 }

@@ -29,8 +29,8 @@ struct PaxosCommitOptions: SystemOptions {
 
 /// Planted faults of Paxos Commit, for tests of the checkers.
 enum PaxosCommitFault: String, PlantedFault {
-    case forgetPrepare = "forget-prepare: a participant votes yes before its prepare record is durable"
-    case ignoreAccepted = "ignore-accepted: a leader that takes over aborts although an acceptor has accepted all votes"
+    case forgetPrepare = "forget-prepare: a prepare record is durable before the participant votes yes"
+    case ignoreAccepted = "ignore-accepted: a leader that takes over proposes the votes that an acceptor has accepted"
 }
 
 // The rules that planted faults disable.

@@ -15,6 +15,10 @@ public enum BankService: Service {
 
     /// `bank`.
     public static let name = "bank"
+    /// It writes no values.
+    public static var writesValues: Bool { false }
+    /// Its users hold no locks.
+    public static var holdsLocks: Bool { false }
     /// The kinds of operations; see ``BankOperationKind``.
     public static let kinds = BankOperationKind.allCases.map(\.name)
     /// Transfers, with a few that must be refused and a few audits, which test the funds check and the isolation.

@@ -31,8 +31,8 @@ struct ThreePhaseOptions: SystemOptions {
 
 /// Planted faults of three-phase commit, for tests of the checkers.
 enum ThreePhaseFault: String, PlantedFault {
-    case commitOnMissingVote = "commit-on-missing-vote: the coordinator goes on when a vote is overdue"
-    case forgetPrepare = "forget-prepare: a participant votes yes before its prepare record is durable"
+    case commitOnMissingVote = "commit-on-missing-vote: the coordinator aborts when a vote is overdue"
+    case forgetPrepare = "forget-prepare: a prepare record is durable before the participant votes yes"
 }
 
 // The rules that planted faults disable.

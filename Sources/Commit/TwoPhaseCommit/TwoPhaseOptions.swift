@@ -46,12 +46,12 @@ struct TwoPhaseOptions: SystemOptions {
 
 /// Planted faults of two-phase commit, for tests of the checkers.
 enum TwoPhaseFault: String, PlantedFault {
-    case commitOnMissingVote = "commit-on-missing-vote: the coordinator commits when a vote is overdue"
-    case forgetPrepare = "forget-prepare: a participant votes yes before its prepare record is durable"
+    case commitOnMissingVote = "commit-on-missing-vote: the coordinator aborts when a vote is overdue"
+    case forgetPrepare = "forget-prepare: a prepare record is durable before the participant votes yes"
     case wrongPresumption =
         "wrong-presumption: the coordinator presumes the wrong outcome for an unknown transaction"
-    case releaseBeforeDecision = "release-before-decision: a participant releases its locks when it votes"
-    case replyBeforeForce = "reply-before-force: the client is told before the commit record is durable"
+    case releaseBeforeDecision = "release-before-decision: a participant keeps its locks until the decision"
+    case replyBeforeForce = "reply-before-force: the commit record is durable before the client is told"
 }
 
 // The rules that planted faults disable.

@@ -85,7 +85,7 @@ struct LiveEvent: Codable {
         self.trial = trial.number
         self.trials = trials
         system = trial.variant
-        load = trial.subject == .function ? nil : trial.loadText
+        load = !trial.subject.hasUsers ? nil : trial.loadText
     }
 
     var line: String {

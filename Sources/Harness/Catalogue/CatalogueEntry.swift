@@ -8,36 +8,33 @@ public struct CatalogueEntry: Sendable {
     /// The kind of subject, which decides how it is measured.
     package let subject: PlannedTrial.Subject
     /// Starts nodes and drives a load on them; nil for subjects without nodes that exchange messages.
-    package let cluster: ClusterEntry?
+    package private(set) var cluster: ClusterEntry?
     /// Drives a load on servers, including external ones; nil for subjects without servers.
-    let client: ClusterEntry?
-    package let aliases: [String]
+    private(set) var client: LoadEntry?
+    package private(set) var aliases: [String] = []
     /// Runs a trial on the system; nil for a system that can only be planned.
     package let run: TrialRun?
     private let check: @Sendable (VariantOptions) throws(OptionError) -> Void
 
     /// A system whose nodes exchange messages.
     public init(cluster: ClusterEntry) {
-        descriptor = cluster.descriptor
-        service = cluster.service
-        subject = .cluster
+        var client = cluster.load
+        client.deploy = { if $1.plan.subject.startsNodes { try LocalNodes(cluster, $1) } else { try RedisServers($1) } }
+        self.init(cluster.descriptor, subject: .cluster, client: client) { options throws(OptionError) in
+            try cluster.checkOptions(options, nil)
+        }
         self.cluster = cluster
-        client = cluster
-        aliases = []
-        run = { try cluster.run($0, $1) }
-        check = { options throws(OptionError) in try cluster.checkOptions(options, nil) }
     }
 
-    /// An entry for external servers, known by any of these names and driven by the clients of `client`.
-    package init(elsewhere descriptor: SystemDescriptor, aliases: [String], client: ClusterEntry) {
-        self.descriptor = descriptor
-        service = client.service
-        subject = .external
-        cluster = nil
-        self.client = client
-        self.aliases = aliases
-        run = { try client.run($0, $1) }
-        check = { options throws(OptionError) in try descriptor.check(options) }
+    /// A system that is reached over sockets, and is known by its name and these aliases.
+    package init(
+        _ descriptor: SystemDescriptor, subject: PlannedTrial.Subject, aliases: [String] = [], client: LoadEntry,
+        check: (@Sendable (VariantOptions) throws(OptionError) -> Void)? = nil
+    ) {
+        self.init(
+            descriptor: descriptor, service: client.service, subject: subject,
+            run: { try ClusterTrial.run(client, $0, $1) }, check: check)
+        (self.client, self.aliases) = (client, aliases)
     }
 
     /// A system without messages.
@@ -52,9 +49,6 @@ public struct CatalogueEntry: Sendable {
         self.descriptor = descriptor
         self.service = service
         self.subject = subject
-        cluster = nil
-        client = nil
-        aliases = []
         self.run = run
         if let check {
             self.check = check
@@ -67,18 +61,21 @@ public struct CatalogueEntry: Sendable {
 }
 
 /// The operations of a service, as scenarios need to know them.
-package struct ServiceFacts: Sendable, Hashable, Codable {
+package struct ServiceFacts: Sendable, Hashable {
     /// The service's name: `key-value`, `lock`, `bank` ...
     package var name: String
     /// The kinds of operation, each with rows of its own.
     package var kinds: [String]
     package var defaultMix: String
+    /// The settings that have no effect on the service, although systems of its kind take them.
+    package var ignoredSettings: [TrialSetting] = []
 
     /// The operations on a lock among threads: `acquire` takes it exclusively, `read` shares it with other readers if
     /// the lock supports that.
     package static let threadLock = ServiceFacts(
         name: "thread-lock", kinds: ["acquire", "read"], defaultMix: "acquire")
     /// The operations on a stack among threads: an update is a push or a pop.
-    package static let threadStack = ServiceFacts(name: "thread-stack", kinds: ["update"], defaultMix: "update")
+    package static let threadStack = ServiceFacts(
+        name: "thread-stack", kinds: ["update"], defaultMix: "update", ignoredSettings: [.keyCount, .valueSize, .hold])
     package static let placement = ServiceFacts(name: "placement", kinds: ["lookup"], defaultMix: "lookup")
 }

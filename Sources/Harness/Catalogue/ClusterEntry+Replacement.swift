@@ -13,7 +13,7 @@ extension ClusterEntry {
         func refuse(_ reason: String) -> ScenarioError { ScenarioError(reason, at: .commandLine(flag)) }
         let model = try faultModel(options, nodes)
         guard model.replacesNodes else {
-            throw refuse("\(descriptor.name) can't replace a node: no other node has a copy of its data")
+            throw refuse("\(descriptor.name) can't replace a node: the other nodes can't bring a new one up to date")
         }
         if let node = replaced.first(where: { !(0..<nodes).contains($0) }) {
             throw refuse("there is no node \(node); the \(nodes) nodes count from 0")

@@ -14,8 +14,9 @@ import Workload
 /// path is dynamic.
 public struct ClusterEntry: Sendable {
     package let descriptor: SystemDescriptor
-    package let service: ServiceFacts
-    let loadDefaults: LoadDefaults
+    /// The service and its clients, for servers that run already.
+    package private(set) var load: LoadEntry
+    package var service: ServiceFacts { load.service }
     /// The longest value that its nodes take; nil if there is no limit.
     let largestValueBytes: Int?
     /// The name of the clients' type without its generic arguments. Systems with equal clients take equal commands.
@@ -25,29 +26,24 @@ public struct ClusterEntry: Sendable {
     /// The specified cost of each kind of operation for the given options and cluster size.
     package let costs: @Sendable (VariantOptions, Int) throws(OptionError) -> [OperationCost]
     /// The promise to clients with these options.
-    package let promise: @Sendable (VariantOptions) throws(OptionError) -> any ServicePromise
+    package var promise: @Sendable (VariantOptions) throws(OptionError) -> any ServicePromise { load.promise }
     /// The failures tolerated with the given options and cluster size.
     package let faultModel: @Sendable (VariantOptions, Int) throws(OptionError) -> FaultModel
     /// Why nodes with these options can't serve a workload; nil if they can.
     let objection: @Sendable (VariantOptions, WorkloadOptions) throws(OptionError) -> String?
     /// Whether Redis servers can take its nodes' place.
-    package let runsOnRedis: Bool
+    package var runsOnRedis: Bool { load.runsOnRedis }
     /// Each node's role for the given options and cluster size.
     let roles: @Sendable (VariantOptions, Int) throws(OptionError) -> [String?]
     /// The roles by which faults can name nodes.
-    package let faultRoles: @Sendable (VariantOptions, Int) throws(OptionError) -> ClusterRoles
+    package var faultRoles: @Sendable (VariantOptions, Int) throws(OptionError) -> ClusterRoles { load.roles }
     /// Options that make rare paths common, drawn from a seed.
     package let rareOptions: @Sendable (UInt64) -> VariantOptions
-    /// Whether a trial's history can be judged in pieces.
-    let canSettle: @Sendable (PlannedTrial) throws -> Bool
     package let simulated: SimulatedSystem
     /// Checks options and the name of a planted fault.
     package let checkOptions: @Sendable (VariantOptions, String?) throws(OptionError) -> Void
     /// Checks that options are valid for a number of nodes.
     package let checkNodes: @Sendable (VariantOptions, Int) throws(OptionError) -> Void
-    /// Creates a trial's clients and load for this system.
-    let makeSession:
-        @Sendable (PlannedTrial, [SocketAddress], _ preferred: NodeID, EventLoop, ArrivalTrace?) throws -> LoadSession
     /// Runs one node until its standard input ends; returns why it halted, nil when it was told to stop.
     package let runNode: @Sendable (NodeRequest) throws -> String?
     /// Starts a cluster whose nodes all run in this process. The nodes in `replaced` start as replacements.
@@ -58,35 +54,31 @@ public struct ClusterEntry: Sendable {
     /// The entry of a system.
     public init<System: ClusterSystem>(_ system: System.Type) {
         descriptor = system.descriptor
-        service = ServiceFacts(
-            name: System.ProvidedService.name, kinds: System.operationKinds, defaultMix: System.defaultMix)
-        loadDefaults = System.loadDefaults
+        load = LoadEntry(
+            System.ProvidedService.self, kinds: System.operationKinds, defaultMix: System.defaultMix,
+            promise: { options throws(OptionError) in try System(options: options, mutation: nil).promise },
+            driver: { ClientHost.driver(of: try System(options: $0, mutation: nil), $1) })
+        (load.loadDefaults, load.speaksRedis, load.runsOnRedis) = (System.loadDefaults, true, System.runsOnRedis)
         largestValueBytes = System.ProvidedService.largestValueBytes
         clientName = String("\(System.Client.self)".prefix { $0 != "<" })
         takesServiceCommands = System.takesServiceCommands
         costs = { options, nodes throws(OptionError) in
             try System(options: options, mutation: nil).costs(nodes: nodes)
         }
-        promise = { options throws(OptionError) in try System(options: options, mutation: nil).promise }
         faultModel = { options, nodes throws(OptionError) in
             try System(options: options, mutation: nil).faultModel(nodes: nodes)
         }
         objection = { options, workload throws(OptionError) in
             try System(options: options, mutation: nil).objection(to: workload)
         }
-        runsOnRedis = System.runsOnRedis
         roles = { options, nodes throws(OptionError) in
             let system = try System(options: options, mutation: nil)
             return (0..<nodes).map { system.role(of: NodeID(UInt32($0)), nodes: nodes) }
         }
-        faultRoles = { options, nodes throws(OptionError) in
+        load.roles = { options, nodes throws(OptionError) in
             ClusterRoles(of: try System(options: options, mutation: nil), nodes: nodes)
         }
         rareOptions = { System.rareOptions(seed: $0) }
-        canSettle = { plan in
-            let system = try System(options: try Variant(parsing: plan.variant).options, mutation: nil)
-            return System.ProvidedService.Judge.canSettle(options: plan.workload, promise: system.promise)
-        }
         simulated = SimulatedSystem(system)
         checkOptions = { options, mutation throws(OptionError) in
             try System.descriptor.check(options, mutation: mutation)
@@ -94,11 +86,6 @@ public struct ClusterEntry: Sendable {
         }
         checkNodes = { options, nodes throws(OptionError) in
             try System(options: options, mutation: nil).check(nodes: nodes)
-        }
-        makeSession = { plan, addresses, preferred, loop, trace in
-            ServiceSession(
-                system: try System(options: try Variant(parsing: plan.variant).options, mutation: nil), plan: plan,
-                addresses: addresses, preferred: preferred, loop: loop, trace: trace)
         }
         runNode = { request in
             let system = try System(options: request.options, mutation: request.mutation)
@@ -113,10 +100,6 @@ public struct ClusterEntry: Sendable {
                 try System(options: options, mutation: nil), configuration: configuration, dataFolder: dataFolder,
                 replacing: replaced)
         }
-    }
-
-    package func run(_ plan: PlannedTrial, _ environment: TrialEnvironment) throws -> TrialRecord? {
-        try ClusterTrial.run(self, plan, environment)
     }
 
     /// Runs a whole cluster until a stop is requested.

@@ -34,7 +34,7 @@ package struct FaultListing: Codable, Sendable {
             has the role at the fault's time; after restart and resume, the one that had it.
 
             \(table(faults.filter(\.isForRuns)))
-            In simulations only, --faults '@1s loss 0.1; @2s heal':
+            In simulations only, --fault '@1s loss 0.1; @2s heal':
 
             \(table(faults.filter { !$0.isForRuns }))
             """

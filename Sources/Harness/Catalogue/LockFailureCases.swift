@@ -145,7 +145,7 @@ extension SystemCatalogue {
     /// - Throws: ``CatalogueError`` for a system without nodes, `OptionError` for options that it doesn't have.
     package func lockFailures(_ variant: Variant) throws -> [LockFailureRecord] {
         let entry = try cluster(named: variant.system)
-        guard entry.loadDefaults.hasHolds,
+        guard entry.load.loadDefaults.hasHolds,
             try entry.faultModel(variant.options, entry.descriptor.defaultNodes).includesClients
         else { return [] }
         return try LockFailureCases.records(of: entry, variant)

@@ -7,20 +7,24 @@ extension CatalogueListing {
         systems.map { SystemPage(system: $0).text }.joined(separator: "\n")
     }
 
-    /// All systems as a page: `Documentation/systems.md`.
-    package var markdown: String {
-        var lines = [
-            "# What can be measured", "",
+    /// The page of a family, such as `Documentation/systems/locks.md`.
+    package func markdown(of family: SystemDescriptor.Family) -> String {
+        let head = [
+            "# Systems: \(family.rawValue)", "",
             "Made from the code that is measured, as `coordbench list NAME` prints it. Costs count the client's two messages"
                 + " among the delays; the simulator measures them, and they are equal (`coordbench simulate --audit`).",
         ]
-        for family in SystemDescriptor.Family.allCases {
-            let members = systems.filter { $0.family == family.rawValue }
-            guard !members.isEmpty else { continue }
-            lines += ["", "## \(family.rawValue.prefix(1).uppercased())\(family.rawValue.dropFirst())"]
-            for system in members { lines += [""] + SystemPage(system: system).markdown }
+        let pages = systems.filter { $0.family == family.rawValue }.flatMap { [""] + SystemPage(system: $0).markdown }
+        return (head + pages).joined(separator: "\n") + "\n"
+    }
+
+    /// The list of all systems, with links to those pages: `Documentation/systems.md`.
+    package var markdown: String {
+        let rows = systems.map {
+            "| [`\($0.name)`](systems/\($0.family).md#\($0.name)) | \($0.family) | \($0.summary) |"
         }
-        return lines.joined(separator: "\n") + "\n"
+        return (["# What can be measured", "", "| system | family | what it is |", "|---|---|---|"] + rows)
+            .joined(separator: "\n") + "\n"
     }
 }
 
@@ -67,7 +71,8 @@ private struct SystemPage {
             Table(
                 caption: "Rules that can be disabled to test the checkers"
                     + (system.subject == "cluster" ? ", as 'coordbench simulate \(system.name) --mutation NAME'" : ""),
-                header: ["planted fault", "the rule"], rows: system.mutations.map { [$0.name, $0.breaks] }),
+                header: ["planted fault", "the rule that it breaks"],
+                rows: system.mutations.map { [$0.name, $0.breaks] }),
         ]
         return tables.filter { !$0.rows.isEmpty }
     }
@@ -120,7 +125,7 @@ private struct SystemPage {
 
     var markdown: [String] {
         var lines = [
-            "### `\(system.name)`", "", "\(system.summary.prefix(1).uppercased())\(system.summary.dropFirst()).",
+            "## `\(system.name)`", "", "\(system.summary.prefix(1).uppercased())\(system.summary.dropFirst()).",
         ]
         lines += [""] + facts.map { "- \($0.name): \($0.lines.joined(separator: "; "))" }
         for table in tables {

@@ -113,7 +113,7 @@ struct InterleavedTrials {
             catalogue: catalogue, turnNanoseconds: max(TurnTaking.usualTurnNanoseconds, shortest.max() ?? 0),
             seed: trials[0].seed &+ UInt64(number))
         // Loads on the same external servers may share data, such as a bank's accounts, and would spoil each other's verdicts.
-        if trials[0].subject == .cluster, fitTogether() {
+        if trials[0].subject.startsNodes, fitTogether() {
             return try turns.measure(members, environment.interruption).map { $0.map { ($0.record, $0.recorder) } }
         }
         var parts: [Part?] = trials.map { _ in nil }
@@ -142,9 +142,9 @@ struct InterleavedTrials {
         member.recorder = recorder
         member.plan.windowNanoseconds = trials[place].windowNanoseconds.part(number, of: blocks)
         // A server that runs elsewhere stays up, so it needs its whole warm-up before the first block.
-        if member.plan.subject != .external || number > 0 { member.plan.warmUpNanoseconds /= UInt64(blocks) }
+        if !member.plan.subject.sharesServers || number > 0 { member.plan.warmUpNanoseconds /= UInt64(blocks) }
         // A placement's balance belongs to its seed.
-        if member.plan.subject != .function {
+        if member.plan.subject.hasUsers {
             member.plan.seed &+= UInt64(number) &* 0xD1B5_4A32_D192_ED03
             member.plan.workload.seed = member.plan.seed
         }

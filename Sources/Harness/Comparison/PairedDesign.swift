@@ -76,7 +76,7 @@ package struct PairedDesign: Sendable, Codable {
             if let setting = one.difference(from: other) { throw .otherLoad(one.line, other.line, setting.flag) }
             guard one.connect.isEmpty || a.server != nil else { throw .elsewhere }
             guard one.search == nil, other.search == nil else { throw .search }
-            let hasNodes = one.subject == .cluster && one.isolation == .processes
+            let hasNodes = one.subject.startsNodes && one.isolation == .processes
             if self.comparesBuilds, !hasNodes { throw .noProcesses(one.line) }
         }
         self.a = a

@@ -51,7 +51,7 @@ package struct TurnTaking: Sendable {
 
     /// Whether a trial can be measured in turns: it needs servers and a steady load.
     package static func canTake(_ trial: PlannedTrial) -> Bool {
-        (trial.subject == .cluster || trial.subject == .external) && trial.canRest
+        trial.subject.hasConnections && trial.canRest
     }
 
     /// How many turns a trial's window is divided into.

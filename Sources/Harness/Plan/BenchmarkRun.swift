@@ -115,10 +115,12 @@ extension BenchmarkRun {
     private var clusterVariants: [Variant] {
         get throws {
             var variants: [String] = []
-            for trial in plan.trials where trial.subject == .cluster && !variants.contains(trial.variant) {
+            for trial in plan.trials where trial.subject.startsNodes && !variants.contains(trial.variant) {
                 variants.append(trial.variant)
             }
-            return try variants.map { try Variant(parsing: $0) }
+            return try variants.map { try Variant(parsing: $0) }.filter {
+                try catalogue.entry(named: $0.system).cluster != nil
+            }
         }
     }
 }

@@ -49,6 +49,6 @@ extension PlannedTrial {
     }
 
     fileprivate var shortestBlockNanoseconds: UInt64 {
-        subject == .function ? .milliseconds(25) : max(.milliseconds(100), shortestTurnNanoseconds)
+        !subject.hasUsers ? .milliseconds(25) : max(.milliseconds(100), shortestTurnNanoseconds)
     }
 }

@@ -120,7 +120,7 @@ extension MatrixExpansion {
     ) throws(ScenarioError) -> Placed<Double>? {
         guard let objective = matrix.findMax.first else { return nil }
         func refuse(_ reason: String) -> ScenarioError { ScenarioError(reason, at: objective.place) }
-        guard trial.subject == .cluster || trial.subject == .external else {
+        guard trial.subject.hasConnections else {
             throw refuse("\(trial.variant) is not offered operations at a rate, so there is none to be searched for")
         }
         switch one.arrival.first?.value {

@@ -10,7 +10,7 @@ extension MatrixExpansion {
     {
         guard let first = matrix.population.first else { return }
         func refuse(_ reason: String, at place: ScenarioPlace) -> ScenarioError { ScenarioError(reason, at: place) }
-        guard trial.subject != .function, entry.service != .threadStack else {
+        guard trial.subject.hasUsers, entry.service != .threadStack else {
             throw refuse("\(trial.variant) has no clients that could come in groups", at: first.place)
         }
         guard case .closed = trial.arrival else {

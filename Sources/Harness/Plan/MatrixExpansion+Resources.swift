@@ -11,7 +11,7 @@ extension MatrixExpansion {
 
     /// Refuses a trial that this machine certainly has too little memory or too few open files for.
     func checkResources(_ trial: PlannedTrial, _ one: TrialMatrix, _ entry: CatalogueEntry) throws(ScenarioError) {
-        guard trial.subject == .cluster || trial.subject == .external else { return }
+        guard trial.subject.hasConnections else { return }
         let files = trial.clients * (trial.isolation == .shared ? 2 : 1) + Self.ownFiles
         guard files <= OpenFiles.limit else {
             throw ScenarioError(
@@ -27,7 +27,7 @@ extension MatrixExpansion {
                     + "\(Quantity.describe(bytes: Self.freeBytes)) are free; lower value-size, key-count or clients",
                 at: place)
         }
-        if trial.subject == .cluster, let limit = entry.cluster?.largestValueBytes, trial.valueBytes.upperBound > limit
+        if trial.subject.startsNodes, let limit = entry.cluster?.largestValueBytes, trial.valueBytes.upperBound > limit
         {
             throw ScenarioError(
                 "\(trial.variant) takes values of at most \(Quantity.describe(bytes: Double(limit)))", at: place)
@@ -37,7 +37,7 @@ extension MatrixExpansion {
     /// A warning if a trial's nodes can't hold all the keys that it may write.
     static func memoryWarning(about trial: PlannedTrial) -> String? {
         let bytes = trial.storedBytes * Double(trial.nodes)
-        guard trial.subject == .cluster, TrialSetting.valueSize.matters(to: trial), bytes > freeBytes else {
+        guard trial.subject.startsNodes, TrialSetting.valueSize.matters(to: trial), bytes > freeBytes else {
             return nil
         }
         return "\(trial.variant): if all \(trial.workload.keyCount) keys are written, its nodes need "
@@ -71,7 +71,7 @@ extension PlannedTrial {
     /// The memory that the trial takes on this machine however slow the system is.
     fileprivate var leastBytes: Double {
         let kinds = workload.mix.kinds
-        let (users, copies) = (Double(clients * inFlight), subject == .cluster ? Double(nodes) : 0)
+        let (users, copies) = (Double(clients * inFlight), subject.startsNodes ? Double(nodes) : 0)
         // The generator holds the values that it loads, and each user has a template and a request.
         let loaded = kinds.contains("get") ? Double(min(workload.keyCount, Self.loadedKeys)) * (1 + copies) : 0
         let lastSeen = kinds.contains("cas") ? users * Double(workload.keyCount) * 8 : 0

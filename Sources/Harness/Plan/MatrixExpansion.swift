@@ -115,7 +115,7 @@ struct MatrixExpansion {
     private func subject(_ name: Placed<Variant>, _ entry: CatalogueEntry) throws(ScenarioError) -> PlannedTrial.Subject
     {
         guard let address = matrix.connect.first else {
-            if entry.subject == .external {
+            if entry.subject.sharesServers {
                 throw ScenarioError(
                     "\(name.value) runs elsewhere: say where with connect: host:port, or --connect", at: name.place)
             }
@@ -125,7 +125,7 @@ struct MatrixExpansion {
             }
             return entry.subject
         }
-        if entry.subject == .threads || entry.subject == .function {
+        if !entry.subject.hasConnections {
             throw ScenarioError("\(name.value) can't be reached through connect; it has no servers", at: address.place)
         }
         return .external
@@ -145,10 +145,11 @@ struct MatrixExpansion {
         for setting in TrialSetting.allCases { setting.reading.apply(one, &trial) }
         entry.client?.loadDefaults.apply(to: &trial.workload, unlessGivenIn: one)
         trial.workload.seed = trial.seed
-        if subject == .threads, one.clients.isEmpty { trial.clients = TrialDefaults.threads }
+        if subject.hasThreads, one.clients.isEmpty { trial.clients = TrialDefaults.threads }
         try setArrivals(of: &trial, one)
         try setPopulation(of: &trial, one, entry)
-        trial.faults = try faults(trial, entry.cluster, name.value.options)
+        trial.ignore(entry.service.ignoredSettings)
+        trial.faults = try faults(trial, entry, name.value.options)
         try normalise(&trial, one, entry)
         try checkConcurrency(trial, one)
         try checkResources(trial, one, entry)
@@ -158,7 +159,7 @@ struct MatrixExpansion {
             throw ScenarioError("hold has no effect on \(trial.variant); leave it out of '\(group)'", at: name.place)
         }
         // The options have been checked already.
-        if subject == .cluster, let objection = try? entry.cluster?.objection(name.value.options, trial.workload) {
+        if subject.startsNodes, let objection = try? entry.cluster?.objection(name.value.options, trial.workload) {
             throw ScenarioError("\(trial.variant): \(objection)", at: name.place)
         }
         return trial
@@ -167,12 +168,12 @@ struct MatrixExpansion {
     /// A trial's faults, checked against its nodes, clients and window, and against the algorithm's roles and crash
     /// points.
     private func faults(
-        _ trial: PlannedTrial, _ cluster: ClusterEntry?, _ options: VariantOptions
+        _ trial: PlannedTrial, _ entry: CatalogueEntry, _ options: VariantOptions
     ) throws(ScenarioError) -> [TimedFault] {
         guard !matrix.faults.isEmpty else { return [] }
         // The options have been checked already. A system that can only be planned is taken to have a leader.
         let roles =
-            (try? cluster?.faultRoles(options, trial.nodes))
+            (try? entry.client?.roles(options, trial.nodes))
             ?? ClusterRoles(fixed: Array(repeating: [], count: trial.nodes), hasLeader: true)
         // The leader isn't known yet, so take a node that no fault names by its number.
         let numbered = matrix.faults.flatMap { (try? $0.value.fault(leader: NodeID(.max)))?.nodes ?? [] }
@@ -181,11 +182,11 @@ struct MatrixExpansion {
         let faults = matrix.faults.sorted { $0.value.afterNanoseconds < $1.value.afterNanoseconds }
         for fault in faults {
             func refuse(_ reason: String) -> ScenarioError { ScenarioError(reason, at: fault.place) }
-            guard trial.subject == .cluster else {
+            guard trial.subject.startsNodes else {
                 throw refuse("\(trial.variant) has no nodes to inject a fault into")
             }
             do throws(FaultTextError) {
-                try resolver.rehearse(fault.value.text).check(against: cluster?.simulated.crashPoints ?? [])
+                try resolver.rehearse(fault.value.text).check(against: entry.cluster?.simulated.crashPoints ?? [])
             } catch {
                 throw refuse("\(trial.variant): \(error)")
             }
@@ -212,7 +213,7 @@ struct MatrixExpansion {
         _ trial: inout PlannedTrial, _ one: TrialMatrix, _ entry: CatalogueEntry
     ) throws(ScenarioError) {
         switch trial.subject {
-        case .cluster: break
+        case .cluster: if entry.cluster == nil, entry.client != nil { trial.isolation = .processes }
         case .external:
             trial.isolation = .processes
             trial.nodes = trial.connect.count
@@ -253,7 +254,7 @@ struct MatrixExpansion {
         _ one: TrialMatrix, _ name: Placed<Variant>, _ entry: CatalogueEntry, _ subject: PlannedTrial.Subject
     ) throws(ScenarioError) -> Int {
         let count = try nodeCount(one, entry, subject)
-        guard subject == .cluster, let cluster = entry.cluster else { return count }
+        guard subject.startsNodes, let cluster = entry.cluster else { return count }
         do throws(OptionError) {
             try cluster.checkNodes(name.value.options, count)
         } catch {
@@ -265,7 +266,7 @@ struct MatrixExpansion {
     private func nodeCount(
         _ one: TrialMatrix, _ entry: CatalogueEntry, _ subject: PlannedTrial.Subject
     ) throws(ScenarioError) -> Int {
-        guard let nodes = one.nodes.first, subject == .cluster || subject == .function else {
+        guard let nodes = one.nodes.first, subject.takes(.nodes) else {
             return entry.descriptor.defaultNodes
         }
         try check(nodes, entry.descriptor)
@@ -297,7 +298,7 @@ struct MatrixExpansion {
                 "\(trial.clients) clients with \(trial.inFlight) in flight are \(users) at once; at most 262144",
                 at: one.inFlight.first?.place ?? matrix.place)
         }
-        if trial.subject == .threads, trial.clients > 1024 {
+        if trial.subject.hasThreads, trial.clients > 1024 {
             throw ScenarioError(
                 "\(trial.clients) threads; at most 1024", at: one.clients.first?.place ?? matrix.place)
         }

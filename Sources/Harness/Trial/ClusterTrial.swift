@@ -6,23 +6,18 @@ import ProtocolKit
 import Records
 import Statistics
 import Synchronization
-import UserText
 
-/// One trial of a system whose nodes exchange messages: starts the cluster, generates load, monitors, judges the
-/// history and cleans up.
+/// One trial of a system that is reached over sockets: deploys it, generates load, monitors, judges the history and
+/// cleans up.
 ///
-/// The load runs in turns; a standalone trial has a single turn. Between turns the cluster runs without load, so that
-/// trials of several clusters can share the machine.
+/// The load runs in turns; a standalone trial has a single turn. Between turns the members run without load, so that
+/// several trials can share the machine.
 final class ClusterTrial {
     let plan: PlannedTrial
     let environment: TrialEnvironment
-    private let variant: Variant
     private var record: TrialRecord
     private let folder: String
-    private let cluster: (any RunningCluster)?
-    /// The server that a user's command has started for this trial.
-    private let server: StartedServer?
-    private var running: RunningServers?
+    private let deployment: any Deployment
     /// Chooses the nodes for the faults' roles.
     private let resolver: FaultResolver
     let session: LoadSession
@@ -34,61 +29,35 @@ final class ClusterTrial {
     private var hasRemovedWrites = false
     private let promise: any ServicePromise
 
-    /// Starts the cluster and the prologue.
-    init(_ entry: ClusterEntry, _ planned: PlannedTrial, _ environment: TrialEnvironment) throws {
+    /// Deploys the system and starts the prologue.
+    init(_ entry: LoadEntry, _ planned: PlannedTrial, _ environment: TrialEnvironment) throws {
         var plan = planned
         // The record keeps the original plan, because each run draws a new prefix.
-        if plan.subject == .external { plan.workload.keyPrefix = NamePrefix.drawn(behind: planned.workload.keyPrefix) }
-        folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
-        server = try environment.server.map { [folder] in try Self.start($0, in: folder, environment) }
-        if let server { plan.connect = ["\(server.address)"] }
+        if plan.subject.sharesServers { plan.workload.keyPrefix = NamePrefix.drawn(behind: planned.workload.keyPrefix) }
         self.plan = plan
         self.environment = environment
-        variant = try Variant(parsing: plan.variant)
-        let canSettle = try entry.canSettle(plan)
-        let trace = try TraceFile.trace(of: plan)
-        var record = environment.record(of: planned)
-        // The costs of operations on external servers aren't known: an address may be one of many nodes, or of another
-        // system.
-        if plan.subject == .cluster { record.costs = try entry.costs(variant.options, plan.nodes) }
-        promise = try entry.promise(variant.options)
+        folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
+        let options = try Variant(parsing: plan.variant).options
+        let (canSettle, trace) = (try entry.canSettle(plan), try TraceFile.trace(of: plan))
+        let roles =
+            plan.faults.isEmpty ? ClusterRoles(fixed: [], hasLeader: false) : try entry.roles(options, plan.nodes)
+        promise = try entry.promise(options)
+        record = environment.record(of: planned)
         record.promise = promise.name
-        self.record = record
-        var started: (any RunningCluster)?
+        var started: (any Deployment)?
         do {
-            let addresses: [SocketAddress]
-            var preferred = NodeID(0)
-            var roles = ClusterRoles(fixed: [], hasLeader: false)
-            if plan.connect.isEmpty {
-                let cluster = try Self.start(entry, variant, plan, environment, folder)
-                started = cluster
-                preferred = try cluster.waitUntilReady(isCancelled: { environment.interruption.isRequested })
-                addresses = cluster.addresses.map(\.client)
-                let model = try entry.faultModel(variant.options, plan.nodes)
-                roles = try entry.faultRoles(variant.options, plan.nodes)
-                self.record.warnings += [
-                    model.warning(about: plan, roles: roles, leader: preferred),
-                    roles.warning(about: plan, firstLeader: preferred),
-                ].compactMap { $0 }
-            } else {
-                let running = try RunningServers(of: plan, environment)
-                self.running = running
-                addresses = running.addresses
-                self.record.warnings += running.warnings
-            }
-            session = try entry.makeSession(
-                plan, addresses, preferred, try EventLoop(label: "coordbench.load"), trace)
-            watch = TrialWatch(
-                addresses: addresses, isShared: plan.isolation == .shared && started != nil, cluster: started,
-                interruption: environment.interruption)
-            resolver = FaultResolver(roles, firstLeader: preferred)
+            deployment = try entry.deploy(
+                options, DeploymentRequest(plan: plan, folder: folder, environment: environment))
+            started = deployment
+            if environment.server != nil { plan.connect = deployment.addresses.map(\.description) }
+            session = try entry.makeSession(plan, try DriverSettings(of: plan, on: deployment), trace)
         } catch {
-            started?.stop()
-            server?.stop()
+            started?.stop(withinNanoseconds: .seconds(1))
             FileTree.remove(folder)
             throw error
         }
-        cluster = started
+        watch = TrialWatch(deployment, isShared: plan.isolation == .shared)
+        resolver = FaultResolver(roles, firstLeader: deployment.firstLeader)
         // Avoid a weak reference, which makes retaining and releasing the object several times slower.
         handle = SessionHandle(session)
         session.historyBound = HistoryBound(
@@ -105,7 +74,7 @@ final class ClusterTrial {
 
     /// Runs a whole trial on the calling thread; nil if it was stopped before anything was measured.
     static func run(
-        _ entry: ClusterEntry, _ plan: PlannedTrial, _ environment: TrialEnvironment
+        _ entry: LoadEntry, _ plan: PlannedTrial, _ environment: TrialEnvironment
     ) throws -> TrialRecord? {
         let trial: ClusterTrial
         do {
@@ -122,61 +91,20 @@ final class ClusterTrial {
         return trial.finish()
     }
 
-    private static func start(
-        _ entry: ClusterEntry, _ variant: Variant, _ plan: PlannedTrial, _ environment: TrialEnvironment,
-        _ folder: String
-    ) throws -> any RunningCluster {
-        try AtomicFile.makeFolder(folder)
-        var launch = NodeLaunch(
-            executable: environment.executable, system: variant.description, nodes: plan.nodes,
-            durability: plan.durability, dataFolder: folder,
-            cluster: MonotonicClock.wall() ^ UInt64(plan.number) << 56, seed: plan.seed)
-        launch.moreArguments = environment.nodeArguments
-        return try entry.start(launch, variant.options, plan.isolation, environment.interruption)
-    }
-
-    private static func start(
-        _ command: ServerCommand, in folder: String, _ environment: TrialEnvironment
-    ) throws -> StartedServer {
-        do {
-            return try StartedServer(command, in: folder, interruption: environment.interruption)
-        } catch {
-            FileTree.remove(folder)
-            throw error
-        }
-    }
-
-    /// The time limits for removing the load's keys: normally, after a stop request, and without any response.
-    private static var removalNanoseconds: (usually: UInt64, whenStopped: UInt64, silent: UInt64) {
-        (.seconds(10), .seconds(1), .seconds(1))
-    }
-
-    /// Removes the load's data from external servers, once.
+    /// Removes the load's data from servers that others use too, once.
     ///
-    /// - Returns: the command that removes the data that is left; nil if nothing is left.
+    /// - Returns: a warning about the data that is left; nil if nothing is left.
     private func removeWrites() -> String? {
-        guard plan.subject == .external, !hasRemovedWrites, server?.isRunning != false else { return nil }
-        hasRemovedWrites = true
-        var end = Self.removalNanoseconds.usually
-        var isAsked = false
-        let left = session.removeWrites { passed, silence in
-            if !isAsked, environment.interruption.isRequested {
-                isAsked = true
-                end = min(end, passed + Self.removalNanoseconds.whenStopped)
-            }
-            return passed >= end || silence >= Self.removalNanoseconds.silent
-        }
-        guard server == nil, !left.isEmpty, session.loop.ask({ [session] in session.mayHaveWritten }),
-            let text = plan.connect.first,
-            let address = try? ServerAddress(parsing: text)
-        else {
+        guard plan.subject.sharesServers, !hasRemovedWrites, (try? deployment.check(after: nil)) != nil else {
             return nil
         }
-        let denial = session.loop.ask { [session] in session.serverErrors }.last { $0.text.hasPrefix("NOPERM") }
-        let client = ShellText.text(of: ["redis-cli", "-c"] + address.clientArguments)
-        return "the keys that begin with '\(plan.workload.keyPrefix ?? "")' could not all be removed from \(address); "
-            + (denial.map { "it answered '\($0.text)', so a user with more rights is needed; " } ?? "")
-            + "this removes them: " + left.map { "\($0) | \(client) > /dev/null" }.joined(separator: "; ")
+        hasRemovedWrites = true
+        let left = session.removeWrites(environment.interruption)
+        let (hasWritten, errors) = session.loop.ask { [session] in (session.mayHaveWritten, session.serverErrors) }
+        guard !left.isEmpty, hasWritten, let advice = deployment.advice(onRemoving: left, after: errors.map(\.text))
+        else { return nil }
+        return "the keys that begin with '\(plan.workload.keyPrefix ?? "")' could not all be removed from "
+            + "\(plan.connect[0]); \(advice)"
     }
 
     /// The time budget for judging, after which the verdict is unknown. Judging shares one operation timeout with the
@@ -215,7 +143,7 @@ final class ClusterTrial {
 extension ClusterTrial: @unchecked Sendable {}
 
 extension ClusterTrial {
-    /// Ends the cluster and removes its files; nothing else may be called afterwards.
+    /// Stops the members and removes its files; nothing else may be called afterwards.
     func stop() {
         guard !isStopped else { return }
         isStopped = true
@@ -223,31 +151,23 @@ extension ClusterTrial {
         handle.clear()
         environment.live?.end()
         session.close()
-        if environment.interruption.isRequested {
-            cluster?.stop(withinNanoseconds: Interruption.graceNanoseconds)
-        } else {
-            cluster?.stop()
-        }
-        server?.stop()
+        deployment.stop(
+            withinNanoseconds: environment.interruption.isRequested ? Interruption.graceNanoseconds : .seconds(1))
         FileTree.remove(folder)
     }
 
     /// Generates load without a pause on the calling thread.
     func takeStretch(_ turn: LoadTurn) throws -> Bool {
         guard phases.wait(for: .rest, inTurn: turns) else {
-            try server?.checkRunning("under load")
-            if let failure = session.loop.queue.sync(execute: { session.failure }) {
-                if let server { throw server.failure("didn't take the load: \(failure)") }
-                throw failure
-            }
+            try deployment.check(after: session.loop.queue.sync { session.failure })
             return false
         }
         session.take(turn)
         _ = phases.wait(for: .window, inTurn: turns)
         if turn.windowNanoseconds > 0 { watch.begin(session.loop) }
-        if let cluster, !plan.faults.isEmpty {
+        if !plan.faults.isEmpty {
             let start = session.loop.ask { [session] in session.recorder.windowStart }
-            var schedule = FaultSchedule(cluster: cluster, resolver: resolver, start: start)
+            var schedule = FaultSchedule(deployment, resolver: resolver, start: start)
             record.faults = schedule.run(
                 plan.faults, isOver: { phases.wait(for: .drain, inTurn: turns, until: $0) },
                 strike: {
@@ -260,7 +180,7 @@ extension ClusterTrial {
         watch.end(session.loop)
         turns += 1
         _ = phases.wait(for: .rest, inTurn: turns)
-        try server?.checkRunning("under load")
+        try deployment.check(after: nil)
         return session.loop.ask { [session] in session.recorder.windowNanoseconds } > 0
     }
 
@@ -270,9 +190,7 @@ extension ClusterTrial {
         _ = phases.wait(for: .ended, inTurn: turns)
         let (recorder, errors) = session.loop.queue.sync { (session.recorder, session.serverErrors) }
         record.serverErrors = errors.isEmpty ? nil : errors
-        let evictions = environment.interruption.isRequested ? nil : running?.evictions()
         if let left = removeWrites() { record.warnings.append(left) }
-        let possibleEvictions = environment.interruption.isRequested ? nil : running?.possibleEvictions()
         record.windowNanoseconds = recorder.windowNanoseconds
         record.arrivals = recorder.account
         record.operations = recorder.operationRecords()
@@ -288,8 +206,7 @@ extension ClusterTrial {
         record.isInterrupted = environment.interruption.isRequested
         if !record.isInterrupted { record.warnings += session.loop.queue.sync { session.unmetSettings } }
         judge(recorder)
-        if let evictions { record.note(evictions: evictions, areCertain: true) }
-        if let possibleEvictions { record.note(evictions: possibleEvictions, areCertain: false) }
+        deployment.review(&record)
         TrialValidity.judge(&record)
         return record
     }
@@ -312,51 +229,11 @@ private final class SessionHandle: Sendable {
     }
 }
 
-/// Lets another thread wait for the phases that the load's loop enters.
-final class PhaseSignal: Sendable {
-    private struct Reached {
-        var phase = LoadPhase.prologue
-        /// The current turn, or the next one while at rest. Turn 0 follows the prologue.
-        var turn = 0
-
-        func has(_ wanted: LoadPhase, _ wantedTurn: Int) -> Bool {
-            if phase >= .epilogue || wanted >= .epilogue { return phase >= wanted }
-            return turn > wantedTurn || (turn == wantedTurn && phase >= wanted)
-        }
-    }
-
-    private let reached = Mutex(Reached())
-    private let changed = DispatchSemaphore(value: 0)
-
-    func enter(_ phase: LoadPhase) {
-        reached.withLock { reached in
-            if phase == .rest, reached.phase > .rest { reached.turn += 1 }
-            reached.phase = phase
-        }
-        changed.signal()
-    }
-
-    /// Waits until a phase of a turn is reached or passed.
-    ///
-    /// - Returns: false when the load ended without that phase.
-    func wait(for phase: LoadPhase, inTurn turn: Int = 0) -> Bool {
-        while true {
-            let reached = reached.withLock { $0 }
-            if reached.has(phase, turn) { return reached.phase != .ended || phase == .ended }
-            changed.wait()
-        }
-    }
-
-    /// Waits until a phase of a turn is reached or passed, or until a time.
-    ///
-    /// - Returns: whether it was reached.
-    func wait(for phase: LoadPhase, inTurn turn: Int = 0, until deadline: UInt64) -> Bool {
-        while !reached.withLock({ $0.has(phase, turn) }) {
-            let now = MonotonicClock.now()
-            guard now < deadline else { return false }
-            // Wake periodically, so that a distant deadline can't overflow the semaphore's timeout.
-            _ = changed.wait(timeout: .now() + .nanoseconds(Int(min(deadline - now, 100_000_000))))
-        }
-        return true
+extension DriverSettings {
+    /// The settings for a trial's driver, on a new loop.
+    fileprivate init(of plan: PlannedTrial, on deployment: any Deployment) throws {
+        self.init(loop: try EventLoop(label: "coordbench.load"), addresses: deployment.addresses)
+        (preferred, clients, timeoutNanoseconds) = (deployment.firstLeader, plan.clients, plan.timeoutNanoseconds)
+        (keyPrefix, seed) = (plan.workload.keyPrefix, plan.seed)
     }
 }

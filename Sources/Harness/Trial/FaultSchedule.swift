@@ -1,4 +1,3 @@
-import LoopbackRuntime
 import Measurement
 import ProtocolKit
 import Records
@@ -7,12 +6,10 @@ import Records
 struct FaultSchedule {
     /// How long a fault that names the leader or a follower waits for an election to end.
     private static let electionNanoseconds: UInt64 = 1_000_000_000
-    /// How long the nodes may take to say which of them leads.
-    private static let answerNanoseconds: UInt64 = 500_000_000
     /// How often the cluster is asked while a fault waits for a leader or for a crash point.
     private static let lookNanoseconds: UInt64 = 2_000_000
 
-    private let cluster: any RunningCluster
+    private let deployment: any Deployment
     /// The window's start.
     private let start: UInt64
     private var resolver: FaultResolver
@@ -22,8 +19,8 @@ struct FaultSchedule {
     /// The nodes that faults have ended.
     private var dead: Set<Int> = []
 
-    init(cluster: any RunningCluster, resolver: FaultResolver, start: UInt64) {
-        self.cluster = cluster
+    init(_ deployment: any Deployment, resolver: FaultResolver, start: UInt64) {
+        self.deployment = deployment
         self.resolver = resolver
         self.start = start
     }
@@ -48,10 +45,10 @@ struct FaultSchedule {
             records.append(record)
         }
         while !wait(until: .max, isOver) {}
-        try? cluster.apply(.heal)
-        for member in cluster.addresses where resolver.isPaused(member.id) { try? cluster.apply(.resume(member.id)) }
+        try? deployment.apply(.heal)
+        for member in members where resolver.isPaused(member) { try? deployment.apply(.resume(member)) }
         for node in armed.map(\.node) {
-            try? cluster.kill(node, at: nil)
+            deployment.disarm(node)
             giveUpPoint(of: node)
         }
         return records
@@ -76,7 +73,7 @@ struct FaultSchedule {
             // Clients notice a kill before it is complete, so its period must begin first.
             let isKill = if case .kill = fault { true } else { false }
             if isKill { strike(fault) }
-            try cluster.apply(fault)
+            try deployment.apply(fault)
             if !isKill { strike(fault) }
             resolver.note(resolved)
             note(fault)
@@ -119,7 +116,7 @@ struct FaultSchedule {
     private mutating func wait(until time: UInt64, _ isOver: (UInt64) -> Bool) -> Bool {
         while !armed.isEmpty {
             let hasEnded = isOver(min(time, MonotonicClock.now() + Self.lookNanoseconds))
-            for item in armed where cluster.hasDiedAtPoint(item.node) == true { noteDeath(item) }
+            for item in armed where deployment.hasDiedAtPoint(item.node) == true { noteDeath(item) }
             if hasEnded || MonotonicClock.now() >= time { return hasEnded }
         }
         return isOver(time)
@@ -134,7 +131,7 @@ struct FaultSchedule {
 
     /// Records that a node didn't reach the crash point at which it was to die, if there is one.
     private mutating func giveUpPoint(of node: Int) {
-        for item in armed where item.node == node && cluster.hasDiedAtPoint(node) != nil {
+        for item in armed where item.node == node && deployment.hasDiedAtPoint(node) != nil {
             records[item.record].wasReached = false
             records[item.record].failure = "node \(node) never reached that point"
         }
@@ -144,20 +141,11 @@ struct FaultSchedule {
     /// Asks the running nodes which of them leads; nil if none does, or the system has no leader.
     private func currentLeader() -> NodeID? {
         guard resolver.roles.hasLeader else { return nil }
-        let patience = Patience(nanoseconds: Self.answerNanoseconds)
-        let connections = cluster.addresses.map { member -> ControlConnection? in
-            guard !dead.contains(Int(member.id.rawValue)), !resolver.isPaused(member.id) else { return nil }
-            return try? ControlConnection(to: member.client, patience: patience)
-        }
-        return ClusterRoles.leader(
-            among: ControlConnection.infos(of: connections, patience: patience).map { facts in
-                facts.map { facts in
-                    NodeStatus(
-                        role: facts["role"] ?? "", isLeader: facts["is_leader"] == "1",
-                        leader: facts["leader"].flatMap { UInt32($0) }.map { NodeID($0) })
-                }
-            })
+        let running = members.filter { !resolver.isPaused($0) }.map { Int($0.rawValue) }
+        return deployment.leader(among: running.filter { !dead.contains($0) })
     }
+
+    private var members: [NodeID] { deployment.addresses.indices.map { NodeID(UInt32($0)) } }
 }
 
 extension ClusterRoles {

@@ -1,14 +1,12 @@
-import Glibc
 import LoopbackRuntime
 import Measurement
-import ProtocolKit
 import Records
 
 /// Samples the resource usage of servers, generator and machine at the start and end of each window.
 final class TrialWatch {
     private struct Reading {
         var time: UInt64
-        var nodes: [[String: String]?]
+        var nodes: [MemberUsage?]
         var own: ResourceUsage
         var loop: LoopUsage
         var host: HostActivity?
@@ -23,33 +21,19 @@ final class TrialWatch {
         var nodes: [Int: UInt64]
     }
 
-    private let addresses: [SocketAddress]
+    private let deployment: any Deployment
+    /// Whether the members run in this process.
     private let isShared: Bool
-    private let interruption: Interruption
-    /// The cluster that the servers belong to; nil if they run elsewhere.
-    private let cluster: (any RunningCluster)?
     private let standstill: StandstillWatch?
-    /// External servers that were found to have exited or restarted.
-    private var lost: [IncidentRecord] = []
-    private var connections: [ControlConnection?]
     /// The reading at the start of the current turn.
     private var begun: Reading?
     private var turns: [(first: Reading, last: Reading)] = []
 
-    /// The total time that servers may take to answer `INFO`.
-    private static let answerNanoseconds: UInt64 = 2_000_000_000
-
-    init(
-        addresses: [SocketAddress], isShared: Bool, cluster: (any RunningCluster)?, interruption: Interruption
-    ) {
-        self.cluster = cluster
-        // Poll the nodes often, to measure how long they were stopped.
-        standstill = try? StandstillWatch { _ = cluster?.incidents() }
-        self.interruption = interruption
-        self.addresses = addresses
+    init(_ deployment: any Deployment, isShared: Bool) {
+        self.deployment = deployment
         self.isShared = isShared
-        let patience = interruption.patience(nanoseconds: Self.answerNanoseconds)
-        connections = addresses.map { try? ControlConnection(to: $0, patience: patience) }
+        // Poll the nodes often, to measure how long they were stopped.
+        standstill = try? StandstillWatch { _ = deployment.incidents() }
     }
 
     func begin(_ loop: EventLoop) {
@@ -61,76 +45,25 @@ final class TrialWatch {
 
     func end(_ loop: EventLoop) {
         guard let first = begun.take() else { return }
-        let last = read(loop)
-        if cluster == nil {
-            // A server may also have ended between two turns.
-            if let former = turns.last?.last { lookForOthers(former, first) }
-            lookForOthers(first, last)
-        }
-        turns.append((first, last))
+        turns.append((first, read(loop)))
     }
-
-    /// Finds external servers that have exited or restarted between two readings.
-    private func lookForOthers(_ first: Reading, _ last: Reading) {
-        for (place, before) in first.nodes.enumerated() {
-            guard let before, !interruption.isRequested else { continue }
-            if let now = last.nodes[place] {
-                if Self.identity(now) != Self.identity(before) { lose(place, "it was restarted") }
-                continue
-            }
-            // Either the connection is gone, or the server is merely slow, which isn't an incident.
-            do throws(RuntimeError) {
-                let patience = interruption.patience(nanoseconds: Self.answerNanoseconds)
-                let now = try ControlConnection(to: addresses[place], patience: patience).info(patience: patience)
-                if Self.identity(now) != Self.identity(before) { lose(place, "it was restarted") }
-            } catch {
-                if case .socket(_, let reason) = error { lose(place, "it can't be reached any longer (\(reason))") }
-            }
-        }
-    }
-
-    private func lose(_ place: Int, _ end: String) {
-        if !lost.contains(where: { $0.node == place }) { lost.append(IncidentRecord(node: place, end: end)) }
-    }
-
-    /// The identity of a server's start, in Redis and in our own nodes.
-    private static func identity(_ facts: [String: String]) -> String? { facts["run_id"] ?? facts["process_id"] }
 
     private func read(_ loop: EventLoop) -> Reading {
-        let time = MonotonicClock.now()
-        let nodes = ControlConnection.infos(
-            of: connections, patience: interruption.patience(nanoseconds: Self.answerNanoseconds))
-        // An answer that comes too late would be mistaken for the next one.
-        for place in nodes.indices where nodes[place] == nil { connections[place] = nil }
-        return Reading(
-            time: time, nodes: withRestarted(nodes), own: ResourceUsage.ofThisProcess(), loop: loop.ask { loop.usage },
-            host: try? HostActivity.now(), stops: stops())
-    }
-
-    /// Adds the responses of nodes that were killed by a fault and have restarted.
-    private func withRestarted(_ answers: [[String: String]?]) -> [[String: String]?] {
-        guard let cluster, answers.contains(where: { $0 == nil }) else { return answers }
-        let processes = cluster.processes
-        let patience = interruption.patience(nanoseconds: Self.answerNanoseconds)
-        var answers = answers
-        for place in answers.indices where answers[place] == nil && processes[place] != 0 {
-            connections[place] = try? ControlConnection(to: addresses[place], patience: patience)
-            answers[place] = try? connections[place]?.info(patience: patience)
-        }
-        return answers
+        Reading(
+            time: MonotonicClock.now(), nodes: deployment.usage(), own: ResourceUsage.ofThisProcess(),
+            loop: loop.ask { loop.usage }, host: try? HostActivity.now(), stops: stops())
     }
 
     private func stops() -> Stops {
         Stops(
             generator: standstill?.stoppedNanoseconds,
-            nodes: (cluster?.incidents() ?? []).reduce(into: [:]) { $0[$1.node, default: 0] += $1.stoppedNanoseconds })
+            nodes: deployment.incidents().reduce(into: [:]) { $0[$1.node, default: 0] += $1.stoppedNanoseconds })
     }
 
     /// Unplanned server incidents: exits at any time, and how long servers were stopped within the turns.
     private func incidents() -> [IncidentRecord] {
-        var incidents = lost
-        for incident in cluster?.incidents() ?? [] {
-            if let end = incident.end { incidents.append(IncidentRecord(node: incident.node, end: end)) }
+        var incidents = deployment.incidents().filter { $0.end != nil }.map {
+            IncidentRecord(node: $0.node, end: $0.end)
         }
         for node in Set(turns.flatMap { $0.last.stops.nodes.keys }).sorted() {
             let stopped = turns.reduce(0) {
@@ -168,68 +101,42 @@ final class TrialWatch {
         record.counters = counters()
         record.server = isShared ? sharedServer(own, loopNanoseconds) : servers(last)
         record.events = events()
-        if cluster == nil {
-            record.subjectVersion = last.nodes.lazy.compactMap { $0.flatMap(ServerIdentity.init) }.first?.title
-        }
+        record.subjectVersion = last.nodes.lazy.compactMap { $0?.version }.first
     }
 
-    /// Each server's facts at the beginning and at the end of each turn.
-    private var nodes: [(before: [String: String]?, after: [String: String]?)] {
+    /// Each member's usage at the beginning and at the end of each turn.
+    private var nodes: [(before: MemberUsage?, after: MemberUsage?)] {
         turns.flatMap { zip($0.first.nodes, $0.last.nodes).map { (before: $0, after: $1) } }
     }
 
-    private func difference(_ name: String) -> UInt64? {
+    private func difference(_ counter: MemberUsage.Counter) -> UInt64? {
         var sum: UInt64 = 0
         for (before, after) in nodes {
-            guard let before, let after, Self.identity(before) == Self.identity(after),
-                let start = before[name].flatMap({ UInt64($0) }), let end = after[name].flatMap({ UInt64($0) })
+            guard before?.start == after?.start, let start = before?.counts[counter], let end = after?.counts[counter]
             else { return nil }
-            sum &+= end &- start
+            sum &+= end - min(start, end)
         }
         return sum
     }
 
-    /// How often a protocol's event occurred. A node's counts are lost when a fault kills it.
-    private func count(of event: ProtocolEvent) -> UInt64 {
-        let name = "event_\(event)"
-        return nodes.reduce(0) { sum, node in
-            guard let end = node.after?[name].flatMap({ UInt64($0) }) else { return sum }
-            let isSame = node.before.flatMap(Self.identity) == node.after.flatMap(Self.identity)
-            return sum &+ end &- (isSame ? node.before?[name].flatMap { UInt64($0) } ?? 0 : 0)
-        }
-    }
-
-    /// Redis reports user and system processor time separately, in seconds.
-    private var redisProcessorNanoseconds: UInt64? {
-        var seconds = 0.0
-        for name in ["used_cpu_user", "used_cpu_sys"] {
-            for (before, after) in nodes {
-                guard let start = before?[name].flatMap(Double.init), let end = after?[name].flatMap(Double.init)
-                else { return nil }
-                seconds += max(0, end - start)
-            }
-        }
-        return seconds.isFinite && seconds < 1e9 ? UInt64(seconds * 1e9) : nil
-    }
-
     private func counters() -> TrafficCounters {
         TrafficCounters(
-            messages: difference("messages_sent"),
-            messageBytes: difference("peer_bytes_sent"), requests: difference("requests"),
-            clientBytes: difference("client_bytes"), logWrites: difference("log_writes"),
-            logBytes: difference("log_bytes"), syncs: difference("log_syncs"))
+            messages: difference(.messages),
+            messageBytes: difference(.messageBytes), requests: difference(.requests),
+            clientBytes: difference(.clientBytes), logWrites: difference(.logWrites),
+            logBytes: difference(.logBytes), syncs: difference(.syncs))
     }
 
     private func servers(_ last: Reading) -> ProcessCost {
         var cost = ProcessCost()
-        cost.processorNanoseconds = difference("process_processor_ns") ?? redisProcessorNanoseconds
-        cost.userNanoseconds = difference("process_user_ns")
-        cost.systemNanoseconds = difference("process_system_ns")
-        cost.voluntarySwitches = difference("process_voluntary_switches")
-        cost.involuntarySwitches = difference("process_involuntary_switches")
-        cost.allocations = difference("process_allocations")
-        cost.allocatedBytes = difference("process_allocated_bytes")
-        cost.peakResidentBytes = last.nodes.compactMap { $0?["process_peak_bytes"].flatMap { UInt64($0) } }.max()
+        cost.processorNanoseconds = difference(.processorNanoseconds)
+        cost.userNanoseconds = difference(.userNanoseconds)
+        cost.systemNanoseconds = difference(.systemNanoseconds)
+        cost.voluntarySwitches = difference(.voluntarySwitches)
+        cost.involuntarySwitches = difference(.involuntarySwitches)
+        cost.allocations = difference(.allocations)
+        cost.allocatedBytes = difference(.allocatedBytes)
+        cost.peakResidentBytes = last.nodes.compactMap { $0?.counts[.peakResidentBytes] }.max()
         return cost
     }
 
@@ -240,11 +147,14 @@ final class TrialWatch {
         return cost
     }
 
+    /// How often the protocol's events occurred. A node's counts are lost when a fault kills it.
     private func events() -> [NamedCount] {
-        ProtocolEvent.allCases.compactMap { event in
-            let count = count(of: event)
-            return count > 0 ? NamedCount(name: "\(event)", count: count) : nil
-        }.sorted { $0.name < $1.name }
+        var sums: [String: UInt64] = [:]
+        for (before, after) in nodes {
+            let earlier = before?.start == after?.start ? before?.events : nil
+            for (name, count) in after?.events ?? [:] { sums[name, default: 0] &+= count &- (earlier?[name] ?? 0) }
+        }
+        return NamedCount.sorted(sums.filter { $0.value > 0 })
     }
 }
 

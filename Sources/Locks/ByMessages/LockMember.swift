@@ -68,7 +68,7 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
     ///   - unused: the algorithm's initial state at this node.
     ///   - followsClocks: whether the logical clock advances to the time of arriving messages; false is a planted
     ///     fault.
-    init(_ id: NodeID, nodes: Int, unused: Algorithm, followsClocks: Bool = true) {
+    public init(_ id: NodeID, nodes: Int, unused: Algorithm, followsClocks: Bool = true) {
         site = Int(id.rawValue)
         sites = nodes
         self.unused = unused

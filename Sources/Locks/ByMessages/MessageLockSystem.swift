@@ -12,7 +12,7 @@ where Node == LockMember<Algorithm>, Client == LockClient<Node>, ProvidedService
 
 extension MessageLockSystem {
     /// The default range of cluster sizes. A runtime supports up to 64 nodes.
-    static var nodeRange: ClosedRange<Int> { 2...64 }
+    public static var nodeRange: ClosedRange<Int> { 2...64 }
 
     /// These locks guard no resource, so there is no fenced write.
     public static var operationKinds: [String] { ["acquire", "release"] }
@@ -52,7 +52,7 @@ extension MessageLockSystem {
     ///   - delays: sequential message delays between nodes, from the request to the entry.
     ///   - request: messages between nodes caused by the request.
     ///   - release: messages between nodes caused by the release.
-    static func costs(delays: Int, request: Int, release: Int) -> [OperationCost] {
+    public static func costs(delays: Int, request: Int, release: Int) -> [OperationCost] {
         [("acquire", delays, request), ("release", 0, release)].map { kind, delays, messages in
             OperationCost(
                 kind: kind, messageDelays: 2 + delays, messages: messages, syncDelays: 0, syncs: 0, disksBusy: 0)

@@ -39,9 +39,9 @@ public struct Timestamp: Hashable, Comparable, Sendable, BitwiseCopyable {
 /// A node's moves after one event: the messages that it sends, and whether it enters the critical section.
 public struct Moves<Message: Sendable>: Sendable {
     /// The event's time at this node. All messages that are sent because of it carry this time.
-    var now: Timestamp
+    public internal(set) var now: Timestamp
     /// Number of nodes.
-    let sites: Int
+    public let sites: Int
     private(set) var messages: [(message: Message, to: Int)] = []
     private(set) var hasEntered = false
 
@@ -56,11 +56,14 @@ public struct Moves<Message: Sendable>: Sendable {
         hasEntered = false
     }
 
-    mutating func send(_ message: Message, to site: Int) { messages.append((message, site)) }
+    /// Sends a message to a node.
+    public mutating func send(_ message: Message, to site: Int) { messages.append((message, site)) }
 
-    mutating func sendToOthers(_ message: Message) {
+    /// Sends a message to all other nodes.
+    public mutating func sendToOthers(_ message: Message) {
         for site in 0..<sites where site != now.site { send(message, to: site) }
     }
 
-    mutating func enter() { hasEntered = true }
+    /// Enters the critical section.
+    public mutating func enter() { hasEntered = true }
 }

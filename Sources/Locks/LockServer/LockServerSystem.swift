@@ -21,14 +21,14 @@ struct LockServerOptions: SystemOptions {
 
 /// Planted faults of the lock server, for tests of the checkers.
 enum LockServerFault: String, PlantedFault {
-    case grantTwice = "grant-twice: after one expired lease, a lock is granted even while it is held"
-    case tokensInMemory = "tokens-in-memory: fencing tokens start again at 1 after a crash"
-    case ignoreOwner = "ignore-owner: anyone may release a lock, with any token"
-    case lifo = "lifo: the newest request is served first"
+    case grantTwice = "grant-twice: a lock isn't granted while it is held, also after a lease has expired"
+    case tokensInMemory = "tokens-in-memory: fencing tokens keep growing after a crash"
+    case ignoreOwner = "ignore-owner: only its owner releases a lock, and only with the grant's token"
+    case lifo = "lifo: the oldest request is served first"
     case noWaitAfterRestart =
         "no-wait-after-restart: locks are granted at once after a restart, while former leases run"
-    case noFence = "no-fence: the resource accepts stale tokens"
-    case wallClockLease = "wall-clock-lease: leases follow the wall clock, so a jump ends them early"
+    case noFence = "no-fence: the resource refuses stale tokens"
+    case wallClockLease = "wall-clock-lease: leases follow a steady clock, so no jump ends them early"
 }
 
 // The rules that planted faults disable.

@@ -15,6 +15,8 @@ public enum LockService: Service {
 
     /// `lock`.
     public static let name = "lock"
+    /// It writes no values.
+    public static var writesValues: Bool { false }
     /// The kinds of operation. Most services support the first three.
     public static let kinds = ["acquire", "release", "fenced-write", "try-acquire", "acquire-shared", "renew"]
     /// Every grant is released; every second hold writes once.

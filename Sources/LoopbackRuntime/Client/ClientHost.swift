@@ -9,6 +9,11 @@ import RESP
 ///
 /// Everything is confined to the loop's queue.
 public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  // confined to the loop
+    /// The operations of the clients.
+    public typealias Operation = Client.Operation
+    /// The results of the clients.
+    public typealias Result = Client.Result
+
     /// Called when an operation ends, with the time at which its answer was received.
     public var onComplete: (_ client: Int, OperationID, Completion<Client.Result>, _ received: UInt64) -> Void = {
         _, _, _, _ in
@@ -43,10 +48,10 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
     }
 
     /// The positions of the servers that no client has turned to.
-    public var unusedServers: [Int] { links.isUsed.indices.filter { !links.isUsed[$0] } }
+    public var unusedServers: [Int] { links.unusedServers }
 
     /// The errors that servers have answered with, and the reasons why connections failed.
-    package var errors: ServerErrors { links.errors }
+    public var errors: ServerErrors { links.errors }
 
     /// Adds a client and returns its index.
     public func add(_ client: Client, seed: UInt64) -> Int {

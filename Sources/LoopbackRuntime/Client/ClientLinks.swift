@@ -36,7 +36,8 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
     var onAnswers: (_ place: Int, ServerConnection, NodeID) throws -> Void = { _, _, _ in }
 
     /// Whether any client has turned to each server.
-    private(set) var isUsed: [Bool]
+    private var isUsed: [Bool]
+    var unusedServers: [Int] { isUsed.indices.filter { !isUsed[$0] } }
 
     private(set) var errors = ServerErrors()
 

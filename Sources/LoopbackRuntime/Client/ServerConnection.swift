@@ -5,7 +5,7 @@ import RESP
 /// A client's connection to one server, with the requests that wait for their answers.
 final class ServerConnection {
     let channel: Channel
-    private var awaiting = RequestQueue()
+    private var awaiting = Queue<RequestID>()
     var isDirty = false
     var isUp = false
     /// The number of handshake responses still expected.
@@ -63,34 +63,5 @@ final class ServerConnection {
         if !["NOPROTO", "unknown command", "without any password"].contains(where: { text.contains($0) }) {
             onStrayError(line)
         }
-    }
-}
-
-/// Requests on one connection that wait for their answers, oldest first.
-struct RequestQueue {
-    private var ring = ContiguousArray<RequestID>(repeating: RequestID(0), count: 16)
-    private var first = 0
-    private var count = 0
-
-    mutating func append(_ id: RequestID) {
-        if count == ring.count { grow() }
-        ring[(first &+ count) & (ring.count &- 1)] = id
-        count &+= 1
-    }
-
-    mutating func popFirst() -> RequestID? {
-        guard count > 0 else { return nil }
-        defer {
-            first = (first &+ 1) & (ring.count &- 1)
-            count &-= 1
-        }
-        return ring[first]
-    }
-
-    private mutating func grow() {
-        var larger = ContiguousArray<RequestID>(repeating: RequestID(0), count: ring.count * 2)
-        for offset in 0..<count { larger[offset] = ring[(first + offset) & (ring.count - 1)] }
-        ring = larger
-        first = 0
     }
 }

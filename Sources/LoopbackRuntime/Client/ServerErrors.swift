@@ -1,5 +1,5 @@
 /// The causes of failures that clients have met: the first text of each kind, and how often it came.
-package struct ServerErrors: Sendable {
+public struct ServerErrors: Sendable {
     package struct Entry: Sendable {
         /// The server's position among the clients' addresses.
         package let server: Int
@@ -13,6 +13,14 @@ package struct ServerErrors: Sendable {
 
     /// The kinds, in the order in which they first came.
     package private(set) var entries: [Entry] = []
+
+    /// No errors.
+    public init() {}
+
+    /// Counts an error of the server at a position. Texts that begin alike are of one kind.
+    public mutating func note(_ text: String, of server: Int) {
+        Array(text.utf8).withUnsafeBytes { note($0, of: server, login: nil) }
+    }
 
     /// Counts an error line of a server, or the reason why a connection failed.
     mutating func note(_ line: UnsafeRawBufferPointer, of server: Int, login: ServerLogin?) {

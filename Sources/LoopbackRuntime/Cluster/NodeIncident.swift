@@ -8,6 +8,11 @@ public struct NodeIncident: Sendable, Equatable {
     public var stoppedNanoseconds: UInt64 = 0
     /// Whether another process has taken the member's place since.
     public var isReplaced = false
+
+    /// An incident of a member.
+    public init(node: Int, end: String? = nil, stoppedNanoseconds: UInt64 = 0, isReplaced: Bool = false) {
+        (self.node, self.end, self.stoppedNanoseconds, self.isReplaced) = (node, end, stoppedNanoseconds, isReplaced)
+    }
 }
 
 /// A change of a child process that `waitpid` reports, by the bits of its status (wait(2), whose macros Swift lacks).

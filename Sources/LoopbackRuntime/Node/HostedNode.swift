@@ -29,6 +29,8 @@ struct NodeCalls {
     /// Sets whether a fault is armed at one of the node's crash points.
     let awaitAtPoints: (Bool) -> Void
     let status: () -> NodeStatus
+    /// The counts of the system's own events.
+    let ownCounts: () -> [String: UInt64]
     /// Why a command isn't a request of the node's service; nil if it is one.
     let objection: (RESPCommand) -> CommandError?
 }
@@ -52,7 +54,7 @@ final class HostedNode<Node: ProtocolNode> {
                 try self.takeMessages(on: channel, from: peer, host)
             },
             awaitAtPoints: { self.effects.isAwaitedAtPoints = $0 },
-            status: { self.node.status }, objection: { Self.objection(to: $0) })
+            status: { self.node.status }, ownCounts: { self.effects.ownCounts }, objection: { Self.objection(to: $0) })
     }
 
     private static func objection(to command: RESPCommand) -> CommandError? {

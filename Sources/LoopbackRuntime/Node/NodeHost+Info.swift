@@ -39,6 +39,7 @@ extension NodeHost {
         lines += ["", "# Process"] + processLines()
         lines += ["", "# Events"]
         lines += ProtocolEvent.allCases.map { "event_\($0):\(counters.events[Int($0.rawValue)])" }
+        lines += ownCounts.map { "event_\($0):\($1)" }.sorted()
         return lines.joined(separator: "\r\n") + "\r\n"
     }
 

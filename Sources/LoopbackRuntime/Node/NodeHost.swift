@@ -250,6 +250,8 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
 
     var status: NodeStatus { node.status() }
 
+    var ownCounts: [String: UInt64] { node.ownCounts() }
+
     /// Steps the node and executes its effects.
     func step(_ event: NodeEvent) {
         guard !isStopped else { return }

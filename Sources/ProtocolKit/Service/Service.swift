@@ -42,11 +42,20 @@ public protocol Service: Sendable {
     static var followUpKinds: [String] { get }
     /// The longest value that its nodes take, in bytes; nil if there is no limit.
     static var largestValueBytes: Int? { get }
+    /// Whether the load writes values, so that `--value-size` has an effect.
+    static var writesValues: Bool { get }
+    /// Whether the load holds locks, so that `--hold` and `--lease` have an effect.
+    static var holdsLocks: Bool { get }
 }
 
 extension Service {
     /// By default values have no limit.
     public static var largestValueBytes: Int? { nil }
+
+    /// By default every setting is taken.
+    public static var writesValues: Bool { true }
+    /// By default every setting is taken.
+    public static var holdsLocks: Bool { true }
 
     /// By default all outcomes cost the same.
     @inlinable

@@ -7,14 +7,7 @@ extension PlannedTrial {
     }
 
     /// How the subject runs, in a word: `sockets`, `threads`, `function` or `external`.
-    public var runtimeName: String {
-        switch subject {
-        case .cluster: "sockets"
-        case .threads: "threads"
-        case .function: "function"
-        case .external: "external"
-        }
-    }
+    public var runtimeName: String { subject.runtimeName }
 
     /// How operations arrive, in a word: `closed`, `constant`, `poisson`, `burst:100` or `trace`.
     public var arrivalName: String {

@@ -77,6 +77,8 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     public var durability = Durability.memory
     /// True if external servers don't report ``durability``, or differ in it; otherwise nil.
     package var isDurabilityUnknown: Bool?
+    /// The settings that its service ignores, if they aren't the usual ones for its operations.
+    var ignoredSettings: [String]?
     /// How operations arrive.
     public var arrival = Arrival.closed(thinkNanoseconds: 0)
     /// How an open loop's rate moves over the window.

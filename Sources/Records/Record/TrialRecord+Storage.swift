@@ -66,5 +66,5 @@ extension Metric {
         "storage", .judged, words: Storage.allCases.map(\.rawValue),
         "What happened to acknowledged data, whatever `durability` asked for: `synced`, `buffered`, `memory` (also "
             + "without a log, or with logs on tmpfs) or `unknown` (servers that don't say)."
-    ) { $0.plan.hasConnections ? $0.record.storage.rawValue : nil }
+    ) { $0.plan.subject.hasConnections ? $0.record.storage.rawValue : nil }
 }

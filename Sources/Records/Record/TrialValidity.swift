@@ -77,7 +77,8 @@ package enum TrialValidity {
     /// Says why the host may have been noisy, for servers whose processor time isn't known; nil if it was quiet even if
     /// they used none.
     static func uncheckedNoise(_ record: TrialRecord) -> String? {
-        guard record.plan.hasConnections, record.server.processorNanoseconds == nil, hostNoise(record) == nil else {
+        guard record.plan.subject.hasConnections, record.server.processorNanoseconds == nil, hostNoise(record) == nil
+        else {
             return nil
         }
         var idleServers = record

@@ -19,8 +19,6 @@ package struct SettingFacts: Sendable {
     package var keepsCommas = false
     /// Whether it is a part of the load, which must be the same when systems are compared.
     var isLoad = false
-    /// Whether the setting affects the given trial.
-    var matters: @Sendable (PlannedTrial) -> Bool = { _ in true }
     /// A trial's values as the flag takes them; empty if the flag isn't needed.
     var values: @Sendable (PlannedTrial) -> [String] = { _ in [] }
     /// The words that this setting adds to the text that identifies a trial's settings (the cell's text).
@@ -39,24 +37,6 @@ package struct SettingFacts: Sendable {
 }
 
 extension PlannedTrial {
-    var hasConnections: Bool { subject == .cluster || subject == .external }
-
     /// Whether threads compete for a single lock, as they do unless told otherwise.
-    var hasOneLock: Bool { subject == .threads && workload.keyCount == 1 }
-
-    /// Whether the trial may use locks, that is, none of its operations is known to belong to another service.
-    var mayTakeLocks: Bool { hasConnections && !hasKind(among: Self.storeKinds.union(Self.bankKinds)) }
-
-    /// Whether threads update a lock-free stack, which has no locks, holds or values.
-    var isOfStack: Bool { subject == .threads && hasKind(among: ["update"]) }
-
-    var mayWriteValues: Bool { hasConnections && !hasKind(among: Self.lockKinds.union(Self.bankKinds)) }
-
-    private func hasKind(among kinds: Set<String>) -> Bool { workload.mix.kinds.contains(where: kinds.contains) }
-
-    private static let storeKinds: Set<String> = ["get", "put", "delete", "cas", "increment", "append"]
-    private static let lockKinds: Set<String> = [
-        "acquire", "release", "fenced-write", "try-acquire", "acquire-shared", "renew",
-    ]
-    private static let bankKinds: Set<String> = ["transfer", "local", "payout", "overdraft", "audit", "open"]
+    var hasOneLock: Bool { subject.hasThreads && workload.keyCount == 1 }
 }

@@ -20,41 +20,37 @@ extension TrialSetting {
         case .nodes:
             SettingFacts(
                 help: "Nodes of a cluster, or nodes to place keys on.", usual: "depends on the system",
-                example: "1, 3, 5",
-                matters: { $0.subject == .cluster || $0.subject == .function }, values: { ["\($0.nodes)"] },
+                example: "1, 3, 5", values: { ["\($0.nodes)"] },
                 cell: { trial in
-                    switch trial.subject {
-                    case .cluster: ["\(trial.nodes) \(trial.nodes == 1 ? "node" : "nodes")"]
-                    case .function: ["\(trial.nodes) nodes"]
-                    case .threads, .external: []
-                    }
+                    let isOne = trial.nodes == 1 && trial.subject.startsNodes
+                    return trial.subject.takes(.nodes) ? ["\(trial.nodes) \(isOne ? "node" : "nodes")"] : []
                 },
                 column: .number(
                     "nodes", .number, .neither, .setting, "Nodes of the cluster, or nodes that keys are placed on."
-                ) { $0.plan.subject == .threads ? nil : Double($0.plan.nodes) })
+                ) { $0.plan.subject.hasThreads ? nil : Double($0.plan.nodes) })
         case .isolation:
             SettingFacts(
                 help: "Where nodes run: processes (one each) or shared (one process).", usual: "processes",
-                example: "processes, shared", matters: { $0.subject == .cluster }, values: { [$0.isolation.rawValue] },
+                example: "processes, shared", values: { [$0.isolation.rawValue] },
                 column: .text(
                     "isolation", .setting, "`processes` (one per node) or `shared` (all in the generator's process)."
                 ) {
-                    $0.plan.subject == .cluster ? $0.plan.isolation.rawValue : nil
+                    $0.plan.subject.startsNodes ? $0.plan.isolation.rawValue : nil
                 })
         case .durability:
             SettingFacts(
                 help: "How durable the logs are: memory, buffered or synced.", usual: "memory",
-                example: "memory, buffered, synced", matters: { $0.hasConnections },
-                values: { $0.subject == .cluster ? [$0.durability.rawValue] : [] },
+                example: "memory, buffered, synced",
+                values: { $0.subject.startsNodes ? [$0.durability.rawValue] : [] },
                 cell: { trial in
-                    guard trial.subject == .cluster else { return [] }
+                    guard trial.subject.startsNodes else { return [] }
                     return [trial.durability.rawValue]
                         + (trial.isolation == .processes ? [] : [trial.isolation.rawValue])
                 },
                 column: .text(
                     "durability", .setting, "`memory`, `buffered` (written, not synced) or `synced` (fdatasync)."
                 ) {
-                    $0.plan.subject == .cluster || $0.record.isDurabilityReported ? $0.plan.durability.rawValue : nil
+                    $0.plan.subject.startsNodes || $0.record.isDurabilityReported ? $0.plan.durability.rawValue : nil
                 })
         case .connect:
             SettingFacts(
@@ -62,15 +58,14 @@ extension TrialSetting {
                     "Measure running servers that speak the Redis protocol: host:port, unix:///path, or "
                     + "redis://host:port/2 to select a database. Put a password in REDISCLI_AUTH or in the address.",
                 example: "127.0.0.1:6379, redis://127.0.0.1:6379/2", number: .several, keepsCommas: true,
-                matters: { $0.subject == .external },
                 values: { $0.connect.isEmpty ? [] : [$0.connect.joined(separator: ",")] },
-                cell: { $0.subject == .external ? ["at \($0.connect.joined(separator: " "))"] : [] })
+                cell: { $0.subject.sharesServers ? ["at \($0.connect.joined(separator: " "))"] : [] })
         case .keyPrefix:
             SettingFacts(
                 help:
                     "With --connect: the prefix of all keys that the load writes. Random characters follow. The "
                     + "load touches no other keys, and removes its own at the end.", usual: "coordbench:",
-                example: "bench:", number: .one, matters: { $0.subject == .external },
+                example: "bench:", number: .one,
                 values: { $0.workload.keyPrefix.map { [$0] } ?? [] })
         default: isMissing()
         }
@@ -83,48 +78,44 @@ extension TrialSetting {
                 help:
                     "A group of clients with its own workload, such as '12 mix get think 1ms'. Repeatable.",
                 example: "12 mix get, 4 mix put think 5ms", number: .several, keepsCommas: true, isLoad: true,
-                matters: { $0.subject != .function }, values: { $0.population?.map { "\($0)" } ?? [] })
+                values: { $0.population?.map { "\($0)" } ?? [] })
         case .clients:
             SettingFacts(
                 help: "Client connections, or threads that compete.", usual: "16, or 4 for threads",
                 example: "1, 16, 64",
-                isLoad: true, matters: { $0.subject != .function },
+                isLoad: true,
                 values: { $0.population == nil ? ["\($0.clients)"] : [] },
                 cell: { trial in
-                    switch trial.subject {
-                    case .cluster, .external: [trial.loadText]
-                    case .threads: ["\(trial.clients) \(trial.clients == 1 ? "thread" : "threads")"]
-                    case .function: []
-                    }
+                    if trial.subject.hasThreads { return [trial.threadText] }
+                    return trial.subject.hasUsers ? [trial.loadText] : []
                 },
                 column: .number("clients", .number, .neither, .setting, "Client connections, or threads.") {
-                    $0.plan.subject == .function ? nil : Double($0.plan.clients)
+                    !$0.plan.subject.hasUsers ? nil : Double($0.plan.clients)
                 })
         case .inFlight:
             SettingFacts(
                 help: "Operations in flight per client.", usual: "1", example: "1, 16", isLoad: true,
-                matters: { $0.hasConnections }, values: { ["\($0.inFlight)"] },
+                values: { ["\($0.inFlight)"] },
                 column: .number(
                     "in_flight", .number, .neither, .setting, "Maximum operations in flight per client."
-                ) { $0.plan.subject == .function ? nil : Double($0.plan.inFlight) })
+                ) { !$0.plan.subject.hasUsers ? nil : Double($0.plan.inFlight) })
         case .think:
             SettingFacts(
                 help: "Pause between a user's operations in a closed loop: 1ms, exponential:1ms, uniform:1ms..3ms.",
                 usual: "0s, or 200ns for threads", example: "0s, 1ms, exponential:1ms, uniform:1ms..3ms", isLoad: true,
-                matters: { $0.subject != .function },
                 values: { trial in
                     guard case .closed(let mean) = trial.arrival else { return [] }
                     if let law = trial.thinkLaw { return ["\(law)"] }
                     return mean > 0 ? [DurationText.write(mean)] : []
                 },
                 cell: { trial in
-                    guard trial.subject == .threads, case .closed(let mean) = trial.arrival, mean > 0 else { return [] }
+                    guard trial.subject.hasThreads, case .closed(let mean) = trial.arrival, mean > 0 else { return [] }
                     return ["think \(Quantity.describe(nanoseconds: mean))"]
                 })
         case .rate:
             SettingFacts(
                 help: "Run an open loop at this rate, such as 5000 or 20k/s. The default is a closed loop.",
-                example: "5000, 20k/s", isLoad: true, matters: { $0.hasConnections },
+                example: "5000, 20k/s", isLoad: true,
                 values: { trial in
                     switch trial.arrival {
                     case .closed: []
@@ -144,7 +135,6 @@ extension TrialSetting {
                     + "(recorded).",
                 usual: "constant with --rate, closed without",
                 example: "closed, constant, poisson, burst:100, trace:arrivals.txt", isLoad: true,
-                matters: { $0.subject != .function },
                 values: { trial in
                     switch trial.arrival {
                     case .closed: []
@@ -155,17 +145,17 @@ extension TrialSetting {
                 column: .text(
                     "arrival", .setting,
                     "`closed` loop, or open loop: `constant`, `poisson`, `burst:N` (N at once) or a recorded `trace`."
-                ) { $0.plan.subject == .function ? nil : $0.plan.arrivalName })
+                ) { !$0.plan.subject.hasUsers ? nil : $0.plan.arrivalName })
         case .shape:
             SettingFacts(
                 help:
                     "How an open loop's rate varies: steady, ramp:0.1..1, steps:0.25,0.5,1, spike:5@0.5+0.1, "
                     + "sine:0.5x3.",
                 usual: "steady", example: "steady, ramp:0.1..1, steps:0.25,0.5,1, spike:5@0.5+0.1, sine:0.5x3",
-                keepsCommas: true, isLoad: true, matters: { $0.hasConnections },
+                keepsCommas: true, isLoad: true,
                 values: { $0.shape == .steady ? [] : ["\($0.shape)"] },
                 cell: { trial in
-                    guard trial.hasConnections else { return [] }
+                    guard trial.subject.hasConnections else { return [] }
                     var words = trial.shape == .steady ? [] : ["\(trial.shape)"]
                     if case .burst(let size, _) = trial.arrival { words.append("bursts of \(size)") }
                     if case .trace(let trace) = trial.arrival {
@@ -194,7 +184,6 @@ extension TrialSetting {
                     "The key distribution: uniform, zipfian:0.99, hotspot:0.2,0.8, latest, sequential, single, "
                     + "conflict:10.",
                 usual: "uniform", example: "uniform, zipfian:0.99, hotspot:0.2,0.8", keepsCommas: true, isLoad: true,
-                matters: { $0.subject != .function },
                 values: { $0.hasOneLock ? [] : ["\($0.workload.keys)"] },
                 cell: { trial in
                     trial.workload.keys == .uniform
@@ -208,9 +197,9 @@ extension TrialSetting {
                 help: "How many keys, locks or accounts, such as 10k.",
                 usual: "1000, 8 for locks with uniform keys, or 100k for placement",
                 example: "1000, 10k, 1M",
-                isLoad: true, matters: { !$0.isOfStack }, values: { $0.hasOneLock ? [] : ["\($0.workload.keyCount)"] },
+                isLoad: true, values: { $0.hasOneLock ? [] : ["\($0.workload.keyCount)"] },
                 cell: { trial in
-                    let usual = trial.subject == .function ? TrialDefaults.placedKeys : TrialDefaults.keyCount
+                    let usual = !trial.subject.hasUsers ? TrialDefaults.placedKeys : TrialDefaults.keyCount
                     return trial.workload.keyCount == usual ? [] : ["\(trial.workload.keyCount) keys"]
                 },
                 column: .number("key_count", .number, .neither, .setting, "How many keys there are.") {
@@ -221,10 +210,9 @@ extension TrialSetting {
                 help: "The size of written values in bytes: 256, 4KiB or 64..1024.", usual: "256",
                 example: "256, 4KiB, 64..1024",
                 isLoad: true,
-                matters: { ($0.subject == .threads && !$0.isOfStack) || $0.mayWriteValues },
                 values: { ["\($0.workload.valueSize)"] },
                 cell: { trial in
-                    let usual = trial.subject == .threads ? TrialDefaults.threadValueBytes : TrialDefaults.valueBytes
+                    let usual = trial.subject.hasThreads ? TrialDefaults.threadValueBytes : TrialDefaults.valueBytes
                     return trial.workload.valueSize == .fixed(usual) ? [] : ["\(trial.workload.valueSize) bytes"]
                 },
                 column: .text("value_bytes", .setting, "Sizes of written values, bytes.") {
@@ -235,17 +223,15 @@ extension TrialSetting {
                 help: "How long a lock is held, such as 500us.", usual: "100us, or 100ns for threads",
                 example: "500us, 10ms, 10s",
                 isLoad: true,
-                matters: { ($0.subject == .threads && !$0.isOfStack) || $0.mayTakeLocks },
                 values: { [DurationText.write($0.workload.holdNanoseconds)] },
                 cell: { trial in
                     SettingFacts.cell(
                         "hold", trial.workload.holdNanoseconds,
-                        unless: trial.subject == .threads ? TrialDefaults.threadHoldNanoseconds : 0)
+                        unless: trial.subject.hasThreads ? TrialDefaults.threadHoldNanoseconds : 0)
                 })
         case .lease:
             SettingFacts(
                 help: "How long a lock's lease lasts.", usual: "10s", example: "500us, 10ms, 10s", isLoad: true,
-                matters: { $0.mayTakeLocks },
                 values: { SettingFacts.words($0.workload.leaseNanoseconds, unless: TrialDefaults.leaseNanoseconds) },
                 cell: {
                     SettingFacts.cell(
@@ -261,17 +247,16 @@ extension TrialSetting {
         case .timeout:
             SettingFacts(
                 help: "The timeout of an operation.", usual: "5s", example: "500ms, 10s, 2m",
-                matters: { $0.hasConnections },
                 values: { SettingFacts.words($0.timeoutNanoseconds, unless: TrialDefaults.timeoutNanoseconds) })
         case .warmUp:
             SettingFacts(
                 help: "Time before the window, excluded from all figures.",
-                usual: "1s, or 300ms in a comparison or a search",
-                example: "500ms, 10s, 2m", isLoad: true, matters: { $0.subject != .function },
+                usual: "1s; 200ms in a comparison, 300ms in a search",
+                example: "500ms, 10s, 2m", isLoad: true,
                 values: { [DurationText.write($0.warmUpNanoseconds)] })
         case .duration:
             SettingFacts(
-                help: "The length of the measured window.", usual: "5s, or 1s in a comparison or a search",
+                help: "The length of the measured window.", usual: "5s; 700ms in a comparison, 1s in a search",
                 example: "500ms, 10s, 2m",
                 isLoad: true,
                 values: { [DurationText.write($0.windowNanoseconds)] },
@@ -287,8 +272,7 @@ extension TrialSetting {
             SettingFacts(
                 help: "End once this many operations have been measured, not counting the warm-up.",
                 example: "10000, 1M", number: .one,
-                isLoad: true,
-                matters: { $0.subject != .function }, values: { $0.requests.map { ["\($0)"] } ?? [] },
+                isLoad: true, values: { $0.requests.map { ["\($0)"] } ?? [] },
                 cell: { $0.requests.map { ["\($0) requests"] } ?? [] })
         case .faults:
             SettingFacts(
@@ -296,7 +280,7 @@ extension TrialSetting {
                     "A fault and when to inject it, such as '2s partition leader,c0|rest' or '4s heal'. Repeatable. "
                     + "See 'coordbench list faults'.",
                 example: "1s partition leader,c0|rest", number: .several,
-                keepsCommas: true, matters: { $0.subject == .cluster }, values: { $0.faults.map { "\($0)" } },
+                keepsCommas: true, values: { $0.faults.map { "\($0)" } },
                 cell: { $0.faults.map { "\($0)".replacing(",", with: " ") } })
         default: isMissing()
         }
@@ -309,12 +293,11 @@ extension TrialSetting {
                 help:
                     "Find the highest rate that meets an objective, such as 'p99 < 5ms'. The search starts at "
                     + "--rate, or at 1000/s.",
-                example: "p99 < 5ms", number: .several, keepsCommas: true, matters: { $0.hasConnections })
+                example: "p99 < 5ms", number: .several, keepsCommas: true)
         case .findMaxTolerance:
             SettingFacts(
                 help: "The precision of --find-max, such as 5%.", usual: "10%", example: "5%, 0.01",
-                number: .one,
-                matters: { $0.hasConnections })
+                number: .one)
         case .judge:
             SettingFacts(
                 help: "Skip recording and checking the history. The verdict is then unknown.", example: "on, off",

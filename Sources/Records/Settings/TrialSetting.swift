@@ -49,7 +49,7 @@ package enum TrialSetting: String, Sendable, CaseIterable {
     package var flag: String { self == .faults ? "fault" : rawValue }
 
     /// Whether the setting affects the given trial.
-    package func matters(to trial: PlannedTrial) -> Bool { facts.matters(trial) }
+    package func matters(to trial: PlannedTrial) -> Bool { trial.subject.takes(self) && !trial.ignores(self) }
 
     /// What ``text(for:)`` gives for a setting that needs no flag.
     package static let usualText = "default"

@@ -31,10 +31,12 @@ extension PlannedTrial {
         switch subject {
         case .cluster: "\(variant), \(nodes) \(nodes == 1 ? "node" : "nodes"), \(durability.rawValue), \(loadText)"
         case .external: "\(variant) at \(connect.joined(separator: ", ")), \(loadText)"
-        case .threads: "\(variant), \(clients) \(clients == 1 ? "thread" : "threads")"
+        case .threads: "\(variant), \(threadText)"
         case .function: "\(variant), \(nodes) nodes, \(workload.keyCount) keys"
         }
     }
+
+    var threadText: String { "\(clients) \(clients == 1 ? "thread" : "threads")" }
 
     private static func plain(_ rate: Double) -> String {
         rate == rate.rounded() && rate < 1e15 ? "\(Int(rate))" : "\(rate)"

@@ -44,7 +44,7 @@ extension Topic {
     }
 
     static let threadLocks = Topic(
-        name: "Locks among threads", takes: { $0.subject == .threads },
+        name: "Locks among threads", takes: { $0.subject.hasThreads },
         claims: { contests in
             let ordered = Condition.all(
                 .proved("first-come-first-served", "served the audited requests in the order of arrival"),

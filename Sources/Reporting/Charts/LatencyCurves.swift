@@ -1,6 +1,5 @@
 import Records
 import Foundation
-import Harness
 import Measurement
 import ProtocolKit
 import Statistics
@@ -26,7 +25,7 @@ enum LatencyCurves {
     }
 
     private static func isDrawn(_ record: TrialRecord) -> Bool {
-        record.plan.subject == .cluster || record.plan.subject == .external
+        record.plan.subject.hasConnections
     }
 
     private static func isOpen(_ record: TrialRecord) -> Bool {

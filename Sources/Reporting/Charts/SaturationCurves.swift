@@ -1,5 +1,4 @@
 import Records
-import Harness
 import Statistics
 
 /// Presents a saturation search as a sentence, a table, and a latency-throughput chart with the knee and objective
@@ -41,7 +40,7 @@ public enum SaturationCurves {
     package static func subject(of outcome: SaturationOutcome) -> String {
         guard let plan = outcome.steps.first?.record.plan else { return "" }
         var words = [plan.variant]
-        if plan.subject == .cluster {
+        if plan.subject.startsNodes {
             words += [plan.nodes == 1 ? "1 node" : "\(plan.nodes) nodes", plan.durability.rawValue]
         }
         words.append("\(plan.arrivalName) \(plan.clients)×\(plan.inFlight)")

@@ -36,7 +36,7 @@ enum Claim {
         }
         let scope = condition.map { "of the systems that \($0.words), " } ?? ""
         if rows.count == 1 || contest.isOpenLoop {
-            let figures = rows.count > 1 ? [.p99] : first.plan.subject == .function ? [speed] : [speed, .p99]
+            let figures = rows.count > 1 ? [.p99] : !first.plan.subject.hasUsers ? [speed] : [speed, .p99]
             return listing(figures, of: rows, in: contest).map { contest.sentence(scope + $0) }
         }
         let ranking = Ranking(rows, among: contest.rows.count)
@@ -45,7 +45,7 @@ enum Claim {
         let text: String
         switch ranking.outcome {
         case .winner(let best, let second, let lead):
-            let unit = first.plan.subject == .function ? " a lookup" : ""
+            let unit = !first.plan.subject.hasUsers ? " a lookup" : ""
             text = "\(label(best)) was fastest at \(number(best))\(unit): \(lead.words(than: label(second)))"
         case .undecided(let close, let lead):
             let named = close.prefix(mostListed).map { "\(contest.label(of: $0)) at \(number($0))" }

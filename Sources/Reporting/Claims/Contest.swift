@@ -47,7 +47,7 @@ struct Contest {
     var isOpenLoop: Bool { rows.allSatisfy { $0.plan.offeredPerSecond != nil } }
 
     /// The figure that says how fast a row is.
-    var speed: Figure { rows.allSatisfy { $0.plan.subject == .function } ? .lookup : .throughput }
+    var speed: Figure { rows.allSatisfy { !$0.plan.subject.hasUsers } ? .lookup : .throughput }
 
     // MARK: Words
 
@@ -95,8 +95,8 @@ struct Contest {
     /// The settings that were varied, and the number of nodes and the storage if they differ.
     private func differences(of row: ResultRow) -> [String] {
         let traits: [(ResultRow) -> String?] = [
-            { $0.plan.subject != .cluster ? nil : $0.plan.nodes == 1 ? "1 node" : "\($0.plan.nodes) nodes" },
-            { $0.plan.subject == .cluster || $0.plan.subject == .external ? $0.records[0].storage.words : nil },
+            { !$0.plan.subject.startsNodes ? nil : $0.plan.nodes == 1 ? "1 node" : "\($0.plan.nodes) nodes" },
+            { $0.plan.subject.hasConnections ? $0.records[0].storage.words : nil },
         ]
         return table.settings(tellingApart: row)
             + traits.filter { trait in Set(rows.compactMap(trait)).count > 1 }.compactMap { $0(row) }
@@ -117,7 +117,7 @@ extension [Contest] {
     var byWeight: [Contest] {
         func load(_ place: Int) -> (Int, Double) {
             let plan = self[place].rows[0].plan
-            let users = plan.subject == .function ? plan.nodes : plan.clients * plan.inFlight
+            let users = !plan.subject.hasUsers ? plan.nodes : plan.clients * plan.inFlight
             return (plan.durability == .synced ? 1 : 0, plan.offeredPerSecond ?? Double(users))
         }
         let heaviest = [Int](indices).orderedGroups { self[$0].rows[0].plan.group }

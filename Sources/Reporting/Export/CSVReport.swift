@@ -1,5 +1,4 @@
 import Records
-import Harness
 import UserText
 
 /// Records as comma-separated values (RFC 4180): a column for each metric of the registry, a row for each trial and

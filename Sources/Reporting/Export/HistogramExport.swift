@@ -1,5 +1,4 @@
 import Records
-import Harness
 import Measurement
 import UserText
 

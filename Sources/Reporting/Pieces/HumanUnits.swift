@@ -1,6 +1,5 @@
 import Records
 import Foundation
-import Harness
 
 /// Numbers as people like to read them: three digits and a unit.
 public enum HumanUnits {

@@ -1,4 +1,3 @@
-import Harness
 import Records
 
 /// The report section on faults: availability on each side, observed consistency, and timelines.

@@ -1,4 +1,3 @@
-import Harness
 import Records
 
 /// An output format for results.

@@ -36,7 +36,7 @@ struct ResultCharts {
 
     private func sideBySide(_ rows: [ResultRow], title: String) -> Chart? {
         let contest = Contest(rows: rows)
-        let isPlaced = rows.allSatisfy { $0.plan.subject == .function }
+        let isPlaced = rows.allSatisfy { !$0.plan.subject.hasUsers }
         let order = contest.isOpenLoop ? Figure.p99 : contest.speed
         let direction = isPlaced || contest.isOpenLoop ? 1.0 : -1
         let shown = rows.compactMap { row in order.reading(of: row).map { (row, direction * $0.middle) } }

@@ -1,4 +1,3 @@
-import Harness
 import Records
 
 /// A table of one group's rows, with varying settings as columns and shared settings in the caption.

@@ -1,4 +1,3 @@
-import Harness
 import ProtocolKit
 import Records
 
@@ -41,12 +40,12 @@ struct Setting: Sendable {
 
     private static let durability: Setting = {
         var setting = Setting(
-            "durability", cell: { $0.subject == .cluster ? $0.durability.rawValue : nil },
-            phrase: { $0.subject == .cluster ? Storage($0.durability).words : nil })
+            "durability", cell: { $0.subject.startsNodes ? $0.durability.rawValue : nil },
+            phrase: { $0.subject.startsNodes ? Storage($0.durability).words : nil })
         setting.correction = { record in
             let (storage, asked) = (record.storage, record.plan.durability)
-            if record.plan.subject == .external { return (storage.rawValue, storage.words) }
-            guard record.plan.subject == .cluster, storage != Storage(asked) else { return nil }
+            if record.plan.subject.sharesServers { return (storage.rawValue, storage.words) }
+            guard record.plan.subject.startsNodes, storage != Storage(asked) else { return nil }
             let reason =
                 record.keepsNoLog
                 ? "operations are not logged" : "\(asked.rawValue) on \(record.host?.fileSystem ?? "")"
@@ -57,42 +56,42 @@ struct Setting: Sendable {
 
     private static let cluster = [
         Setting(
-            "nodes", cell: { $0.subject == .threads || $0.subject == .external ? nil : "\($0.nodes)" },
-            phrase: { $0.subject == .threads || $0.subject == .external ? nil : count($0.nodes, "node") },
-            number: { $0.subject == .threads || $0.subject == .external ? nil : Double($0.nodes) }),
+            "nodes", cell: { $0.subject.takes(.nodes) ? "\($0.nodes)" : nil },
+            phrase: { $0.subject.takes(.nodes) ? count($0.nodes, "node") : nil },
+            number: { $0.subject.takes(.nodes) ? Double($0.nodes) : nil }),
         Setting(
-            "isolation", cell: { $0.subject == .cluster ? $0.isolation.rawValue : nil },
-            phrase: { $0.subject == .cluster && $0.isolation == .shared ? "all nodes in one process" : nil }),
+            "isolation", cell: { $0.subject.startsNodes ? $0.isolation.rawValue : nil },
+            phrase: { $0.subject.startsNodes && $0.isolation == .shared ? "all nodes in one process" : nil }),
         durability,
         Setting(
-            "servers", cell: { $0.subject == .external ? $0.connect.joined(separator: " ") : nil },
-            phrase: { $0.subject == .external ? "at \($0.connect.joined(separator: " "))" : nil }),
+            "servers", cell: { $0.subject.sharesServers ? $0.connect.joined(separator: " ") : nil },
+            phrase: { $0.subject.sharesServers ? "at \($0.connect.joined(separator: " "))" : nil }),
     ]
 
     private static let arrivals = [
         Setting(
-            "threads", cell: { $0.subject == .threads ? "\($0.clients)" : nil },
-            phrase: { $0.subject == .threads ? count($0.clients, "thread") : nil },
-            number: { $0.subject == .threads ? Double($0.clients) : nil }),
+            "threads", cell: { $0.subject.hasThreads ? "\($0.clients)" : nil },
+            phrase: { $0.subject.hasThreads ? count($0.clients, "thread") : nil },
+            number: { $0.subject.hasThreads ? Double($0.clients) : nil }),
         Setting(
-            "clients", cell: { $0.hasClients ? "\($0.clients)" : nil },
-            phrase: { $0.hasClients ? count($0.clients, "client") : nil },
-            number: { $0.hasClients ? Double($0.clients) : nil }),
+            "clients", cell: { $0.subject.hasConnections ? "\($0.clients)" : nil },
+            phrase: { $0.subject.hasConnections ? count($0.clients, "client") : nil },
+            number: { $0.subject.hasConnections ? Double($0.clients) : nil }),
         Setting(
             "groups of clients", cell: { $0.population?.map { "\($0)" }.joined(separator: " + ") }),
         Setting(
-            "in flight", cell: { $0.hasClients ? "\($0.inFlight)" : nil },
+            "in flight", cell: { $0.subject.hasConnections ? "\($0.inFlight)" : nil },
             phrase: { plan in
-                guard plan.hasClients else { return nil }
+                guard plan.subject.hasConnections else { return nil }
                 return plan.inFlight == 1
                     ? "one operation at a time each" : "\(plan.inFlight) operations at a time each"
             },
-            number: { $0.hasClients ? Double($0.inFlight) : nil }),
+            number: { $0.subject.hasConnections ? Double($0.inFlight) : nil }),
         Setting(
-            "arrival", cell: { $0.subject == .function ? nil : $0.arrivalName },
+            "arrival", cell: { !$0.subject.hasUsers ? nil : $0.arrivalName },
             phrase: { plan in
                 switch plan.arrival {
-                case .closed: plan.hasClients ? "closed loop" : nil
+                case .closed: plan.subject.hasConnections ? "closed loop" : nil
                 case .constant: "at regular intervals"
                 case .poisson: "at random times"
                 case .burst(let size, _): "\(size) at once"
@@ -117,13 +116,15 @@ struct Setting: Sendable {
             phrase: { $0.workload.keys == .uniform ? nil : "key distribution \($0.workload.keys)" }),
         Setting(
             "key count", cell: { HumanUnits.count($0.workload.keyCount) },
-            phrase: { $0.subject == .threads ? nil : count($0.workload.keyCount, "key") },
+            phrase: { $0.subject.hasThreads ? nil : count($0.workload.keyCount, "key") },
             number: { Double($0.workload.keyCount) }),
         Setting(
             "value bytes", cell: { "\($0.workload.valueSize)" },
-            phrase: { $0.hasClients && $0.family == .consensus ? "values of \($0.workload.valueSize) bytes" : nil }),
+            phrase: {
+                $0.subject.hasConnections && $0.family == .consensus ? "values of \($0.workload.valueSize) bytes" : nil
+            }),
         time("hold", \.workload.holdNanoseconds) {
-            $0.subject != .function && ($0.family == .locks || $0.workload.holdNanoseconds > 0)
+            $0.subject.hasUsers && ($0.family == .locks || $0.workload.holdNanoseconds > 0)
         },
         time("lease", \.workload.leaseNanoseconds) { plan in
             plan.family == .locks && plan.workload.leaseNanoseconds != TrialDefaults.leaseNanoseconds
@@ -163,9 +164,6 @@ struct Setting: Sendable {
 }
 
 extension PlannedTrial {
-    /// Whether clients ask servers over sockets.
-    fileprivate var hasClients: Bool { subject == .cluster || subject == .external }
-
     /// `put`, or `50 % get, 50 % put`.
     fileprivate var mixWords: String {
         let shares = workload.mix.shares

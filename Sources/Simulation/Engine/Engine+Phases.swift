@@ -78,7 +78,7 @@ extension Engine {
 
     /// Records the unfinished operations and closes the trace.
     func finish() {
-        if phase != .finished, violation == nil, queue.heap.isEmpty {
+        if phase != .finished, violation == nil, queue.heap.elements.isEmpty {
             liveness = .violated("nothing is left to happen and \(underWay) operations are under way")
         }
         phase = .finished

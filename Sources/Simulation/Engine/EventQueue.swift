@@ -1,3 +1,5 @@
+import ProtocolKit
+
 /// The kind of an event in the queue; each case says what `target` and `payload` mean.
 enum EventKind: UInt8 {
     /// Node `target` starts.
@@ -49,7 +51,7 @@ enum EventKind: UInt8 {
 }
 
 /// One event: 24 bytes, ordered by time and then by the order of scheduling.
-struct Event {
+struct Event: Comparable {
     var time: UInt64
     var sequence: UInt64
     var payload: UInt32
@@ -57,57 +59,27 @@ struct Event {
     var kind: EventKind
 
     @inline(__always)
-    static func precedes(_ left: Event, _ right: Event) -> Bool {
+    static func < (left: Event, right: Event) -> Bool {
         left.time < right.time || (left.time == right.time && left.sequence < right.sequence)
     }
 }
 
 struct EventQueue {
-    var heap: [Event] = []
+    var heap = Heap<Event>()
     var nextSequence = UInt64(0)
 
     init() {
-        heap.reserveCapacity(1024)
+        heap.elements.reserveCapacity(1024)
     }
 
     mutating func push(_ kind: EventKind, at time: UInt64, target: Int, payload: UInt32) {
-        let event = Event(
-            time: time, sequence: nextSequence, payload: payload, target: UInt16(truncatingIfNeeded: target),
-            kind: kind)
+        let target = UInt16(truncatingIfNeeded: target)
+        heap.insert(Event(time: time, sequence: nextSequence, payload: payload, target: target, kind: kind))
         nextSequence &+= 1
-        heap.append(event)
-        var hole = heap.count - 1
-        heap.withUnsafeMutableBufferPointer { heap in
-            while hole > 0 {
-                let parent = (hole - 1) >> 1
-                guard Event.precedes(event, heap[parent]) else { break }
-                heap[hole] = heap[parent]
-                hole = parent
-            }
-            heap[hole] = event
-        }
     }
 
     /// Takes the next event out, or nil when there is none.
-    mutating func pop() -> Event? {
-        guard let last = heap.popLast() else { return nil }
-        guard !heap.isEmpty else { return last }
-        return heap.withUnsafeMutableBufferPointer { heap in
-            let first = heap[0]
-            let count = heap.count
-            var hole = 0
-            while true {
-                var child = 2 * hole + 1
-                guard child < count else { break }
-                if child + 1 < count, Event.precedes(heap[child + 1], heap[child]) { child += 1 }
-                guard Event.precedes(heap[child], last) else { break }
-                heap[hole] = heap[child]
-                hole = child
-            }
-            heap[hole] = last
-            return first
-        }
-    }
+    mutating func pop() -> Event? { heap.popFirst() }
 }
 
 /// Stores values in numbered slots that are reused.

@@ -58,6 +58,8 @@ public struct Coverage: Sendable, Hashable {
     public var batchedPasses = UInt64(0)
     /// Events that protocols counted, by raw value of ``ProtocolEvent``.
     public var events = [UInt64](repeating: 0, count: ProtocolEvent.allCases.count)
+    /// Events that the system has declared itself, by name.
+    public var ownEvents: [String: UInt64] = [:]
 
     /// Creates counters that are all zero.
     public init() {}
@@ -78,5 +80,6 @@ public struct Coverage: Sendable, Hashable {
         ]
         for counter in counters { total[keyPath: counter] += other[keyPath: counter] }
         for index in total.events.indices { total.events[index] += other.events[index] }
+        total.ownEvents.merge(other.ownEvents, uniquingKeysWith: +)
     }
 }

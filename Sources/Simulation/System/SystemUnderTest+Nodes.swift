@@ -107,6 +107,10 @@ extension SystemUnderTest {
             }
         }
         swap(&list, &effects[index].list)
+        if !effects[index].ownCounts.isEmpty {
+            engine.coverage.ownEvents.merge(effects[index].ownCounts, uniquingKeysWith: &+)
+            effects[index].ownCounts.removeAll(keepingCapacity: true)
+        }
         assert(host.ticketsIssued == effects[index].lastTicket.rawValue, "tickets are counted apart")
         engine.endEffects(index, host)
     }

@@ -130,7 +130,7 @@ struct LyingServerTests {
                     ]
                     if let duration { flags += [(.duration, [duration]), (.warmUp, ["0"])] }
                     let scenario = try Scenario(flags: flags + (lie?.flags ?? []))
-                    let servers = try KnownServers(of: [scenario], passwords: ServerPasswords())
+                    let servers = try KnownServers(of: [scenario], passwords: ServerPasswords(), catalogue: .all)
                     let trial = try Plan([scenario], catalogue: .all, servers: servers).trials[0]
                     func verdicts() throws -> [JudgedProperty] {
                         try SystemCatalogue.all.perform(trial, in: try Self.environment.get())?.verdicts ?? []

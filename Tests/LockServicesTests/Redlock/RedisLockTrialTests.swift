@@ -85,7 +85,7 @@ struct RedisLockTrialTests {
             (.connect, [addresses.joined(separator: ",")]), (.systems, [system]), (.clients, ["4"]), (.keyCount, ["2"]),
             (.duration, ["300ms"]), (.warmUp, ["20ms"]), (.hold, ["1ms"]),
         ])
-        let servers = try KnownServers(of: [scenario], passwords: ServerPasswords())
+        let servers = try KnownServers(of: [scenario], passwords: ServerPasswords(), catalogue: catalogue)
         let plan = try #require(try Plan([scenario], catalogue: catalogue, servers: servers).trials.first)
         #expect(plan.variant == system && plan.nodes == addresses.count && plan.durability == .memory)
         let record = try #require(try catalogue.perform(plan, in: environment))

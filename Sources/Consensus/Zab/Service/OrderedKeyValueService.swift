@@ -36,6 +36,8 @@ public enum OrderedKeyValueService: Service {
 
     /// `key-value`: for scenarios it is the same service.
     public static var name: String { KeyValueService.name }
+    /// Its users hold no locks.
+    public static var holdsLocks: Bool { false }
     /// The kinds of operation.
     public static var kinds: [String] { KeyValueService.kinds }
     /// Half reads, half writes.

@@ -25,6 +25,7 @@ struct FixedLeader: ProtocolNode, Sendable {
 
     static let leader = NodeID(0)
     static let heartbeat = TimerID(1)
+    static let heartbeatSent = SystemEvent("heartbeatSent")
 
     /// The log, the key-value store, the clients that wait, and snapshots.
     var replica: Replica<KeyValueStore, EntryLog>
@@ -56,6 +57,7 @@ struct FixedLeader: ProtocolNode, Sendable {
             if followers[follower].answered(agreement, of: replica.log) { commit(effects: &effects) }
         case .timer(Self.heartbeat):
             for follower in followers.indices { send([], to: follower, effects: &effects) }
+            effects.count(own: Self.heartbeatSent)
             effects.setTimer(Self.heartbeat, at: now.monotonic + .milliseconds(50))
         case .persisted(let ticket):
             if replica.durable.persisted(through: ticket) { commit(effects: &effects) }

@@ -4,4 +4,5 @@ import Harness
 var systems = SystemCatalogue()
 systems.add(FixedLeaderSystem.self)
 systems.add(FlagLock.entry)
+systems.add(TinyStore.self)
 runCoordbench(systems)

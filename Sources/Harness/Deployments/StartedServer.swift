@@ -79,8 +79,6 @@ final class StartedServer {
         throw failure("ended \(how)" + (status == 0 ? "; it must stay in the foreground" : " \(moment)"))
     }
 
-    var isRunning: Bool { group.status == nil }
-
     func stop() { group.end(withinNanoseconds: Self.stopNanoseconds) }
 
     func failure(_ reason: String) -> ServerCommandError {

@@ -1,4 +1,5 @@
 import Records
+import ProtocolKit
 
 extension LoadSession {
     /// The errors that servers have answered with, and the reasons why connections failed.
@@ -9,6 +10,14 @@ extension LoadSession {
                 server: isNamed ? plan.connect[entry.server] : "node \(entry.server)", text: entry.text,
                 count: entry.count)
         }
+    }
+
+    /// The failure of the prologue, with what the servers have said.
+    func explained(_ failure: ScriptRunner.Failure) -> TrialError {
+        var said = serverErrors.prefix(3).map(\.description)
+        if said.isEmpty, failure.error == .timedOut { said = ["the server takes connections and doesn't answer"] }
+        let cause = ([failure.error.name] + said).joined(separator: "; ")
+        return .preparationFailed(operation: failure.place + 1, of: failure.count, error: cause)
     }
 
     /// A warning for each setting that didn't have the effect that it asks for, once the load has ended.

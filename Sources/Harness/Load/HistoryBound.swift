@@ -9,6 +9,11 @@ struct HistoryBound {
     private(set) var settling: Int
     /// The number of records that fit into memory. Beyond it the history is discarded and the verdict is unknown.
     let most: Int
+    /// When the length of the history is checked next.
+    private(set) var nextLook: UInt64 = 0
+
+    /// What the length of a history calls for.
+    enum Need { case nothing, settling, discarding }
 
     /// A bound for pieces of this length; they are shorter if memory has no room for them.
     init(piece: Int = .max, most: Int = .max) {
@@ -20,6 +25,16 @@ struct HistoryBound {
     /// Sets the end of the next piece, given the number of records now in memory.
     mutating func beginPiece(holding records: Int) {
         settling = piece == .max ? .max : records + max(piece, records)
+    }
+
+    /// Checks the length of the history. That is due every 20 ms, which costs nothing.
+    mutating func look(holding records: Int?, isBacklogged: Bool, at now: UInt64) -> Need {
+        nextLook = now + 20_000_000
+        guard let records else { return .nothing }
+        if records >= most { return .discarding }
+        // A pause lets the backlog drain, and an overloaded system would look better than it is. So the pause is put
+        // off while arrivals wait, as long as memory allows.
+        return records >= settling && (!isBacklogged || records >= most / 2) ? .settling : .nothing
     }
 
     /// The default number of records per piece: a few seconds at full rate.
@@ -52,8 +67,8 @@ extension Plan {
         catalogue: SystemCatalogue, room: ((PlannedTrial) -> Int)? = nil
     ) throws -> [String] {
         var limits: [String] = []
-        for trial in trials where trial.isJudged && (trial.subject == .cluster || trial.subject == .external) {
-            guard let entry = try catalogue.entry(named: trial.systemName).cluster else { continue }
+        for trial in trials where trial.isJudged && trial.subject.hasConnections {
+            guard let entry = try catalogue.entry(named: trial.systemName).client else { continue }
             if trial.canRest, try entry.canSettle(trial) { continue }
             let limit = trial.judgingLimit(operations: (room ?? HistoryBound.room)(trial))
             if let limit, !limits.contains(limit) { limits.append(limit) }

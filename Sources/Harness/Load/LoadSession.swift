@@ -10,8 +10,9 @@ import Workload
 /// A closed loop starts a user's next operation when the last has ended. An open loop starts operations at times fixed
 /// beforehand and measures latency from these: an operation that finds no free user waits, and its wait counts.
 ///
-/// A service's own parts (clients, operations and judge) are in ``ServiceSession``. All else is here, where it is
-/// compiled once for all systems.
+/// This class moves the users through the phases, and is compiled once for all systems. Arrivals are in ``OpenLoop``,
+/// scripts in ``ScriptRunner``, the pauses for the judge in ``HistoryBound``, the removal of keys in ``Cleanup``, and a
+/// service's own parts in ``ServiceSession``.
 class LoadSession: @unchecked Sendable {  // everything mutable is confined to the loop
     struct User {
         var client: Int
@@ -22,12 +23,14 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     }
 
     /// A user's next operation that isn't due yet.
-    struct Delayed {
+    struct Delayed: Comparable {
         var due: UInt64
         var user: Int
         /// Whether the operation must follow the previous one, as a release follows a grant; otherwise it is drawn when
         /// it is due.
         var isFollowUp: Bool
+
+        static func < (left: Delayed, right: Delayed) -> Bool { left.due < right.due }
     }
 
     let plan: PlannedTrial
@@ -37,27 +40,20 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
     private(set) var nanosecondsLeft: UInt64 = 0
     var historyBound = HistoryBound()
-    /// When the length of the history is checked next.
-    var nextLook: UInt64 = 0
-    /// Called on the loop when the judge's reads for settling have ended.
-    var onPinned: (@Sendable () -> Void)?
-    var pinScripts: UInt64 = 0
     let loop: EventLoop
     var users: ContiguousArray<User> = []
     var recorder: LoadRecorder
     var phase = LoadPhase.prologue
     var started: UInt64 = 0
     var busyUsers = 0
-    var delayed: ContiguousArray<Delayed> = []
-    var arrivals: OpenArrivals?
+    private(set) var delayed = Heap<Delayed>()
+    private var open: OpenLoop
     /// The trace to replay, where the plan names one.
     let trace: ArrivalTrace?
     private let think: [ThinkTime]
     /// Whether users start their next operation as soon as the last has ended.
     private let isWithoutPause: Bool
     private var thinking: SeededGenerator
-    var idleUsers = IdleUsers(all: 0)
-    var backlog = Backlog()
     /// The operations that count towards the plan's `requests`: those due in the window, without their follow-ups.
     private(set) var issued = 0
     private let mostIssued: Int
@@ -65,16 +61,16 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     var deadline = UInt64.max
     /// How long after a window its operations are waited for.
     private var drainNanoseconds: UInt64
-    var script: OperationScript?
+    private(set) lazy var scripts = ScriptRunner(timeoutNanoseconds: plan.timeoutNanoseconds) { [unowned self] in
+        sendScripted($0, $1, at: $2)
+    }
     var failure: TrialError?
     /// Whether an operation that writes has ended without failing, or its outcome isn't known.
     var mayHaveWritten = false
     /// The kind of operation that only reads, if the service has one.
     let readingKind: Int?
     /// Deletes the load's keys, once the load is over.
-    var removal: Removal?
-    /// Called on the loop when the deletion ends.
-    var onRemoval: () -> Void = {}
+    var cleanup: Cleanup?
     /// Called on the loop whenever a phase begins, with the time.
     var onPhase: @Sendable (LoadPhase, UInt64) -> Void = { _, _ in }
 
@@ -98,7 +94,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         if !plan.faults.isEmpty { recorder.availability = AvailabilityLedger(plan, kinds: kinds) }
         let userCount = plan.clients * plan.inFlight
         users = ContiguousArray((0..<userCount).map { User(client: $0 % plan.clients) })
-        idleUsers = IdleUsers(all: userCount)
+        open = OpenLoop(users: userCount)
     }
 
     // MARK: Service-specific hooks
@@ -114,7 +110,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     var drawKind: () -> Int = { isMissing() }
 
     /// Prepares the operations of a script and returns their number.
-    func prepare(_ part: OperationScript.Part) -> Int { isMissing() }
+    func prepare(_ part: ScriptRunner.Part) -> Int { isMissing() }
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) { isMissing() }
     /// Reports the operations still in flight to the judge.
     func giveUpOperations(at now: UInt64) { isMissing() }
@@ -140,8 +136,11 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// Begins with the prologue; then the load is paused.
     func begin() {
         loop.perform { [self] in
-            script = OperationScript(count: prepare(.prologue), mustSucceed: true)
-            advanceScript()
+            scripts.run(count: prepare(.prologue), mustSucceed: true) { [unowned self] in
+                guard phase == .prologue else { return }
+                failure = $0.map(explained)
+                if failure == nil { enter(.rest, MonotonicClock.now()) } else { end(MonotonicClock.now()) }
+            }
         }
     }
 
@@ -175,8 +174,9 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
                 now + Interruption.graceNanoseconds)
             if isInterrupted { deadline = now + Interruption.graceNanoseconds }
             enter(.epilogue, now)
-            script = OperationScript(count: plan.isJudged ? prepare(.epilogue) : 0, mustSucceed: false)
-            advanceScript()
+            scripts.run(count: plan.isJudged ? prepare(.epilogue) : 0, mustSucceed: false) { [unowned self] _ in
+                end(MonotonicClock.now())
+            }
         }
     }
 
@@ -197,7 +197,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     }
 
     /// Closes the window for a while; operations in flight end.
-    func pause(_ now: UInt64) {
+    private func pause(_ now: UInt64) {
         nanosecondsLeft = recorder.windowEnd - min(recorder.windowEnd, now)
         recorder.windowEnd -= nanosecondsLeft
         beginDrain(now)
@@ -218,6 +218,14 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         }
     }
 
+    /// Stops the load and any running script.
+    func abandon() {
+        end(MonotonicClock.now())
+        scripts.abandon()
+        delayed = Heap()
+        _ = open.close()
+    }
+
     /// Closes the connections. Nothing of the session runs afterwards.
     func close() {
         loop.queue.sync {
@@ -233,8 +241,6 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         onPhase(next, now)
     }
 
-    func beginRest() { enter(.rest, MonotonicClock.now()) }
-
     private func beginLoad() {
         let now = MonotonicClock.now()
         started = now
@@ -243,7 +249,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         switch plan.arrival {
         case .closed:
             // A user with a follow-up to come, such as the release of a lock, goes on after it.
-            let waiting = Set(delayed.map(\.user))
+            let waiting = Set(delayed.elements.map(\.user))
             for user in users.indices where !users[user].isBusy && !waiting.contains(user) {
                 issueNext(user, intended: now, at: now)
             }
@@ -253,7 +259,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     private func openArrivals() {
         do {
-            arrivals = try OpenArrivals.of(turn, trace: trace, from: started)
+            open.schedule = try OpenArrivals.of(turn, trace: trace, from: started)
         } catch {
             preconditionFailure("the arrivals were checked with the plan: \(error)")
         }
@@ -268,20 +274,21 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         admitArrivals(dueBy: min(now, recorder.windowEnd &- 1), now)
         enter(.drain, now)
         deadline = now + (isInterrupted ? Interruption.graceNanoseconds : drainNanoseconds)
-        arrivals = nil
+        open.schedule = nil
         // Follow-ups (a release after a grant) still happen; new operations don't.
-        for place in delayed.indices where !delayed[place].isFollowUp { busyUsers -= 1 }
-        delayed.removeAll { !$0.isFollowUp }
+        let entries = delayed.elements
+        delayed = Heap()
+        for entry in entries { if entry.isFollowUp { delayed.insert(entry) } else { busyUsers -= 1 } }
         endDrainIfDone(now)
     }
 
     private func endDrainIfDone(_ now: UInt64) {
-        guard phase == .drain, now >= deadline || (busyUsers == 0 && backlog.isEmpty && delayed.isEmpty) else { return }
+        guard phase == .drain, now >= deadline || (busyUsers == 0 && !open.isBacklogged) else { return }
         for (number, user) in users.enumerated() where user.isBusy {
             recorder.leftOver(kind: user.kind, client: user.client, user: number, intended: user.intended, at: now)
         }
-        while let arrival = backlog.popFirst() { drop(arrival, at: now) }
-        backlog = Backlog()
+        var waiting = open.close()
+        while let arrival = waiting.popFirst() { drop(arrival, at: now) }
         recorder.closeAccounts()
         // After one drain has timed out, wait less after later turns.
         if now >= deadline { drainNanoseconds = min(drainNanoseconds, max(turn.windowNanoseconds, .milliseconds(50))) }
@@ -297,9 +304,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         guard phase != .ended else { return }
         // Each operation still in flight may have taken effect, or may still do so.
         giveUpOperations(at: now)
-        if users.contains(where: \.isBusy)
-            || (phase == .prologue && script?.underWay.isEmpty == false && failure == nil)
-        {
+        if users.contains(where: \.isBusy) || (phase == .prologue && scripts.isBusy && failure == nil) {
             mayHaveWritten = true
         }
         for user in users.indices { users[user].isBusy = false }
@@ -366,11 +371,10 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
             }
         case (.closed, _): endDrainIfDone(now)
         default:
-            if let arrival = backlog.popFirst() {
+            if let arrival = open.arrival(for: user) {
                 if recorder.isCounted(arrival) { recorder.backPressureWait.record(now &- arrival) }
                 startArrived(user, arrival, at: now)
             } else {
-                idleUsers.append(user)
                 endDrainIfDone(now)
             }
         }
@@ -385,48 +389,27 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// Schedules a user's next operation for a later time.
     func wait(_ user: Int, isFollowUp: Bool, until due: UInt64) {
         busyUsers += 1
-        delayed.append(Delayed(due: due, user: user, isFollowUp: isFollowUp))
-        var child = delayed.count - 1
-        while child > 0, delayed[(child - 1) / 2].due > delayed[child].due {
-            delayed.swapAt(child, (child - 1) / 2)
-            child = (child - 1) / 2
-        }
-    }
-
-    private func popDelayed(_ now: UInt64) -> Delayed? {
-        guard let first = delayed.first, first.due <= now else { return nil }
-        delayed.swapAt(0, delayed.count - 1)
-        delayed.removeLast()
-        var parent = 0
-        while 2 * parent + 1 < delayed.count {
-            var child = 2 * parent + 1
-            if child + 1 < delayed.count, delayed[child + 1].due < delayed[child].due { child += 1 }
-            guard delayed[child].due < delayed[parent].due else { break }
-            delayed.swapAt(child, parent)
-            parent = child
-        }
-        return first
+        delayed.insert(Delayed(due: due, user: user, isFollowUp: isFollowUp))
     }
 
     // MARK: Time
 
     var nextDeadline: UInt64 {
-        var next = delayed.first?.due ?? .max
+        var next = delayed.elements.first?.due ?? .max
         switch phase {
         case .warmUp: next = min(next, recorder.windowStart)
-        case .window: next = min(next, recorder.windowEnd, nextLook)
+        case .window: next = min(next, recorder.windowEnd, historyBound.nextLook)
         case .drain, .epilogue: next = min(next, deadline)
         case .prologue, .rest, .ended: break
         }
-        if let arrivals { next = min(next, arrivals.next) }
-        return next
+        return min(next, open.schedule?.next ?? .max)
     }
 
     /// Admits the arrivals that are due by the schedule: each gets a free user or waits for one.
     private func admitArrivals(dueBy time: UInt64, _ now: UInt64) {
-        while let arrival = arrivals?.popDue(time) {
+        while let arrival = open.schedule?.popDue(time) {
             if issued >= mostIssued {
-                arrivals = nil
+                open.schedule = nil
                 // The last operations may have arrived at this same moment, in one burst.
                 recorder.windowEnd = min(recorder.windowEnd, arrival + 1)
                 return
@@ -437,11 +420,12 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
                 recorder.account.offered &+= 1
                 recorder.wakeLateness.record(now &- arrival)
             }
-            if let user = idleUsers.popFirst() {
+            switch open.admit(arrival) {
+            case .start(let user):
                 if isCounted { recorder.backPressureWait.record(0) }
                 startArrived(user, arrival, at: now)
-            } else if !backlog.append(arrival) {
-                drop(arrival, at: now)
+            case .wait: break
+            case .drop: drop(arrival, at: now)
             }
         }
     }
@@ -449,10 +433,16 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     func pump() {
         var now = MonotonicClock.now()
         if phase == .warmUp || phase == .window { passWindowBounds(now) }
-        if phase == .window, now >= nextLook { lookAtHistory(now) }
+        if phase == .window, now >= historyBound.nextLook {
+            switch historyBound.look(holding: heldRecords, isBacklogged: open.isBacklogged, at: now) {
+            case .nothing: break
+            case .settling: pause(now)
+            case .discarding: giveUpHistory()
+            }
+        }
         admitArrivals(dueBy: now, now)
         now = MonotonicClock.now()
-        while let entry = popDelayed(now) {
+        while delayed.elements.first?.due ?? .max <= now, let entry = delayed.popFirst() {
             busyUsers -= 1
             if entry.isFollowUp {
                 startFollowUp(entry.user, entry.due, now)

@@ -54,11 +54,14 @@ package struct KnownServers: Sendable {
     /// Creates a set of known identities, keyed by address.
     init(_ identities: [String: ServerIdentity]) { self.identities = identities }
 
-    /// Asks all servers that scenarios name.
+    /// Asks all servers of the Redis protocol that scenarios name.
     ///
     /// - Throws: ``TrialError`` if one doesn't answer or refuses the login.
-    package init(of scenarios: [Scenario], passwords: ServerPasswords) throws {
-        for address in scenarios.flatMap(\.matrices).flatMap(\.connect).map(\.value) where states[address] == nil {
+    package init(of scenarios: [Scenario], passwords: ServerPasswords, catalogue: SystemCatalogue) throws {
+        let matrices = scenarios.flatMap(\.matrices).filter { matrix in
+            !matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.client?.speaksRedis == false }
+        }
+        for address in matrices.flatMap(\.connect).map(\.value) where states[address] == nil {
             let probe = try ServerProbe(address, passwords)
             (identities[address], states[address]) = (probe.identity(), probe.state)
         }

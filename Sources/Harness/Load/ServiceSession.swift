@@ -5,10 +5,9 @@ import Records
 import Verification
 import Workload
 
-/// The system-specific part of a load: its clients, the operations that its users draw, and the judge of the history.
-final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Sendable {
-    private typealias ProvidedService = System.ProvidedService
-
+/// The part of a load that knows its service: the driver, the operations that users draw, and the judge of the history.
+final class ServiceSession<ProvidedService: Service, SystemDriver: Driver>: LoadSession, @unchecked Sendable
+where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result == ProvidedService.Result {
     /// A user's state that only this service needs.
     private struct Work {
         var source: ProvidedService.Source
@@ -18,7 +17,7 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
         var followUp: ProvidedService.Operation?
     }
 
-    private let clients: ClientHost<System.Client>
+    private let driver: SystemDriver
     private var work: ContiguousArray<Work> = []
     private var judge: ProvidedService.Judge?
     /// How many operations had been recorded when the history became too long to be held; nil if it didn't.
@@ -28,30 +27,20 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
     private var removals: [Removals<ProvidedService.Operation>] = []
 
     init(
-        system: System, plan: PlannedTrial, addresses: [SocketAddress], preferred: NodeID, loop: EventLoop,
+        _ driver: SystemDriver, promise: ProvidedService.Promise, plan: PlannedTrial, loop: EventLoop,
         trace: ArrivalTrace? = nil
     ) {
-        clients = ClientHost(loop: loop, addresses: addresses)
-        judge = plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: system.promise) : nil
+        self.driver = driver
+        judge = plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: promise) : nil
         super.init(
             plan: plan, kinds: ProvidedService.kinds, followUpKinds: ProvidedService.followUpKinds, loop: loop,
             trace: trace)
         startNext = { [unowned(unsafe) self] in sendNext($0, intended: $1, at: $2) }
         startFollowUp = { [unowned(unsafe) self] in sendFollowUp($0, intended: $1, at: $2) }
         drawKind = { [unowned(unsafe) self] in drawnKind() }
-        let members = addresses.indices.map { NodeID(UInt32($0)) }
         loop.queue.sync {
-            clients.activate()
-            // The session owns the host, and this is called for every operation.
-            clients.onComplete = { [unowned(unsafe) self] in ended(client: $0, $1, $2, at: $3) }
-            for number in 0..<plan.clients {
-                let seat = System.seat(ofClient: number, nodes: members.count) ?? preferred
-                let client = system.makeClient(
-                    number: number, members: members, preferred: seat, timeoutNanoseconds: plan.timeoutNanoseconds,
-                    keyPrefix: plan.workload.keyPrefix)
-                let place = clients.add(client, seed: plan.seed &+ UInt64(number) &* 7919)
-                clients.connect(place, to: seat)
-            }
+            // The session owns the driver, and this is called for every operation.
+            driver.onComplete = { [unowned(unsafe) self] in ended(client: $0, $1, $2, at: $3) }
             work = ContiguousArray(
                 users.indices.map { user in
                     Work(
@@ -80,7 +69,7 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
     ) {
         noteStart(user, kind: ProvidedService.kind(of: operation), intended: intended, at: now)
         work[user].note = note
-        clients.invoke(users[user].client, OperationID(UInt64(user)), consume operation, at: now)
+        driver.invoke(users[user].client, OperationID(UInt64(user)), consume operation, at: now)
     }
 
     private func ended(
@@ -111,8 +100,9 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
 
     /// Handles the completion of a scripted operation or a deletion.
     private func otherEnded(_ id: OperationID, _ completion: Completion<ProvidedService.Result>, at received: UInt64) {
-        if id.rawValue >= Removal.firstID { return removalEnded(id, completion.ending) }
-        scriptEnded(id, completion.ending, at: received) { place, sent in
+        if id.rawValue >= Cleanup.firstID { return cleanup?.ended(id, completion.ending) ?? () }
+        if phase == .prologue, !completion.ending.hasFailed { mayHaveWritten = true }
+        scripts.ended(id, completion.ending, at: received) { place, sent in
             judge?.record(
                 client: place % plan.clients, user: users.count, note: ProvidedService.note(of: scripted[place]),
                 completion: completion, sent: sent, received: received)
@@ -125,7 +115,7 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
         return ProvidedService.kind(of: source.nextNoted().operation)
     }
 
-    override func prepare(_ part: OperationScript.Part) -> Int {
+    override func prepare(_ part: ScriptRunner.Part) -> Int {
         scripted =
             switch part {
             case .prologue: ProvidedService.Source.prologue(options: plan.workload)
@@ -136,7 +126,7 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
     }
 
     override func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {
-        clients.invoke(place % plan.clients, id, scripted[place], at: now)
+        driver.invoke(place % plan.clients, id, scripted[place], at: now)
     }
 
     // MARK: The history
@@ -191,18 +181,18 @@ final class ServiceSession<System: ClusterSystem>: LoadSession, @unchecked Senda
     override func sendRemoval(_ place: Int, client: Int, _ id: OperationID, at now: UInt64) {
         var place = place
         for list in removals {
-            if place < list.count { return clients.invoke(client, id, list.operation(place), at: now) }
+            if place < list.count { return driver.invoke(client, id, list.operation(place), at: now) }
             place -= list.count
         }
     }
 
-    override func cut(_ client: Int, from servers: [Int]) { clients.cut(client, from: servers) }
+    override func cut(_ client: Int, from servers: [Int]) { driver.cut(client, from: servers) }
 
-    override var unusedServers: [Int] { clients.unusedServers }
+    override var unusedServers: [Int] { driver.unusedServers }
 
-    override var clientErrors: ServerErrors { clients.errors }
+    override var clientErrors: ServerErrors { driver.errors }
 
-    override func stopClients() { clients.stop() }
+    override func stopClients() { driver.stop() }
 }
 
 /// The history of a load that has ended, for judging.

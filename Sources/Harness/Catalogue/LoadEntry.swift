@@ -1,0 +1,55 @@
+import LoopbackRuntime
+import ProtocolKit
+import Records
+import Verification
+import Workload
+
+/// What a trial on sockets needs of a system: its service, its driver and its deployment.
+///
+/// The closures are formed where the types are known, so that nothing on a hot path is dynamic.
+package struct LoadEntry: Sendable {
+    let service: ServiceFacts
+    var loadDefaults: LoadDefaults
+    /// Whether its servers speak the Redis protocol, and can be asked what they are.
+    var speaksRedis = false
+    /// Whether Redis servers can take its nodes' place.
+    var runsOnRedis = false
+    /// The promise to clients with these options.
+    let promise: @Sendable (VariantOptions) throws(OptionError) -> any ServicePromise
+    /// The roles by which faults can name the nodes of a cluster of this size.
+    var roles: @Sendable (VariantOptions, Int) throws(OptionError) -> ClusterRoles = { _, nodes in
+        ClusterRoles(fixed: Array(repeating: [], count: nodes), hasLeader: true)
+    }
+    /// Whether a trial's history can be judged in pieces.
+    let canSettle: @Sendable (PlannedTrial) throws -> Bool
+    var deploy: @Sendable (VariantOptions, DeploymentRequest) throws -> any Deployment
+    /// Creates a trial's driver and load.
+    let makeSession: @Sendable (PlannedTrial, DriverSettings, ArrivalTrace?) throws -> LoadSession
+
+    init<ProvidedService: Service, SystemDriver: Driver>(
+        _: ProvidedService.Type, kinds: [String], defaultMix: String,
+        promise: @escaping @Sendable (VariantOptions) throws(OptionError) -> ProvidedService.Promise,
+        driver: @escaping @Sendable (VariantOptions, DriverSettings) throws -> SystemDriver,
+        deploy: @escaping @Sendable (VariantOptions, DeploymentRequest) throws -> any Deployment = {
+            try RedisServers($1)
+        }
+    ) where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result == ProvidedService.Result {
+        service = ServiceFacts(
+            name: ProvidedService.name, kinds: kinds, defaultMix: defaultMix,
+            ignoredSettings: (ProvidedService.writesValues ? [] : [.valueSize])
+                + (ProvidedService.holdsLocks ? [] : [.hold, .lease]))
+        loadDefaults = ProvidedService.loadDefaults
+        self.promise = { options throws(OptionError) in try promise(options) }
+        self.deploy = deploy
+        canSettle = { plan in
+            let promise = try promise(try Variant(parsing: plan.variant).options)
+            return ProvidedService.Judge.canSettle(options: plan.workload, promise: promise)
+        }
+        makeSession = { plan, settings, trace in
+            let options = try Variant(parsing: plan.variant).options
+            return ServiceSession<ProvidedService, SystemDriver>(
+                try settings.loop.queue.sync { try driver(options, settings) }, promise: try promise(options),
+                plan: plan, loop: settings.loop, trace: trace)
+        }
+    }
+}

@@ -1,0 +1,89 @@
+import LoopbackRuntime
+import ProtocolKit
+import Records
+
+/// The members of a system during one trial. It knows nothing of operations.
+///
+/// The members are ready when it has been created. Only ``addresses`` has no default.
+public protocol Deployment: AnyObject, Sendable {
+    /// Where the members take clients, in the order of their numbers.
+    var addresses: [SocketAddress] { get }
+    /// The member that led when all were ready.
+    var firstLeader: NodeID { get }
+    /// The member that leads now, as these running members see it; nil during an election.
+    func leader(among members: [Int]) -> NodeID?
+    /// Applies a fault to the members. The driver cuts the clients off.
+    func apply(_ fault: Fault) throws
+    /// Whether a member has died at the crash point of a fault; nil if that isn't known.
+    func hasDiedAtPoint(_ member: Int) -> Bool?
+    /// Withdraws a fault that waits for a crash point.
+    func disarm(_ member: Int)
+    /// What each member has used so far; nil for one that doesn't say.
+    func usage() -> [MemberUsage?]
+    /// What has happened to members without being planned. It is asked often, from any thread.
+    func incidents() -> [NodeIncident]
+    /// Throws if the trial can't go on.
+    ///
+    /// - Parameter failure: the reason why the load has given up, if it has. It is to be thrown, or explained.
+    func check(after failure: (any Error)?) throws
+    /// How a user can remove keys that the load had to leave; nil if nothing is to be said.
+    ///
+    /// - Parameters:
+    ///   - listings: shell commands that print the deletions (`Removals.shellCommand`).
+    ///   - errors: what the members have answered.
+    func advice(onRemoving listings: [String], after errors: [String]) -> String?
+    /// Adds to a judged record what only the deployment knows, such as warnings.
+    func review(_ record: inout TrialRecord)
+    /// Stops the members that it has started, and kills those that take longer than this.
+    func stop(withinNanoseconds limit: UInt64)
+}
+
+extension Deployment {
+    /// Member 0.
+    public var firstLeader: NodeID { NodeID(0) }
+    /// The first leader, while it runs.
+    public func leader(among members: [Int]) -> NodeID? {
+        members.contains(Int(firstLeader.rawValue)) ? firstLeader : nil
+    }
+    /// Refuses the fault.
+    public func apply(_ fault: Fault) throws {
+        throw RuntimeError.unsupportedFault(fault: "\(fault)", reason: "these servers take no faults")
+    }
+    /// Nil.
+    public func hasDiedAtPoint(_ member: Int) -> Bool? { nil }
+    /// Does nothing.
+    public func disarm(_ member: Int) {}
+    /// No member says.
+    public func usage() -> [MemberUsage?] { addresses.map { _ in nil } }
+    /// None.
+    public func incidents() -> [NodeIncident] { [] }
+    /// Throws the failure.
+    public func check(after failure: (any Error)?) throws { if let failure { throw failure } }
+    /// A request to remove them.
+    public func advice(onRemoving listings: [String], after errors: [String]) -> String? { "remove them by hand" }
+    /// Adds nothing.
+    public func review(_ record: inout TrialRecord) {}
+    /// Does nothing.
+    public func stop(withinNanoseconds limit: UInt64) {}
+}
+
+/// What a deployment is created for.
+public struct DeploymentRequest: Sendable {
+    /// The trial, with its number of nodes and its durability.
+    public let plan: PlannedTrial
+    /// A path for the members' files, which doesn't exist yet. It is removed after the trial.
+    public let folder: String
+    let environment: TrialEnvironment
+
+    /// Whether the user has asked to stop, so that waiting for members is to end.
+    public var isCancelled: Bool { environment.interruption.isRequested }
+}
+
+/// Servers under `--connect` of which only the addresses are known.
+final class AddressedServers: Deployment {
+    let addresses: [SocketAddress]
+
+    init(_ request: DeploymentRequest) throws {
+        addresses = try request.plan.connect.flatMap { try request.environment.passwords.sockets(of: $0).prefix(1) }
+    }
+}

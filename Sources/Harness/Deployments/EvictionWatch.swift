@@ -1,0 +1,46 @@
+import LoopbackRuntime
+import RESP
+import Records
+import Verification
+
+/// Finds out whether a Redis server has evicted keys during a trial.
+struct EvictionWatch {
+    private let socket: SocketAddress
+    private let before: ServerState
+    /// The number of keys before the load, on a server that doesn't say whether it evicts.
+    private var keys: Int64?
+
+    /// A watch from now on; nil if the server never evicts.
+    init?(_ probe: ServerProbe) {
+        guard probe.state.evictionPolicy != nil || probe.state.hidesFacts else { return nil }
+        (socket, before) = (probe.socket, probe.state)
+        if before.hidesFacts { keys = keyCount }
+    }
+
+    private var keyCount: Int64? {
+        if case .integer(let count)? = try? ControlConnection(to: socket).ask(["DBSIZE"]) { count } else { nil }
+    }
+
+    private var finding: String? {
+        guard let policy = before.evictionPolicy else {
+            let lost = keys.flatMap { keys in keyCount.map { keys - $0 } } ?? 0
+            return (lost > 0 ? "has \(lost) keys fewer than before the load, and " : "")
+                + "may have evicted keys; this user may not run INFO to find out"
+        }
+        let now = ServerState(address: before.address, facts: (try? ControlConnection(to: socket).info()) ?? [:])
+        guard let first = before.evictedKeys, let last = now.evictedKeys, last > first else { return nil }
+        return "was full and evicted \(last - first) keys during the trial (\(policy))"
+    }
+
+    /// Notes evictions, and names them with each violation, since they lose written values. The load's own keys must
+    /// have been removed.
+    func review(_ record: inout TrialRecord) {
+        guard let text = finding.map({ "\(before.address) \($0)" }) else { return }
+        record.warnings.append(text)
+        for place in record.verdicts.indices {
+            guard var example = record.verdicts[place].verdict.counterexample else { continue }
+            example.summary += "; eviction \(before.hidesFacts ? "may be the" : "is the likely") cause: \(text)"
+            record.verdicts[place].verdict = .violated(example)
+        }
+    }
+}

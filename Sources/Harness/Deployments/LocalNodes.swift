@@ -1,0 +1,78 @@
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
+import Records
+
+/// The nodes of one of our algorithms on this machine, in processes of their own or all in this one.
+final class LocalNodes: Deployment, @unchecked Sendable {  // only `incidents` is called from other threads
+    let addresses: [SocketAddress]
+    let firstLeader: NodeID
+    private let cluster: any RunningCluster
+    private let warnings: [String]
+    private let costs: [OperationCost]
+    private var poll: InfoPoll
+
+    init(_ entry: ClusterEntry, _ request: DeploymentRequest) throws {
+        let (plan, environment) = (request.plan, request.environment)
+        let variant = try Variant(parsing: plan.variant)
+        let model = try entry.faultModel(variant.options, plan.nodes)
+        let roles = try entry.faultRoles(variant.options, plan.nodes)
+        costs = try entry.costs(variant.options, plan.nodes)
+        try AtomicFile.makeFolder(request.folder)
+        var launch = NodeLaunch(
+            executable: environment.executable, system: variant.description, nodes: plan.nodes,
+            durability: plan.durability, dataFolder: request.folder,
+            cluster: MonotonicClock.wall() ^ UInt64(plan.number) << 56, seed: plan.seed)
+        launch.moreArguments = environment.nodeArguments
+        cluster = try entry.start(launch, variant.options, plan.isolation, environment.interruption)
+        do {
+            firstLeader = try cluster.waitUntilReady(isCancelled: { request.isCancelled })
+        } catch {
+            cluster.stop()
+            throw error
+        }
+        addresses = cluster.addresses.map(\.client)
+        poll = InfoPoll(addresses, environment.interruption)
+        warnings = [
+            model.warning(about: plan, roles: roles, leader: firstLeader),
+            roles.warning(about: plan, firstLeader: firstLeader),
+        ].compactMap { $0 }
+    }
+
+    func leader(among members: [Int]) -> NodeID? {
+        let patience = Patience(nanoseconds: .milliseconds(500))
+        let connections = addresses.indices.map {
+            members.contains($0) ? try? ControlConnection(to: addresses[$0], patience: patience) : nil
+        }
+        return ClusterRoles.leader(
+            among: ControlConnection.infos(of: connections, patience: patience).map { facts in
+                facts.map { facts in
+                    NodeStatus(
+                        role: facts["role"] ?? "", isLeader: facts["is_leader"] == "1",
+                        leader: facts["leader"].flatMap { UInt32($0) }.map { NodeID($0) })
+                }
+            })
+    }
+
+    func apply(_ fault: Fault) throws { try cluster.apply(fault) }
+
+    func hasDiedAtPoint(_ member: Int) -> Bool? { cluster.hasDiedAtPoint(member) }
+
+    func disarm(_ member: Int) { try? cluster.kill(member, at: nil) }
+
+    func usage() -> [MemberUsage?] {
+        poll.facts().enumerated().map { member, facts in
+            // A node that a fault has killed may have restarted.
+            (facts ?? (cluster.processes[member] == 0 ? nil : try? poll.reconnect(member))).map(MemberUsage.init)
+        }
+    }
+
+    func incidents() -> [NodeIncident] { cluster.incidents() }
+
+    func review(_ record: inout TrialRecord) {
+        record.costs = costs
+        record.warnings = warnings + record.warnings
+    }
+
+    func stop(withinNanoseconds limit: UInt64) { cluster.stop(withinNanoseconds: limit) }
+}

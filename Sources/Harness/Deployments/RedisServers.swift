@@ -1,0 +1,92 @@
+import LoopbackRuntime
+import Records
+import Synchronization
+import UserText
+
+/// Servers of the Redis protocol: those under `--connect`, or one that a user's command starts for the trial.
+final class RedisServers: Deployment, @unchecked Sendable {  // only `incidents` is called from other threads
+    /// Where the load goes. If a single server redirects writes, that is the redirection's target.
+    private(set) var addresses: [SocketAddress] = []
+    private let request: DeploymentRequest
+    private let started: StartedServer?
+    private var warnings: [String] = []
+    private var evictions: [EvictionWatch] = []
+    private lazy var poll = InfoPoll(addresses, request.environment.interruption)
+    private var lastUsage: [MemberUsage?] = []
+    /// The servers that were found to have exited or restarted.
+    private let lost = Mutex<[NodeIncident]>([])
+
+    /// Checks that the servers answer and can take the load.
+    init(_ request: DeploymentRequest) throws {
+        let environment = request.environment
+        self.request = request
+        started = try environment.server.map {
+            try StartedServer($0, in: request.folder, interruption: environment.interruption)
+        }
+        let texts = started.map { ["\($0.address)"] } ?? request.plan.connect
+        var addressOfRun: [String: String] = [:]
+        for text in texts {
+            let probe = try ServerProbe(text, environment.passwords)
+            // A server that was started for this trial holds nobody's data.
+            try probe.state.check(request.plan, allowsEviction: environment.allowsEviction || started != nil)
+            if let watch = EvictionWatch(probe) { evictions.append(watch) }
+            if let run = probe.state.run, let other = addressOfRun.updateValue(text, forKey: run) {
+                throw TrialError.sameServer(first: other, second: text)
+            }
+            let elsewhere =
+                texts.count == 1 ? try probe.redirection(prefix: request.plan.workload.keyPrefix ?? "") : nil
+            if let elsewhere, elsewhere != probe.socket {
+                warnings.append("\(probe.socket) sends writers to \(elsewhere), which was measured instead")
+            }
+            addresses.append(elsewhere ?? probe.socket)
+        }
+        _ = poll
+    }
+
+    func usage() -> [MemberUsage?] {
+        let usage = poll.facts().map { facts in
+            var usage = facts.map(MemberUsage.init)
+            usage?.version = facts.flatMap(ServerIdentity.init)?.title
+            return usage
+        }
+        for (place, before) in lastUsage.enumerated() where !request.isCancelled {
+            guard let before, let end = end(of: place, before, usage[place]) else { continue }
+            lost.withLock { if !$0.contains(where: { $0.node == place }) { $0.append(.init(node: place, end: end)) } }
+        }
+        lastUsage = usage
+        return usage
+    }
+
+    /// How a server has ended since the last reading; nil if it hasn't.
+    private func end(of place: Int, _ before: MemberUsage, _ now: MemberUsage?) -> String? {
+        do throws(RuntimeError) {
+            let start = if let now { now.start } else { MemberUsage(facts: try poll.reconnect(place)).start }
+            return start == before.start ? nil : "it was restarted"
+        } catch {
+            // A server that is merely slow is no incident.
+            return if case .socket(_, let reason) = error { "it can't be reached any longer (\(reason))" } else { nil }
+        }
+    }
+
+    func incidents() -> [NodeIncident] { lost.withLock { $0 } }
+
+    func check(after failure: (any Error)?) throws {
+        try started?.checkRunning("under load")
+        if let failure { throw started?.failure("didn't take the load: \(failure)") ?? failure }
+    }
+
+    func advice(onRemoving listings: [String], after errors: [String]) -> String? {
+        guard started == nil, let address = try? ServerAddress(parsing: request.plan.connect[0]) else { return nil }
+        let client = ShellText.text(of: ["redis-cli", "-c"] + address.clientArguments)
+        let denial = errors.last { $0.hasPrefix("NOPERM") }
+        return (denial.map { "it answered '\($0)', so a user with more rights is needed; " } ?? "")
+            + "this removes them: " + listings.map { "\($0) | \(client) > /dev/null" }.joined(separator: "; ")
+    }
+
+    func review(_ record: inout TrialRecord) {
+        record.warnings = warnings + record.warnings
+        for watch in evictions where !request.isCancelled { watch.review(&record) }
+    }
+
+    func stop(withinNanoseconds limit: UInt64) { started?.stop() }
+}

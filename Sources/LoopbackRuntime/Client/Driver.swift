@@ -1,0 +1,74 @@
+import ProtocolKit
+
+/// Carries a service's operations to a system, and reports how each ended. It knows nothing of loads or reports.
+///
+/// A driver is created and used only on its loop, and must not block it.
+public protocol Driver: AnyObject, SendableMetatype {
+    /// The service's operations.
+    associatedtype Operation: Sendable
+    /// The service's results.
+    associatedtype Result: Sendable
+
+    /// To be called once for each operation, within its timeout, and never from within ``invoke(_:_:_:at:)``.
+    ///
+    /// Verdicts rest on the completion: `failed` means that the operation certainly had no effect. In doubt it is
+    /// `indeterminate`.
+    var onComplete: (_ client: Int, OperationID, Completion<Result>, _ received: UInt64) -> Void { get set }
+
+    /// Starts an operation of a client, which may have others in flight.
+    func invoke(_ client: Int, _ id: OperationID, _ operation: consuming Operation, at now: UInt64)
+
+    /// Cuts a client off from servers, replacing any earlier cut.
+    func cut(_ client: Int, from servers: [Int])
+
+    /// Closes all connections; operations in flight never complete.
+    func stop()
+
+    /// The positions of the servers that no client has turned to.
+    var unusedServers: [Int] { get }
+
+    /// The errors that servers have answered with, and the reasons why connections failed.
+    var errors: ServerErrors { get }
+}
+
+/// What a driver is created with.
+public struct DriverSettings: Sendable {
+    /// The loop that the driver runs on.
+    public var loop: EventLoop
+    /// Where the members take clients, in the order of their numbers.
+    public var addresses: [SocketAddress]
+    /// The member to ask first.
+    public var preferred = NodeID(0)
+    /// The number of clients.
+    public var clients = 1
+    /// How long an operation may take, in nanoseconds.
+    public var timeoutNanoseconds = UInt64.seconds(5)
+    /// The start of every key that the driver names itself; nil if the servers hold no other data.
+    public var keyPrefix: String?
+    /// The seed of the clients' random choices.
+    public var seed: UInt64 = 1
+
+    /// The settings for one client.
+    public init(loop: EventLoop, addresses: [SocketAddress]) {
+        self.loop = loop
+        self.addresses = addresses
+    }
+}
+
+extension ClientHost: Driver {
+    /// The driver of a system's own clients.
+    package static func driver<System: ClusterSystem>(of system: System, _ settings: DriverSettings) -> ClientHost
+    where System.Client == Client {
+        let host = ClientHost(loop: settings.loop, addresses: settings.addresses)
+        host.activate()
+        let members = settings.addresses.indices.map { NodeID(UInt32($0)) }
+        for number in 0..<settings.clients {
+            let seat = System.seat(ofClient: number, nodes: members.count) ?? settings.preferred
+            let client = system.makeClient(
+                number: number, members: members, preferred: seat, timeoutNanoseconds: settings.timeoutNanoseconds,
+                keyPrefix: settings.keyPrefix)
+            host.connect(host.add(client, seed: settings.seed &+ UInt64(number) &* 7919), to: seat)
+        }
+        return host
+    }
+}

@@ -1,0 +1,38 @@
+/// A binary heap whose first element is the smallest.
+@usableFromInline
+package struct Heap<Element: Comparable> {
+    /// The elements, in the order of the heap.
+    @usableFromInline package var elements: [Element] = []
+
+    @inlinable package init() {}
+
+    @inlinable
+    package mutating func insert(_ element: Element) {
+        elements.append(element)
+        elements.withUnsafeMutableBufferPointer { heap in
+            var hole = heap.count - 1
+            while hole > 0, element < heap[(hole - 1) >> 1] {
+                heap[hole] = heap[(hole - 1) >> 1]
+                hole = (hole - 1) >> 1
+            }
+            heap[hole] = element
+        }
+    }
+
+    @inlinable
+    package mutating func popFirst() -> Element? {
+        guard let last = elements.popLast() else { return nil }
+        guard let first = elements.first else { return last }
+        elements.withUnsafeMutableBufferPointer { heap in
+            var (hole, child) = (0, 1)
+            while child < heap.count {
+                if child + 1 < heap.count, heap[child + 1] < heap[child] { child += 1 }
+                guard heap[child] < last else { break }
+                heap[hole] = heap[child]
+                (hole, child) = (child, 2 * child + 1)
+            }
+            heap[hole] = last
+        }
+        return first
+    }
+}

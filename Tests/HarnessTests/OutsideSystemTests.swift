@@ -1,0 +1,99 @@
+import ByteCoding
+import Consensus
+import KeyValue
+import LoopbackRuntime
+import ProtocolKit
+import RESP
+import Records
+import Testing
+import Verification
+
+@testable import Harness
+
+/// A server that the harness knows only through a driver and a deployment.
+private struct Stranger: OutsideSystem {
+    typealias ProvidedService = KeyValueService
+
+    struct Format: RequestFormat {
+        func write(_ operation: KeyValueCommand, to output: inout ByteWriter) {
+            KeyValueRequest(operation).encode(into: &output)
+        }
+
+        func read(_ input: UnsafeRawBufferPointer) throws -> (completion: Completion<KeyValueResponse>, bytes: Int)? {
+            try RESPValue.parse(input, limits: RESPLimits()).map { value, bytes in
+                (KeyValueResponse(value).map { .answered($0) } ?? .indeterminate(.malformedAnswer), bytes)
+            }
+        }
+    }
+
+    final class Server: Deployment {
+        private let cluster: SharedCluster
+
+        init(_ request: DeploymentRequest) throws {
+            try AtomicFile.makeFolder(request.folder)
+            cluster = try SharedCluster(
+                try UnreplicatedSystem(options: VariantOptions(), mutation: nil),
+                configuration: NodeConfiguration(
+                    id: NodeID(0), members: [NodeID(0)], cluster: 1, durability: request.plan.durability),
+                dataFolder: request.folder, replacing: [])
+            _ = try cluster.waitUntilReady()
+        }
+
+        var addresses: [SocketAddress] { cluster.addresses.map(\.client) }
+        func apply(_ fault: Fault) throws { try cluster.apply(fault) }
+        func review(_ record: inout TrialRecord) { record.warnings.append("reviewed") }
+        func stop(withinNanoseconds limit: UInt64) { cluster.stop(withinNanoseconds: limit) }
+    }
+
+    static let descriptor = SystemDescriptor(
+        name: "stranger", family: .consensus, summary: "a test", source: "none", defaultNodes: 1, nodeRange: 1...1)
+    static let startsServers = true
+    let promise = ConsistencyModel.linearizable
+
+    init(options: VariantOptions) {}
+
+    func makeDriver(_ settings: DriverSettings) -> PipelineDriver<Format> { PipelineDriver(Format(), settings) }
+
+    func deploy(_ request: DeploymentRequest) throws -> any Deployment { try Server(request) }
+}
+
+@Suite("A system with a driver and a deployment of its own")
+struct OutsideSystemTests {
+    private static var catalogue: SystemCatalogue {
+        var catalogue = SystemCatalogue()
+        catalogue.add(Stranger.self)
+        return catalogue
+    }
+
+    private func run(durability: String, faults: [String]) async throws -> TrialRecord {
+        let scenario = try Scenario(flags: [
+            (.systems, ["stranger"]), (.durability, [durability]), (.faults, faults), (.duration, ["2s"]),
+            (.warmUp, ["0"]), (.clients, ["2"]), (.inFlight, ["2"]), (.think, ["1ms"]),
+        ])
+        let trial = try Plan([scenario], catalogue: Self.catalogue).trials[0]
+        return try await inTrialEnvironment { try #require(try Self.catalogue.perform(trial, in: $0)) }
+    }
+
+    @Test("it is struck by role, its driver connects again, and lost data are found", arguments: ["synced", "memory"])
+    func restart(durability: String) async throws {
+        let record = try await run(durability: durability, faults: ["300ms kill leader", "400ms restart 0"])
+        #expect(record.faults.map(\.failure) == [nil, nil])
+        #expect(record.allOperations.errorCount > 0 && record.warnings.contains("reviewed"))
+        #expect(durability == "memory" ? record.verdict.isViolated : record.verdict.isCorrect, "\(record.verdicts)")
+    }
+
+    @Test("a client that is cut off sends nothing, so its operations fail")
+    func cut() async throws {
+        let record = try await run(durability: "memory", faults: ["300ms partition c0|rest", "900ms heal"])
+        #expect(record.allOperations.errors.contains { $0.name == OperationError.unreachable.name })
+        #expect(record.verdict.isCorrect, "\(record.verdicts)")
+    }
+
+    @Test("a service's declaration decides which settings a trial takes, whatever its operations are called")
+    func settings() throws {
+        var trial = try Plan([try Scenario(flags: [(.systems, ["stranger"])])], catalogue: Self.catalogue).trials[0]
+        #expect(TrialSetting.valueSize.matters(to: trial) && !TrialSetting.hold.matters(to: trial))
+        trial.ignore([.valueSize])
+        #expect(!TrialSetting.valueSize.matters(to: trial) && TrialSetting.hold.matters(to: trial))
+    }
+}
