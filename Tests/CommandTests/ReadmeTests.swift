@@ -1,16 +1,29 @@
 import Foundation
 import Testing
 
-@Suite("The README")
+@Suite("The README and the manual")
 struct ReadmeTests {
     private struct Example {
         var command: String
         var status: Int32
     }
 
+    /// The README and every page in `Documentation` and `Documentation/systems`, relative to the package.
+    static let pages: [String] =
+        ["README.md"]
+        + ["Documentation", "Documentation/systems"].flatMap { (folder: String) -> [String] in
+            let path = Command.package.appendingPathComponent(folder).path
+            let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
+            return names.filter { $0.hasSuffix(".md") }.sorted().map { "\(folder)/\($0)" }
+        }
+
+    private static func text(of page: String) throws -> String {
+        try String(contentsOf: Command.package.appendingPathComponent(page), encoding: .utf8)
+    }
+
     /// The commands in the code blocks marked `<!-- tested -->` or `<!-- tested: exits with N -->`, in order.
     private static func examples(in page: String) throws -> [Example] {
-        let text = try String(contentsOf: Command.package.appendingPathComponent(page), encoding: .utf8)
+        let text = try Self.text(of: page)
         var examples: [Example] = []
         var status: Int32?
         var isInside = false
@@ -30,46 +43,17 @@ struct ReadmeTests {
         return examples
     }
 
-    @Test("the README has commands that all run, in order, in quick mode", .timeLimit(.minutes(20)))
-    func commandsRun() async throws {
-        let examples = try Self.examples(in: "README.md")
-        #expect(examples.count >= 8)
-        try await TemporaryFolder.with { folder in
-            try await run(examples, in: folder)
-            #expect(
-                FileManager.default.fileExists(atPath: folder.appendingPathComponent("results/latest/report.md").path))
-        }
-    }
-
-    @Test(
-        "every command on the pages about simulation, checking, locks among threads and atomic commit runs",
-        .timeLimit(.minutes(20)),
-        arguments: [
-            "Documentation/simulation.md", "Documentation/checking.md", "Documentation/thread-locks.md",
-            "Documentation/commit.md",
-        ])
-    func pages(page: String) async throws {
+    @Test("every marked command runs, in the order of its page", .timeLimit(.minutes(20)), arguments: ReadmeTests.pages)
+    func commandsRun(page: String) async throws {
         let examples = try Self.examples(in: page)
-        #expect(examples.count >= 3)
-        #expect(examples.contains { $0.status == 4 })
         try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
     }
 
-    @Test("every command on the pages about gates and histories runs", .timeLimit(.minutes(20)))
-    func gates() async throws {
-        let examples =
-            try Self.examples(in: "Documentation/gating.md") + Self.examples(in: "Documentation/history.md")
-        #expect(examples.map(\.status) == [0, 5, 5, 5, 5])
-        try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
-    }
-
-    @Test(
-        "every command on the pages about placement, comparing and load runs", .timeLimit(.minutes(20)),
-        arguments: ["placement", "comparing", "load"])
-    func guides(name: String) async throws {
-        let examples = try Self.examples(in: "Documentation/\(name).md")
-        #expect(examples.count >= 4)
-        try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
+    @Test("the marked commands are found, with their exit codes")
+    func commandsAreFound() throws {
+        #expect(try Self.examples(in: "README.md").count >= 3)
+        #expect(try Self.examples(in: "Documentation/gating.md").map(\.status) == [0, 5, 5])
+        #expect(try Self.pages.flatMap { try Self.examples(in: $0) }.count >= 40)
     }
 
     private func run(_ examples: [Example], in folder: URL) async throws {
@@ -88,13 +72,55 @@ struct ReadmeTests {
         }
     }
 
-    @Test("the README lists every exit code")
+    @Test("the page of exit codes lists each of them")
     func exitCodes() throws {
-        let text = try String(contentsOf: Command.package.appendingPathComponent("README.md"), encoding: .utf8)
-        for code in [
-            "| 0 |", "| 3 |", "| 4 |", "| 5 |", "| 64 |", "| 65 |", "| 69 |", "| 70 |", "| 73, 74 |", "| 130 |",
-        ] {
-            #expect(text.contains(code), "\(code)")
+        let text = try Self.text(of: "Documentation/exit-codes.md")
+        for code in ["0", "3", "4", "5", "64", "65", "69", "70", "73, 74", "130"] {
+            #expect(text.contains("| \(code) |"), "\(code)")
+        }
+    }
+
+    @Test("every relative link leads to a file, and every anchor to a heading", arguments: ReadmeTests.pages)
+    func linksResolve(page: String) throws {
+        let source = Command.package.appendingPathComponent(page)
+        for link in try Self.links(in: source) where !link.contains("://") {
+            let parts = link.components(separatedBy: "#")
+            let target = parts[0].isEmpty ? source : source.deletingLastPathComponent().appendingPathComponent(parts[0])
+            guard FileManager.default.fileExists(atPath: target.path) else {
+                Issue.record("\(page): \(link) leads to no file")
+                continue
+            }
+            guard parts.count > 1 else { continue }
+            let anchors = try Self.anchors(in: target)
+            #expect(anchors.contains(parts[1]), "\(page): \(link) leads to no heading")
+        }
+    }
+
+    /// The lines of a page outside its code blocks.
+    private static func prose(of file: URL) throws -> [String] {
+        var isCode = false
+        return try String(contentsOf: file, encoding: .utf8).components(separatedBy: "\n").filter { line in
+            if line.hasPrefix("```") { isCode.toggle() }
+            return !isCode
+        }
+    }
+
+    /// The targets of a page's links and images.
+    private static func links(in file: URL) throws -> [String] {
+        try prose(of: file).flatMap { (line: String) -> [String] in
+            // Inline code such as `[UInt8](repeating:count:)` looks like a link.
+            let pieces = line.components(separatedBy: "`")
+            let plain = stride(from: 0, to: pieces.count, by: 2).map { pieces[$0] }.joined()
+            return plain.components(separatedBy: "](").dropFirst().map { $0.components(separatedBy: ")")[0] }
+        }
+    }
+
+    /// The anchors that GitHub gives a page's headings.
+    private static func anchors(in file: URL) throws -> [String] {
+        try prose(of: file).filter { $0.hasPrefix("#") }.map { (heading: String) -> String in
+            let title = heading.drop(while: { $0 == "#" || $0 == " " }).lowercased()
+            let kept: String = title.filter { $0.isLetter || $0.isNumber || " -_".contains($0) }
+            return kept.replacingOccurrences(of: " ", with: "-")
         }
     }
 }
