@@ -1,7 +1,21 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// The targets form layers: imports go downwards only, and must match the dependency lists below.
+// The folders of `Sources` and `Tests`, from the lowest layer up. Imports go downwards only.
+let layers: KeyValuePairs = [
+    "Base": [
+        "CLinux", "CJemalloc", "CZlib", "ByteCoding", "Measurement", "Statistics", "UserText", "Workload", "RESP",
+    ],
+    "Contract": ["Verification", "ProtocolKit"],
+    "Services": ["KeyValue"],
+    "Systems": ["Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit"],
+    "Runtimes": ["Simulation", "LoopbackRuntime", "Migration"],
+    "Bench": ["Records", "Harness", "Analysis", "Reporting"],
+    "Catalogue": ["ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "Systems"],
+    "Tools": ["Torture", "CoordbenchCommand", "coordbench", "FuzzTargets"],
+]
+
+// Imports must match the dependency lists.
 let package = Package(
     name: "coordbench",
     products: [
@@ -31,12 +45,9 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams", from: "6.0.0"),
     ],
     targets: [
-        // C
         .target(name: "CLinux"),
         .systemLibrary(name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
-
-        // base
         .target(name: "ByteCoding", dependencies: ["CLinux"]),
         .target(name: "Measurement", dependencies: ["CLinux"]),
         .target(name: "Statistics"),
@@ -45,16 +56,10 @@ let package = Package(
         .target(name: "Verification", dependencies: ["UserText"]),
         .target(name: "RESP", dependencies: ["ByteCoding"]),
         .target(name: "ProtocolKit", dependencies: ["ByteCoding", "RESP", "UserText", "Verification", "Workload"]),
-
-        // services
         .target(
             name: "KeyValue", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"]),
-
-        // the log that replicated services build on
         .target(
             name: "Replication", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"]),
-
-        // algorithms
         .target(name: "ThreadLocks", dependencies: ["CLinux", "ProtocolKit", "Workload"]),
         .target(name: "Placement", dependencies: ["ProtocolKit", "Workload"]),
         .target(
@@ -69,8 +74,6 @@ let package = Package(
                 "Workload",
             ]),
         .target(name: "Commit", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"]),
-
-        // running
         .target(
             name: "Simulation",
             dependencies: ["RESP", "ByteCoding", "Measurement", "ProtocolKit", "Workload", "Verification"]),
@@ -79,8 +82,6 @@ let package = Package(
             dependencies: ["ByteCoding", "CLinux", "Measurement", "ProtocolKit", "RESP", "UserText"]),
         // Brings the data folders of released revisions to the current format.
         .target(name: "Migration", dependencies: ["ByteCoding", "LoopbackRuntime", "ProtocolKit", "RESP"]),
-
-        // measuring
         .target(
             name: "Records",
             dependencies: [
@@ -101,8 +102,6 @@ let package = Package(
                 "ByteCoding", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP",
                 "Records", "Verification", "Workload",
             ]),
-
-        // reading
         .target(
             name: "Analysis",
             dependencies: [
@@ -115,8 +114,6 @@ let package = Package(
                 "Analysis", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText",
                 "Verification",
             ]),
-
-        // command
         .target(
             name: "CoordbenchCommand",
             dependencies: [
@@ -140,8 +137,6 @@ let package = Package(
         .executableTarget(
             name: "coordbench", dependencies: ["CoordbenchCommand", "Harness", "Systems"], plugins: ["Distribute"]),
         .plugin(name: "Distribute", capability: .buildTool()),
-
-        // fuzzing
         .target(
             name: "FuzzTargets",
             dependencies: [
@@ -149,7 +144,7 @@ let package = Package(
                 "RESP", "Records", "Simulation", "Systems", "UserText", "Verification", "Workload",
             ]),
 
-        // tests, by room
+        // tests
         .testTarget(name: "ByteCodingTests", dependencies: ["CLinux", "ByteCoding"]),
         .testTarget(name: "MeasurementTests", dependencies: ["Measurement"]),
         .testTarget(name: "StatisticsTests", dependencies: ["Statistics", "Workload"], exclude: ["Reference"]),
@@ -233,6 +228,13 @@ let package = Package(
     ],
     swiftLanguageModes: [.v6]
 )
+
+// A test target lies in the layer of the module that it is named after.
+for target in package.targets where target.type != .plugin {
+    let module = target.isTest ? String(target.name.dropLast("Tests".count)) : target.name
+    let layer = layers.first { $0.value.contains(module) }?.key ?? "Tools"
+    target.path = "\(target.isTest ? "Tests" : "Sources")/\(layer)/\(target.name)"
+}
 
 // SwiftPM rebuilds a target only when a direct dependency has changed. With cross-module optimisation a target also
 // contains code of its indirect dependencies, and would keep their old code. So all of them are made direct.

@@ -14,7 +14,8 @@ private final class Sample {
 
     init(_ name: String) throws {
         self.name = name
-        let archive = URL(fileURLWithPath: #filePath).appending(path: "../../../Compatibility/samples/9730b2a.tar.gz")
+        let archive = URL(fileURLWithPath: #filePath).appending(
+            path: "../../../../Compatibility/samples/9730b2a.tar.gz")
         // Cutting off most of the zeros makes the many copies cheap.
         try Self.shell(
             "mkdir '\(scratch)' && tar -xzf '\(archive.standardized.path)' --no-same-owner -C '\(scratch)' "

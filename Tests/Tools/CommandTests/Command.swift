@@ -29,6 +29,7 @@ struct Command {
     static var package: URL {
         URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
+            .deletingLastPathComponent()
     }
 
     /// The arguments of a `coordbench` command line, split at spaces outside single quotes.

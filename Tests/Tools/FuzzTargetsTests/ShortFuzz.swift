@@ -41,7 +41,7 @@ struct ShortFuzz {
             unlink(path)
         }
         let inputs = try Corpus.inputs(of: target)
-        #expect(!inputs.isEmpty, "\(target.name) has no inputs in Tests/FuzzTargetsTests/Corpus")
+        #expect(!inputs.isEmpty, "\(target.name) has no inputs in Tests/Tools/FuzzTargetsTests/Corpus")
         for input in inputs {
             let isRead = try check(target, input.bytes, file)
             #expect(isRead || !input.isValue, "\(target.name)/\(input.name) isn't read any more: record it again")

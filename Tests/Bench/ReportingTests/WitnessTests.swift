@@ -69,6 +69,7 @@ struct WitnessTests {
     @Test("the published schema holds for every record")
     func schema() async throws {
         let schema = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+            .deletingLastPathComponent()
             .deletingLastPathComponent().appending(path: "Documentation/results.schema.json").path
         let read = try await Witness.read(
             try Report.render(Fixtures.results, format: .json),
@@ -86,6 +87,7 @@ struct WitnessTests {
 /// A Python with the packages that read a file.
 private enum Witness {
     private static let python = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+        .deletingLastPathComponent()
         .deletingLastPathComponent().appending(path: ".build/witnesses/bin/python3").path
 
     static var isInstalled: Bool { FileManager.default.isExecutableFile(atPath: python) }

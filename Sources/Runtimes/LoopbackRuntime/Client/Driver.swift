@@ -57,7 +57,8 @@ public struct DriverSettings: Sendable {
 
 extension ClientHost: Driver {
     /// The driver of a system's own clients.
-    package static func driver<System: ClusterSystem>(of system: System, _ settings: DriverSettings) -> ClientHost
+    @_documentation(visibility: internal)
+    public static func driver<System: ClusterSystem>(of system: System, _ settings: DriverSettings) -> ClientHost
     where System.Client == Client {
         let host = ClientHost(loop: settings.loop, addresses: settings.addresses)
         host.activate()

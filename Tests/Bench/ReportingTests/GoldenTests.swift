@@ -26,15 +26,15 @@ import Testing
     }
 
     @Test("Documentation/systems.md is what the catalogue prints") func systems() throws {
-        try Golden.expect(CatalogueListing(.all).markdown, "../../../Documentation/systems.md")
+        try Golden.expect(CatalogueListing(.all).markdown, "../../../../Documentation/systems.md")
         for family in SystemDescriptor.Family.allCases {
             let page = CatalogueListing(.all).markdown(of: family)
-            try Golden.expect(page, "../../../Documentation/systems/\(family.rawValue).md")
+            try Golden.expect(page, "../../../../Documentation/systems/\(family.rawValue).md")
         }
     }
 
     @Test("the rows of Documentation/results.schema.json have the columns of the registry") func schema() throws {
-        let name = "../../../Documentation/results.schema.json"
+        let name = "../../../../Documentation/results.schema.json"
         let path = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Golden/\(name)").path
         var text = String(decoding: try AtomicFile.read(path), as: UTF8.self)
         let row = try #require(text.firstRange(of: "\n    \"Row\": {\n"))
@@ -55,7 +55,7 @@ import Testing
     }
 
     @Test("Documentation/metrics.md is what the registry prints") func documentation() throws {
-        try Golden.expect(MetricDocumentation.markdown, "../../../Documentation/metrics.md")
+        try Golden.expect(MetricDocumentation.markdown, "../../../../Documentation/metrics.md")
     }
 }
 

@@ -9,6 +9,7 @@ struct PlacementPageTests {
     func capabilities() throws {
         let package = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
+            .deletingLastPathComponent()
         let page = try String(
             contentsOf: package.appendingPathComponent("Documentation/placement.md"), encoding: .utf8)
         let table = PlacementCatalogue.capabilities.joined(separator: "\n")

@@ -15,10 +15,10 @@ struct ExamplePackageTests {
         grep -v /coordbench.build/ "$bin/coordbench.product/Objects.LinkFileList" >"$2/objects"
         yaml="$bin/../../checkouts/Yams/Sources/CYaml/include"
         swiftc -swift-version 6 -module-name own_system -I "$bin/Modules" \
-            -Xcc "-fmodule-map-file=$bin/CLinux.build/module.modulemap" -Xcc "-I$3/Sources/CLinux/include" \
+            -Xcc "-fmodule-map-file=$bin/CLinux.build/module.modulemap" -Xcc "-I$3/Sources/Base/CLinux/include" \
             -Xcc "-fmodule-map-file=$yaml/module.modulemap" -Xcc "-I$yaml" \
-            -Xcc "-fmodule-map-file=$3/Sources/CJemalloc/module.modulemap" \
-            -Xcc "-fmodule-map-file=$3/Sources/CZlib/module.modulemap" \
+            -Xcc "-fmodule-map-file=$3/Sources/Base/CJemalloc/module.modulemap" \
+            -Xcc "-fmodule-map-file=$3/Sources/Base/CZlib/module.modulemap" \
             Sources/own-system/*.swift "@$2/objects" $(pkg-config --libs jemalloc) -lz -o "$2/own-system"
         """
 

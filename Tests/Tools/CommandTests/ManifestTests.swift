@@ -13,7 +13,13 @@ struct ManifestTests {
             }
             var name: String
             var type: String
+            var path: String?
             var dependencies: [Dependency]
+
+            var layer: Int? {
+                let layers = ["Base", "Contract", "Services", "Systems", "Runtimes", "Bench", "Catalogue", "Tools"]
+                return layers.firstIndex { path?.split(separator: "/").dropFirst().first == $0[...] }
+            }
 
             var rebuiltAfter: Set<String> { Set(dependencies.compactMap { ($0.byName ?? $0.target)?.first ?? nil }) }
         }
@@ -30,8 +36,7 @@ struct ManifestTests {
         let targets = try JSONDecoder().decode(Manifest.self, from: Data(dump.output.utf8)).targets
         let names = Set(targets.map(\.name))
         for target in targets where target.type != "system" && target.type != "plugin" {
-            let folder = Command.package
-                .appendingPathComponent(target.type == "test" ? "Tests" : "Sources").appendingPathComponent(target.name)
+            let folder = Command.package.appendingPathComponent(try #require(target.path))
             let imported = try Self.imports(in: folder).intersection(names)
             let declared = Set(target.dependencies.compactMap { $0.byName?.first ?? nil }).intersection(names)
             if imported.isEmpty { continue }  // C
@@ -40,6 +45,7 @@ struct ManifestTests {
             for lower in targets where target.type != "test" && declared.contains(lower.name) {
                 #expect(
                     lower.rebuiltAfter.isSubset(of: target.rebuiltAfter), "list \(lower.name) before \(target.name)")
+                #expect(try #require(lower.layer) <= #require(target.layer), "\(target.name) imports upwards")
             }
         }
     }

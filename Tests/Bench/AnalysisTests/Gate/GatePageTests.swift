@@ -7,6 +7,7 @@ import Testing
 @Suite("The page on gates")
 struct GatePageTests {
     private static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+        .deletingLastPathComponent()
         .deletingLastPathComponent().deletingLastPathComponent()
 
     private func blocks() throws -> [String] {

@@ -7,7 +7,8 @@ import Workload
 /// What a trial on sockets needs of a system: its service, its driver and its deployment.
 ///
 /// The closures are formed where the types are known, so that nothing on a hot path is dynamic.
-package struct LoadEntry: Sendable {
+@_documentation(visibility: internal)
+public struct LoadEntry: Sendable {
     let service: ServiceFacts
     var loadDefaults: LoadDefaults
     /// Whether its servers speak the Redis protocol, and can be asked what they are.

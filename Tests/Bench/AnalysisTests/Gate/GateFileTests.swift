@@ -180,6 +180,7 @@ struct GateFileTests {
     @Test("every gate file from this repository parses")
     func own() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+            .deletingLastPathComponent()
             .deletingLastPathComponent().deletingLastPathComponent()
         let gate = try GateFile.read(root.appendingPathComponent("Benchmarks/Gates/protocols.yaml").path)
         #expect(gate.checks.allSatisfy { $0.kind == .exact })
