@@ -6,11 +6,11 @@ let layers: KeyValuePairs = [
     "Base": [
         "CLinux", "CJemalloc", "CZlib", "ByteCoding", "Measurement", "Statistics", "UserText", "Workload", "RESP",
     ],
-    "Contract": ["Verification", "ProtocolKit"],
+    "Contract": ["Variants", "Verification", "ProtocolKit"],
     "Services": ["KeyValue"],
     "Systems": ["Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit"],
     "Runtimes": ["Simulation", "LoopbackRuntime", "Migration"],
-    "Bench": ["Records", "Harness", "Analysis", "Reporting"],
+    "Bench": ["Records", "Harness", "Analysis", "Reporting", "Gates"],
     "Catalogue": ["ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "Systems"],
     "Tools": ["Torture", "CoordbenchCommand", "coordbench", "FuzzTargets"],
 ]
@@ -28,8 +28,9 @@ let package = Package(
                 "Simulation", "LoopbackRuntime",
                 "Harness", "Analysis", "Reporting",
             ]),
-        // Only the thread locks, for programs that use one and for the comparison with C.
-        .library(name: "ThreadLocks", targets: ["ThreadLocks"]),
+        // Only the thread locks. The second product was released with `ProtocolKit` below it, which its users may import.
+        .library(name: "ThreadLocksAlone", targets: ["ThreadLocks"]),
+        .library(name: "ThreadLocks", targets: ["ThreadLocks", "ProtocolKit"]),
         // The command line and the libraries for custom systems; see Documentation/examples/own-system.
         .library(
             name: "CoordbenchCommand",
@@ -55,12 +56,15 @@ let package = Package(
         .target(name: "Workload", dependencies: ["UserText"]),
         .target(name: "Verification", dependencies: ["UserText"]),
         .target(name: "RESP", dependencies: ["ByteCoding"]),
-        .target(name: "ProtocolKit", dependencies: ["ByteCoding", "RESP", "UserText", "Verification", "Workload"]),
+        .target(name: "Variants"),
+        .target(
+            name: "ProtocolKit",
+            dependencies: ["ByteCoding", "RESP", "UserText", "Variants", "Verification", "Workload"]),
         .target(
             name: "KeyValue", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"]),
         .target(
             name: "Replication", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"]),
-        .target(name: "ThreadLocks", dependencies: ["CLinux", "ProtocolKit", "Workload"]),
+        .target(name: "ThreadLocks", dependencies: ["CLinux", "Variants", "Workload"]),
         .target(name: "Placement", dependencies: ["ProtocolKit", "Workload"]),
         .target(
             name: "Consensus",
@@ -105,8 +109,13 @@ let package = Package(
         .target(
             name: "Analysis",
             dependencies: [
-                "Harness", "LoopbackRuntime", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText",
-                "Verification", "Workload", .product(name: "Yams", package: "Yams"),
+                "Measurement", "ProtocolKit", "Records", "Statistics", "UserText", "Verification", "Workload",
+            ]),
+        .target(
+            name: "Gates",
+            dependencies: [
+                "Analysis", "Harness", "LoopbackRuntime", "Measurement", "ProtocolKit", "Records", "Statistics",
+                "UserText", .product(name: "Yams", package: "Yams"),
             ]),
         .target(
             name: "Reporting",
@@ -117,7 +126,8 @@ let package = Package(
         .target(
             name: "CoordbenchCommand",
             dependencies: [
-                "Analysis", "CJemalloc", "Harness", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit",
+                "Analysis", "CJemalloc", "Gates", "Harness", "LoopbackRuntime", "Measurement", "Placement",
+                "ProtocolKit",
                 "Records", "Reporting", "Simulation", "ThreadLocks", "Torture", "UserText", "Verification", "Workload",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
@@ -140,7 +150,8 @@ let package = Package(
         .target(
             name: "FuzzTargets",
             dependencies: [
-                "Analysis", "ByteCoding", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit",
+                "Analysis", "ByteCoding", "Gates", "Harness", "KeyValue", "LoopbackRuntime", "Measurement",
+                "ProtocolKit",
                 "RESP", "Records", "Simulation", "Systems", "UserText", "Verification", "Workload",
             ]),
 
@@ -201,7 +212,7 @@ let package = Package(
         .testTarget(
             name: "AnalysisTests",
             dependencies: [
-                "Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Statistics", "Systems",
+                "Analysis", "Gates", "Harness", "Measurement", "ProtocolKit", "Records", "Statistics", "Systems",
                 "Verification", "Workload",
             ]),
         .testTarget(
@@ -255,7 +266,9 @@ let swiftTargets = package.targets.filter {
 // Protocol, runtime and load generator are modules of their own, and a step is only fast when it is optimised across
 // them. Checks of exclusive access would cost a tenth of the throughput; debug builds and tests keep them. Code that is
 // never timed isn't optimised, which shortens the build. Since Swift 6.2, a dependency may have such flags.
-let untimed: Set = ["Records", "Migration", "Analysis", "Reporting", "Torture", "CoordbenchCommand", "coordbench"]
+let untimed: Set = [
+    "Records", "Migration", "Analysis", "Gates", "Reporting", "Torture", "CoordbenchCommand", "coordbench",
+]
 let speed = ["-cross-module-optimization", "-enforce-exclusivity=unchecked"]
 for target in swiftTargets {
     target.swiftSettings = [

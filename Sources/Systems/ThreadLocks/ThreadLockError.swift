@@ -1,4 +1,4 @@
-import ProtocolKit
+import Variants
 
 /// Why a lock can't be created or used, or a trial can't be run.
 public enum ThreadLockError: Error, Equatable, Sendable, CustomStringConvertible {

@@ -1,5 +1,5 @@
 import Glibc
-import ProtocolKit
+import Variants
 
 /// A lock that a thread can ask for without waiting, or for a limited time.
 public protocol TryLock: ThreadLock {

@@ -1,6 +1,7 @@
 import Records
 import Analysis
 import ArgumentParser
+import Gates
 import Harness
 import Reporting
 
@@ -105,7 +106,7 @@ struct BaselineCommand: ParsableCommand {
         }
 
         /// Whether the check compares exact figures with the baseline.
-        private static func keepsFigures(_ check: GateCheck) -> Bool {
+        private static func keepsFigures(_ check: PlannedCheck) -> Bool {
             guard case .exact(let exact) = check.subject else { return false }
             return !exact.baselineMetrics.isEmpty
         }

@@ -1,6 +1,7 @@
 import Records
 import Analysis
 import ArgumentParser
+import Gates
 import Harness
 import Reporting
 

@@ -1,5 +1,6 @@
 import Records
 import Analysis
+import Gates
 import Harness
 import LoopbackRuntime
 import Measurement

@@ -1,4 +1,5 @@
 import Analysis
+import Gates
 import Harness
 import Records
 

@@ -1,5 +1,6 @@
 import Analysis
 import ByteCoding
+import Gates
 import Harness
 import Measurement
 import ProtocolKit

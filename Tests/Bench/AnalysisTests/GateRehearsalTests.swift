@@ -106,7 +106,7 @@ struct GateRehearsalTests {
         #expect(found.pause == 1_000_000)
         #expect(found.pauseEvery == 3_200)
         #expect(found.delay(of: .same1) == nil)
-        #expect(found.delay(of: .tail)?.description == "1000000ns/3200")
+        #expect(found.delay(of: .tail).map { [$0, $1] } == [1000000, 3200])
         #expect(PlantedSlowdowns(tried: 1_000, ratio: 1.01, atOnce: 64, p99: 2e6) == nil)
     }
 

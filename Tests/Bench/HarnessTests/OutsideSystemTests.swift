@@ -47,7 +47,8 @@ private struct Stranger: OutsideSystem {
 
     static let descriptor = SystemDescriptor(
         name: "stranger", family: .consensus, summary: "a test", source: "none", defaultNodes: 1, nodeRange: 1...1)
-    static let startsServers = true
+    static let durabilities = [Durability.synced, .memory]
+    static let hasLeader = true
     let promise = ConsistencyModel.linearizable
 
     init(options: VariantOptions) {}
@@ -87,6 +88,16 @@ struct OutsideSystemTests {
         let record = try await run(durability: "memory", faults: ["300ms partition c0|rest", "900ms heal"])
         #expect(record.allOperations.errors.contains { $0.name == OperationError.unreachable.name })
         #expect(record.verdict.isCorrect, "\(record.verdicts)")
+    }
+
+    @Test("it has only the durabilities that it declares")
+    func durabilities() throws {
+        func plan(_ durability: String...) throws -> Plan {
+            try Plan(
+                [try Scenario(flags: [(.systems, ["stranger"]), (.durability, durability)])], catalogue: Self.catalogue)
+        }
+        #expect(try plan().trials.map(\.durability) == [.synced])
+        #expect(throws: ScenarioError.self) { try plan("buffered") }
     }
 
     @Test("a service's declaration decides which settings a trial takes, whatever its operations are called")

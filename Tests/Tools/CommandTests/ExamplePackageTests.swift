@@ -46,7 +46,7 @@ struct ExamplePackageTests {
                 try await Command.run([], in: scratch, environment: ["COORDBENCH_QUICK": "1"], shell: script)
             }
             let events = try await output(
-                "./own-system simulate fixed-leader --seeds 1 --coverage; cat results/latest/trials/*fixed-leader*")
+                "./own-system simulate fixed-leader --seeds 1; cat results/latest/trials/*fixed-leader*")
             #expect(events.output.contains("heartbeat sent") && events.output.contains("heartbeatSent"))
             for (flag, verdict) in [("", ",correct,"), ("--forget", ",violated,")] {
                 let result = try await output(

@@ -1,4 +1,3 @@
-import Harness
 import Records
 
 /// One figure of a baseline that an update changes.

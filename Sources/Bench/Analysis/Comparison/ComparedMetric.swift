@@ -1,4 +1,3 @@
-import Harness
 import Records
 
 /// A metric of one kind of operation, or of all together: `throughput`, `p99`, `put.p99`.

@@ -1,4 +1,3 @@
-import Harness
 import Records
 
 /// Comparisons of A with B as pure functions of trial records.

@@ -1,4 +1,3 @@
-import Harness
 import Records
 
 /// The result of a comparison, which decides the exit code. The worst case is listed first.

@@ -1,10 +1,9 @@
 import Glibc
-import Harness
 import Records
 import Statistics
 
 /// Judges the shift in one metric between two sides, with bounds corrected for multiple comparisons.
-struct ShiftJudge: Sendable {
+package struct ShiftJudge: Sendable {
     let options: ComparisonOptions
     /// How many metrics and cells are judged together.
     let count: Int
@@ -38,7 +37,7 @@ struct ShiftJudge: Sendable {
     }
 
     /// The message for too few pairs to reach significance.
-    static func tooFew(pairs: Int, needed: Int, metrics: Int) -> String {
+    package static func tooFew(pairs: Int, needed: Int, metrics: Int) -> String {
         "\(pairs) \(pairs == 1 ? "pair" : "pairs") can't give a verdict on \(metrics) "
             + "\(metrics == 1 ? "metric" : "metrics") at this level; at least \(needed) are needed"
     }

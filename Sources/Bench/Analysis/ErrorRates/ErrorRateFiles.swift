@@ -3,7 +3,7 @@ import UserText
 
 /// The files in a calibration folder.
 package enum ErrorRateFiles {
-    static func subjectPath(in folder: String) -> String { "\(folder)/subject.json" }
+    package static func subjectPath(in folder: String) -> String { "\(folder)/subject.json" }
 
     /// The subject of the folder; nil if it is still empty.
     package static func subject(in folder: String) throws -> ErrorRateSubject? {
@@ -13,7 +13,7 @@ package enum ErrorRateFiles {
 
     package static func pool(in folder: String) throws -> TrialPool { try pool(at: "\(folder)/pool.tsv") }
 
-    static func pool(at path: String) throws -> TrialPool {
+    package static func pool(at path: String) throws -> TrialPool {
         try TrialPool(parsing: try TextFile.text(of: path, limit: .calibration), path: path)
     }
 

@@ -1,5 +1,4 @@
-import Harness
-import LoopbackRuntime
+import Records
 import Statistics
 
 /// The delays that are planted to test whether a gate detects them.
@@ -13,13 +12,13 @@ package struct PlantedSlowdowns: Sendable, Codable, Hashable {
     /// The number of requests between pauses.
     package var pauseEvery: UInt64
 
-    /// The delay of an arm, or nil for the unchanged program.
-    package func delay(of arm: TrialPool.Arm) -> PlantedDelay? {
+    /// The delay of an arm and the number of requests per delay, or nil for the unchanged program.
+    package func delay(of arm: TrialPool.Arm) -> (nanoseconds: UInt64, every: UInt64)? {
         switch arm {
         case .same1, .same2, .same3: nil
-        case .slower5: PlantedDelay(nanoseconds: slower5)
-        case .slower10: PlantedDelay(nanoseconds: slower10)
-        case .tail: PlantedDelay(nanoseconds: pause, every: pauseEvery)
+        case .slower5: (slower5, 1)
+        case .slower10: (slower10, 1)
+        case .tail: (pause, pauseEvery)
         }
     }
 

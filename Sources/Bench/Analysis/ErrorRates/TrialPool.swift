@@ -1,4 +1,3 @@
-import Harness
 import Records
 
 /// Short trials from which gate runs are resampled to estimate a gate's error rates.
@@ -35,11 +34,17 @@ package struct TrialPool: Sendable, Hashable {
         package var session: Int
         package var started: String
         package var trials: [Arm: Trial]
+
+        package init(session: Int, started: String, trials: [Arm: Trial]) {
+            (self.session, self.started, self.trials) = (session, started, trials)
+        }
     }
 
     package var metrics: [ComparedMetric]
     /// The complete blocks, in chronological order.
     package var blocks: [Block] = []
+
+    package init(metrics: [ComparedMetric], blocks: [Block] = []) { (self.metrics, self.blocks) = (metrics, blocks) }
 
     package func row(of record: TrialRecord) -> Trial {
         let rows = MetricRow.rows(of: record)

@@ -1,6 +1,3 @@
-import Harness
-import Measurement
-import ProtocolKit
 import Records
 
 /// The simulator's figures for one system and cluster size, which are identical on every machine and in every run.
@@ -13,7 +10,16 @@ package struct ExactFigures: Sendable {
         /// The figure in the system's paper; nil if it states none.
         package var paper: Metric.Value?
         /// Whether every operation seen cost the same.
-        package var isUniform = true
+        package var isUniform: Bool
+
+        package init(
+            operation: String, metric: String, value: Metric.Value? = nil, paper: Metric.Value? = nil,
+            isUniform: Bool = true
+        ) {
+            (self.operation, self.metric, self.value, self.paper, self.isUniform) = (
+                operation, metric, value, paper, isUniform
+            )
+        }
     }
 
     /// The system with its options and number of nodes: `raft[batch=64], 3 nodes`.
@@ -24,103 +30,11 @@ package struct ExactFigures: Sendable {
     /// The first failing seed and its outcome, if any.
     package var remark: String?
 
-    init(variant: String, nodes: Int, figures: [Figure] = [], remark: String? = nil) {
+    package init(variant: String, nodes: Int, figures: [Figure] = [], remark: String? = nil) {
         self.variant = variant
         self.nodes = nodes
         subject = "\(variant), \(nodes) \(nodes == 1 ? "node" : "nodes")"
         self.figures = figures
         self.remark = remark
-    }
-
-    /// Runs the simulations of a check.
-    ///
-    /// - Parameter allocatedBytes: reads the allocator; without it, allocations of steps aren't known.
-    /// - Throws: ``GateInterrupted`` if interrupted, or `OptionError` or `CatalogueError` for an unknown system or
-    ///   option. Checks read from a gate file are already validated.
-    package static func simulate(
-        _ check: ExactCheck, catalogue: SystemCatalogue, allocatedBytes: AllocatedBytes? = nil,
-        interruption: Interruption? = nil
-    ) throws -> [ExactFigures] {
-        let wanted = Set(check.conditions.map(\.metric.name))
-        let needsCosts = !wanted.isDisjoint(with: ExactCheck.costMetrics)
-        var all: [ExactFigures] = []
-        for system in check.systems {
-            let nodes = check.nodes.map(\.value)
-            if needsCosts {
-                for audit in try catalogue.audit(system.value, nodes: nodes, allocatedBytes: allocatedBytes) {
-                    let figures = costs(audit)
-                    if let last = all.last, last.variant == audit.variant, last.nodes == audit.nodes {
-                        all[all.count - 1].figures += figures
-                    } else {
-                        all.append(ExactFigures(variant: audit.variant, nodes: audit.nodes, figures: figures))
-                    }
-                }
-            }
-            if interruption?.isRequested == true { throw GateInterrupted() }
-            guard let seeds = check.seeds else { continue }
-            let entry = try catalogue.cluster(named: system.value.system)
-            for count in nodes.isEmpty ? [entry.descriptor.defaultNodes] : nodes {
-                let simulated = try safety(system.value, count, seeds, check.operations, entry, interruption)
-                if let place = all.firstIndex(where: { $0.subject == simulated.subject }) {
-                    all[place].figures += simulated.figures
-                    all[place].remark = simulated.remark
-                } else {
-                    all.append(simulated)
-                }
-            }
-        }
-        return all
-    }
-
-    private static func costs(_ audit: CostAuditRecord) -> [Figure] {
-        let expected = audit.expected
-        // If all four figures match the paper and the audit still differs, some operations cost more or less than the
-        // usual one.
-        let isUniform =
-            audit.isEqual || audit.messageDelays != expected.messageDelays || audit.messages != expected.messages
-            || audit.syncDelays != expected.syncDelays || audit.syncs != expected.syncs
-        func figure(_ metric: String, _ seen: Double?, _ paper: Int? = nil) -> Figure {
-            Figure(
-                operation: expected.kind, metric: metric, value: seen.map { .number($0) },
-                paper: paper.map { .number(Double($0)) }, isUniform: isUniform)
-        }
-        let bytes: Double? =
-            if let peers = audit.messageBytes, let clients = audit.clientBytes { peers + clients } else { nil }
-        return [
-            figure("message_delays", audit.messageDelays.map(Double.init), expected.messageDelays),
-            figure("messages_per_op", audit.messages.map(Double.init), expected.messages),
-            figure("sync_delays", audit.syncDelays.map(Double.init), expected.syncDelays),
-            figure("syncs_per_op", audit.syncs.map(Double.init), expected.syncs),
-            figure("message_bytes_per_op", audit.messageBytes), figure("client_bytes_per_op", audit.clientBytes),
-            figure("bytes_per_op", bytes), figure("step_allocated_bytes_per_op", audit.allocatedBytes),
-        ]
-    }
-
-    private static func safety(
-        _ variant: Variant, _ nodes: Int, _ seeds: ClosedRange<UInt64>, _ operations: Int, _ entry: ClusterEntry,
-        _ interruption: Interruption?
-    ) throws -> ExactFigures {
-        let summary = try entry.simulate(variant.options, nodes, seeds, operations) {
-            interruption?.isRequested == true
-        }
-        if interruption?.isRequested == true { throw GateInterrupted() }
-        let word = summary.failureCount > 0 ? "violated" : summary.unknownCount > 0 ? "unknown" : "correct"
-        let digits = String(summary.fingerprint, radix: 16)
-        let digest = String(repeating: "0", count: 16 - digits.count) + digits
-        func figure(_ metric: String, _ value: Metric.Value) -> Figure {
-            Figure(operation: OperationRecord.all, metric: metric, value: value)
-        }
-        var simulated = ExactFigures(
-            variant: variant.description, nodes: nodes,
-            figures: [
-                figure("verdict", .text(word)), figure("simulated_steps", .number(Double(summary.steps))),
-                figure("simulated_digest", .text(digest)),
-            ])
-        if let worst = summary.failures.first ?? summary.unknown.first {
-            simulated.remark =
-                "seed \(worst.seed): \(worst.outcome); replay it with: coordbench simulate '\(variant)' --nodes \(nodes) "
-                + "--operations \(operations) --seeds \(worst.seed) --trace"
-        }
-        return simulated
     }
 }

@@ -1,5 +1,5 @@
-import Harness
 import Measurement
+import Records
 
 /// How a check, a condition or a whole gate ended.
 public enum GateOutcome: String, Sendable, Codable, CaseIterable, Comparable {

@@ -77,11 +77,12 @@ extension CatalogueListing.System {
     init(_ entry: CatalogueEntry) {
         let descriptor = entry.descriptor
         let (defaults, nodes) = (VariantOptions(), descriptor.defaultNodes)
+        let isAnyRedis = entry.cluster == nil && entry.client?.speaksRedis == true
         let faultModel = try? entry.cluster?.faultModel(defaults, nodes)
         self.init(
             name: descriptor.name, family: descriptor.family.rawValue, subject: entry.subject.rawValue,
             summary: descriptor.summary, source: descriptor.source, service: entry.service.name,
-            promise: (try? entry.cluster?.promise(defaults))?.name, kinds: entry.service.kinds,
+            promise: isAnyRedis ? nil : (try? entry.client?.promise(defaults))?.name, kinds: entry.service.kinds,
             defaultMix: entry.service.defaultMix, defaultNodes: nodes, fewestNodes: descriptor.nodeRange.lowerBound,
             mostNodes: descriptor.nodeRange.upperBound,
             options: descriptor.options.map {

@@ -18,9 +18,11 @@ public struct LoadEntry: Sendable {
     /// The promise to clients with these options.
     let promise: @Sendable (VariantOptions) throws(OptionError) -> any ServicePromise
     /// The roles by which faults can name the nodes of a cluster of this size.
-    var roles: @Sendable (VariantOptions, Int) throws(OptionError) -> ClusterRoles = { _, nodes in
-        ClusterRoles(fixed: Array(repeating: [], count: nodes), hasLeader: true)
+    var roles: @Sendable (VariantOptions, Int) throws(OptionError) -> ClusterRoles = { _, _ in
+        ClusterRoles(fixed: [], hasLeader: false)
     }
+    /// The durabilities of an outside system's deployment, the default first; nil for our own nodes, which have all.
+    var durabilities: [Durability]?
     /// Whether a trial's history can be judged in pieces.
     let canSettle: @Sendable (PlannedTrial) throws -> Bool
     var deploy: @Sendable (VariantOptions, DeploymentRequest) throws -> any Deployment

@@ -16,8 +16,10 @@ public protocol OutsideSystem: Sendable {
     static var operationKinds: [String] { get }
     /// The default mix of operations, as text for `OperationMix`.
     static var defaultMix: String { get }
-    /// Whether ``deploy(_:)`` starts servers. Otherwise the system needs `--connect`.
-    static var startsServers: Bool { get }
+    /// The durabilities with which ``deploy(_:)`` starts servers, the default first. Without any it needs `--connect`.
+    static var durabilities: [Durability] { get }
+    /// Whether one member at a time leads, and the deployment can say which.
+    static var hasLeader: Bool { get }
 
     /// The system with a user's choice of options.
     init(options: VariantOptions) throws(OptionError)
@@ -38,7 +40,9 @@ extension OutsideSystem {
     /// The service's default mix.
     public static var defaultMix: String { ProvidedService.defaultMix }
     /// By default the servers must run already.
-    public static var startsServers: Bool { false }
+    public static var durabilities: [Durability] { [] }
+    /// By default no member leads.
+    public static var hasLeader: Bool { false }
 
     /// By default there is nothing to start.
     public func deploy(_ request: DeploymentRequest) throws -> any Deployment {
@@ -49,11 +53,15 @@ extension OutsideSystem {
 extension SystemCatalogue {
     /// Adds a system that other people wrote.
     public mutating func add<System: OutsideSystem>(_ system: System.Type) {
-        let client = LoadEntry(
+        var client = LoadEntry(
             System.ProvidedService.self, kinds: system.operationKinds, defaultMix: system.defaultMix,
             promise: { options throws(OptionError) in try System(options: options).promise },
             driver: { try System(options: $0).makeDriver($1) },
             deploy: { $1.plan.connect.isEmpty ? try System(options: $0).deploy($1) : try AddressedServers($1) })
-        add(CatalogueEntry(system.descriptor, subject: system.startsServers ? .cluster : .external, client: client))
+        client.roles = { ClusterRoles(fixed: Array(repeating: [], count: $1), hasLeader: System.hasLeader) }
+        client.durabilities = system.durabilities
+        add(
+            CatalogueEntry(
+                system.descriptor, subject: system.durabilities.isEmpty ? .external : .cluster, client: client))
     }
 }

@@ -84,6 +84,9 @@ final class AddressedServers: Deployment {
     let addresses: [SocketAddress]
 
     init(_ request: DeploymentRequest) throws {
+        guard request.environment.server == nil else {
+            throw ScenarioError("a gate's command can start only a server of the Redis protocol", at: .builtIn)
+        }
         addresses = try request.plan.connect.flatMap { try request.environment.passwords.sockets(of: $0).prefix(1) }
     }
 }

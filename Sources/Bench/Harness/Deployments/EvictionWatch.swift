@@ -6,19 +6,24 @@ import Verification
 /// Finds out whether a Redis server has evicted keys during a trial.
 struct EvictionWatch {
     private let socket: SocketAddress
+    private let interruption: Interruption
     private let before: ServerState
     /// The number of keys before the load, on a server that doesn't say whether it evicts.
     private var keys: Int64?
 
     /// A watch from now on; nil if the server never evicts.
-    init?(_ probe: ServerProbe) {
+    init?(_ probe: ServerProbe, _ interruption: Interruption) {
         guard probe.state.evictionPolicy != nil || probe.state.hidesFacts else { return nil }
-        (socket, before) = (probe.socket, probe.state)
+        (socket, before, self.interruption) = (probe.socket, probe.state, interruption)
         if before.hidesFacts { keys = keyCount }
     }
 
+    private var patience: Patience { interruption.patience(nanoseconds: ControlConnection.usualNanoseconds) }
+
+    private var connection: ControlConnection? { try? ControlConnection(to: socket, patience: patience) }
+
     private var keyCount: Int64? {
-        if case .integer(let count)? = try? ControlConnection(to: socket).ask(["DBSIZE"]) { count } else { nil }
+        if case .integer(let count)? = try? connection?.ask(["DBSIZE"]) { count } else { nil }
     }
 
     private var finding: String? {
@@ -27,13 +32,13 @@ struct EvictionWatch {
             return (lost > 0 ? "has \(lost) keys fewer than before the load, and " : "")
                 + "may have evicted keys; this user may not run INFO to find out"
         }
-        let now = ServerState(address: before.address, facts: (try? ControlConnection(to: socket).info()) ?? [:])
+        let now = ServerState(address: before.address, facts: (try? connection?.info(patience: patience)) ?? [:])
         guard let first = before.evictedKeys, let last = now.evictedKeys, last > first else { return nil }
         return "was full and evicted \(last - first) keys during the trial (\(policy))"
     }
 
-    /// Notes evictions, and names them with each violation, since they lose written values. The load's own keys must
-    /// have been removed.
+    /// Notes evictions, and names them with each violation, since they lose written values. Keys that the load has left
+    /// hide as many lost ones on a server without `INFO`.
     func review(_ record: inout TrialRecord) {
         guard let text = finding.map({ "\(before.address) \($0)" }) else { return }
         record.warnings.append(text)

@@ -8,7 +8,7 @@ final class LocalNodes: Deployment, @unchecked Sendable {  // only `incidents` i
     let addresses: [SocketAddress]
     let firstLeader: NodeID
     private let cluster: any RunningCluster
-    private let warnings: [String]
+    private let warning: String?
     private let costs: [OperationCost]
     private var poll: InfoPoll
 
@@ -33,10 +33,7 @@ final class LocalNodes: Deployment, @unchecked Sendable {  // only `incidents` i
         }
         addresses = cluster.addresses.map(\.client)
         poll = InfoPoll(addresses, environment.interruption)
-        warnings = [
-            model.warning(about: plan, roles: roles, leader: firstLeader),
-            roles.warning(about: plan, firstLeader: firstLeader),
-        ].compactMap { $0 }
+        warning = model.warning(about: plan, roles: roles, leader: firstLeader)
     }
 
     func leader(among members: [Int]) -> NodeID? {
@@ -71,7 +68,7 @@ final class LocalNodes: Deployment, @unchecked Sendable {  // only `incidents` i
 
     func review(_ record: inout TrialRecord) {
         record.costs = costs
-        record.warnings = warnings + record.warnings
+        if let warning { record.warnings.insert(warning, at: 0) }
     }
 
     func stop(withinNanoseconds limit: UInt64) { cluster.stop(withinNanoseconds: limit) }

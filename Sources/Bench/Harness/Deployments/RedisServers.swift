@@ -29,7 +29,7 @@ final class RedisServers: Deployment, @unchecked Sendable {  // only `incidents`
             let probe = try ServerProbe(text, environment.passwords)
             // A server that was started for this trial holds nobody's data.
             try probe.state.check(request.plan, allowsEviction: environment.allowsEviction || started != nil)
-            if let watch = EvictionWatch(probe) { evictions.append(watch) }
+            if let watch = EvictionWatch(probe, environment.interruption) { evictions.append(watch) }
             if let run = probe.state.run, let other = addressOfRun.updateValue(text, forKey: run) {
                 throw TrialError.sameServer(first: other, second: text)
             }
@@ -40,7 +40,8 @@ final class RedisServers: Deployment, @unchecked Sendable {  // only `incidents`
             }
             addresses.append(elsewhere ?? probe.socket)
         }
-        _ = poll
+        // A restart before the first window loses data too.
+        _ = usage()
     }
 
     func usage() -> [MemberUsage?] {
@@ -85,7 +86,7 @@ final class RedisServers: Deployment, @unchecked Sendable {  // only `incidents`
 
     func review(_ record: inout TrialRecord) {
         record.warnings = warnings + record.warnings
-        for watch in evictions where !request.isCancelled { watch.review(&record) }
+        for watch in evictions { watch.review(&record) }
     }
 
     func stop(withinNanoseconds limit: UInt64) { started?.stop() }

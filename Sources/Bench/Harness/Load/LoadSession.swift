@@ -287,8 +287,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         for (number, user) in users.enumerated() where user.isBusy {
             recorder.leftOver(kind: user.kind, client: user.client, user: number, intended: user.intended, at: now)
         }
-        var waiting = open.close()
-        while let arrival = waiting.popFirst() { drop(arrival, at: now) }
+        for arrival in open.close() { drop(arrival, at: now) }
         recorder.closeAccounts()
         // After one drain has timed out, wait less after later turns.
         if now >= deadline { drainNanoseconds = min(drainNanoseconds, max(turn.windowNanoseconds, .milliseconds(50))) }

@@ -9,8 +9,8 @@ struct OpenLoop {
     var schedule: OpenArrivals?
     /// Idle users, the longest idle first. So arrivals are spread evenly over all clients, and any unfairness is the
     /// system's.
-    private var idle: Queue<Int>
-    private var waiting = Queue<UInt64>()
+    private var idle = Fifo<Int>()
+    private var waiting = Fifo<UInt64>()
 
     enum Admission {
         case start(user: Int)
@@ -18,7 +18,7 @@ struct OpenLoop {
         case drop
     }
 
-    init(users: Int) { idle = Queue(Array(0..<users)) }
+    init(users: Int) { for user in 0..<users { idle.append(user) } }
 
     /// Whether arrivals wait for a user.
     var isBacklogged: Bool { !waiting.isEmpty }
@@ -38,8 +38,8 @@ struct OpenLoop {
     }
 
     /// Ends the schedule, and returns the arrivals that still wait.
-    mutating func close() -> Queue<UInt64> {
-        defer { (schedule, waiting) = (nil, Queue()) }
-        return waiting
+    mutating func close() -> ArraySlice<UInt64> {
+        defer { (schedule, waiting) = (nil, Fifo()) }
+        return waiting.all
     }
 }

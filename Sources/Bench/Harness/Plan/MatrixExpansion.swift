@@ -213,7 +213,14 @@ struct MatrixExpansion {
         _ trial: inout PlannedTrial, _ one: TrialMatrix, _ entry: CatalogueEntry
     ) throws(ScenarioError) {
         switch trial.subject {
-        case .cluster: if entry.cluster == nil, entry.client != nil { trial.isolation = .processes }
+        case .cluster:
+            guard let possible = entry.client?.durabilities else { break }
+            if one.durability.isEmpty { trial.durability = possible[0] }
+            guard possible.contains(trial.durability), trial.isolation == .processes else {
+                let names = possible.map(\.rawValue).joined(separator: " or ")
+                throw ScenarioError(
+                    "\(trial.variant) runs in processes of its own, with durability \(names)", at: matrix.place)
+            }
         case .external:
             trial.isolation = .processes
             trial.nodes = trial.connect.count

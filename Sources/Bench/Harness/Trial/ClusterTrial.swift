@@ -56,6 +56,9 @@ final class ClusterTrial {
             FileTree.remove(folder)
             throw error
         }
+        if let warning = roles.warning(about: plan, firstLeader: deployment.firstLeader) {
+            record.warnings.append(warning)
+        }
         watch = TrialWatch(deployment, isShared: plan.isolation == .shared)
         resolver = FaultResolver(roles, firstLeader: deployment.firstLeader)
         // Avoid a weak reference, which makes retaining and releasing the object several times slower.

@@ -101,7 +101,7 @@ final class TrialWatch {
         record.counters = counters()
         record.server = isShared ? sharedServer(own, loopNanoseconds) : servers(last)
         record.events = events()
-        record.subjectVersion = last.nodes.lazy.compactMap { $0?.version }.first
+        record.subjectVersion = nodes.lazy.compactMap { ($0.after ?? $0.before)?.version }.first
     }
 
     /// Each member's usage at the beginning and at the end of each turn.

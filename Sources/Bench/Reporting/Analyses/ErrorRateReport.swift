@@ -123,7 +123,7 @@ package enum ErrorRateReport {
 
     private static func gates(_ summary: ErrorRateSummary) -> Block {
         guard !summary.gates.runs.isEmpty else { return .paragraph("None yet.") }
-        let rows = ErrorRateRun.gateCandidates.compactMap { candidate -> [String]? in
+        let rows = GateLog.candidates.compactMap { candidate -> [String]? in
             let runs = summary.gates.runs.filter { $0.candidate == candidate }
             guard !runs.isEmpty else { return nil }
             let tally = summary.gates.tally(of: candidate)

@@ -28,17 +28,18 @@ public final class PipelineDriver<Format: RequestFormat>: Driver {
     private let format: Format
     private let links: ClientLinks
     private let settings: DriverSettings
-    private var waiting: [Queue<(id: OperationID, deadline: UInt64)>]
-    /// The clients that couldn't connect, and will hear so. They send nothing meanwhile, so that `unreachable` is true of
-    /// all their requests.
+    private var waiting: [Fifo<(id: OperationID, deadline: UInt64)>]
+    /// The clients without a connection that wait for their next attempt. They send nothing meanwhile, so that
+    /// `unreachable` is true of all their requests.
     private var unsent: Set<Int> = []
     private static var timer: TimerID { TimerID(1) }
+    private static var attemptTimer: TimerID { TimerID(2) }
 
     /// Connects the clients.
     public init(_ format: Format, _ settings: DriverSettings) {
         self.format = format
         self.settings = settings
-        waiting = Array(repeating: Queue(), count: settings.clients)
+        waiting = Array(repeating: Fifo(), count: settings.clients)
         // A login is a command of the Redis protocol.
         let addresses = settings.addresses.map { address in
             var bare = address
@@ -68,8 +69,13 @@ public final class PipelineDriver<Format: RequestFormat>: Driver {
 
     private func receive(_ channel: Channel, of client: Int) throws {
         let now = MonotonicClock.now()
+        // Requests that a completion causes haven't been sent, so no answer here is theirs.
+        var sent = waiting[client].count
         while channel.isOpen, !channel.inbound.isEmpty, let answer = try format.read(channel.inbound.readable) {
-            guard let request = waiting[client].popFirst() else { throw OperationError.malformedAnswer }
+            guard sent > 0, answer.bytes > 0, let request = waiting[client].popFirst() else {
+                throw OperationError.malformedAnswer
+            }
+            sent -= 1
             channel.inbound.consume(answer.bytes)
             onComplete(client, request.id, answer.completion, now)
         }
@@ -80,22 +86,23 @@ public final class PipelineDriver<Format: RequestFormat>: Driver {
         let completion: Completion<Format.Result>
         switch event {
         case .connected: return
-        case .unreachable: completion = .failed(.unreachable)
+        case .unreachable:
+            unsent.insert(client)
+            links.setTimer(client, Self.attemptTimer, at: now + .milliseconds(20))
+            completion = .failed(.unreachable)
+        case .timer(Self.attemptTimer):
+            unsent.remove(client)
+            completion = .failed(.unreachable)
         case .disconnected: completion = .indeterminate(.disconnected)
         case .timer:
-            var deadline = UInt64.max
-            _ = waiting[client].popFirst {
-                deadline = $0.deadline
-                return false
-            }
+            let deadline = waiting[client].first?.deadline ?? .max
             guard deadline <= now else { return links.setTimer(client, Self.timer, at: deadline) }
             completion = .indeterminate(.timedOut)
         }
         links.disconnect(client, from: settings.preferred)
-        unsent.remove(client)
-        var lost = Queue<(id: OperationID, deadline: UInt64)>()
-        swap(&lost, &waiting[client])
-        while let request = lost.popFirst() { onComplete(client, request.id, completion, now) }
+        let lost = waiting[client].all
+        waiting[client] = Fifo()
+        for request in lost { onComplete(client, request.id, completion, now) }
     }
 
     /// Ends a client's connection, and makes no new one, if the preferred server is among these.

@@ -5,7 +5,7 @@ import RESP
 /// A client's connection to one server, with the requests that wait for their answers.
 final class ServerConnection {
     let channel: Channel
-    private var awaiting = Queue<RequestID>()
+    private var awaiting = Fifo<RequestID>()
     var isDirty = false
     var isUp = false
     /// The number of handshake responses still expected.

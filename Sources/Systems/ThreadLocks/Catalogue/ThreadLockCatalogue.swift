@@ -1,4 +1,4 @@
-import ProtocolKit
+import Variants
 
 /// The in-process locks that can be selected by name.
 public enum ThreadLockCatalogue {

@@ -1,4 +1,4 @@
-import ProtocolKit
+import Variants
 
 /// An in-process lock that can be selected by name.
 public struct ThreadLockEntry: Sendable {

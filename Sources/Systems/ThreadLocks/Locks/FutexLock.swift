@@ -1,6 +1,6 @@
 import CLinux
-import ProtocolKit
 import Synchronization
+import Variants
 
 /// The three-state mutex of Drepper ("Futexes Are Tricky", 2011, section 6, Mutex3): free, held, or held with possible
 /// sleepers.

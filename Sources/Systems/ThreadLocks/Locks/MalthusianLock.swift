@@ -1,5 +1,5 @@
-import ProtocolKit
 import Synchronization
+import Variants
 import Workload
 
 /// The concurrency-restricting lock MCSCR (Dice, "Malthusian Locks", EuroSys 2017, section 4).

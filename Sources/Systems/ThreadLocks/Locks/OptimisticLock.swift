@@ -1,5 +1,5 @@
-import ProtocolKit
 import Synchronization
+import Variants
 
 /// The optimistic lock of Leis, Scheibner, Kemper & Neumann ("The ART of Practical Synchronization", DaMoN 2016,
 /// section 3.3).

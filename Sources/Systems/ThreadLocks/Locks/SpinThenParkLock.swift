@@ -1,6 +1,6 @@
 import CLinux
-import ProtocolKit
 import Synchronization
+import Variants
 
 /// A mutex whose waiters spin for about as long as a context switch takes, and then sleep (Karlin, Li, Manasse &
 /// Owicki, SOSP 1991).

@@ -1,5 +1,5 @@
-import ProtocolKit
 import Synchronization
+import Variants
 import Workload
 
 /// Test-and-test-and-set with bounded exponential back-off (Rudolph & Segall 1984; Anderson 1990, section 3;

@@ -1,5 +1,5 @@
-import ProtocolKit
 import Synchronization
+import Variants
 
 /// The ticket lock with proportional back-off (Reed & Kanodia 1979; Mellor-Crummey & Scott 1991, section 2.2).
 ///

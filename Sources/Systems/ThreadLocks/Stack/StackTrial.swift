@@ -1,6 +1,6 @@
 import Glibc
-import ProtocolKit
 import Synchronization
+import Variants
 import Workload
 
 /// The result of a trial of a lock-free stack.

@@ -1,4 +1,4 @@
-import ProtocolKit
+import Variants
 
 /// Runs an in-process lock on dedicated threads, checks its correctness and measures its cost.
 public enum ThreadLockTrial {

@@ -1,4 +1,4 @@
-import ProtocolKit
+import Variants
 
 /// How threads wait for a spinning lock: how long they spin, and what they do then.
 ///

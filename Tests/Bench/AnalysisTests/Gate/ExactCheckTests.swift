@@ -7,6 +7,7 @@ import Systems
 import Testing
 
 @testable import Analysis
+@testable import Gates
 
 @Suite("An exact check")
 struct ExactCheckTests {

@@ -4,6 +4,7 @@ import Systems
 import Testing
 
 @testable import Analysis
+@testable import Gates
 
 @Suite("A gate file")
 struct GateFileTests {

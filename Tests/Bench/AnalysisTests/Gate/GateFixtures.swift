@@ -6,6 +6,7 @@ import Verification
 import Workload
 
 @testable import Analysis
+@testable import Gates
 @testable import Harness
 @testable import Records
 

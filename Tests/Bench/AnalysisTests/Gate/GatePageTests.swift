@@ -3,6 +3,7 @@ import Harness
 import Testing
 
 @testable import Analysis
+@testable import Gates
 
 @Suite("The page on gates")
 struct GatePageTests {

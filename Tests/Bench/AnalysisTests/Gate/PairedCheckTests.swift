@@ -3,6 +3,7 @@ import Records
 import Testing
 
 @testable import Analysis
+@testable import Gates
 
 @Suite("A paired check")
 struct PairedCheckTests {

@@ -1,5 +1,6 @@
-import Harness
 import Records
+import Analysis
+import Harness
 
 /// Judges a paired comparison: only a significant regression fails, and only a sound comparison passes.
 enum PairedJudge {

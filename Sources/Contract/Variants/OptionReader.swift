@@ -34,7 +34,7 @@ public struct OptionReader: Sendable {
     public mutating func milliseconds(
         _ name: String, _ range: ClosedRange<Int>, default usual: Int, _ help: String
     ) -> UInt64 {
-        .milliseconds(UInt64(integer(name, range, default: usual, help)))
+        UInt64(integer(name, range, default: usual, help)) * 1_000_000
     }
 
     /// `on` or `off`.

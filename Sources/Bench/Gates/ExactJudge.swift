@@ -1,3 +1,4 @@
+import Analysis
 import Harness
 import Measurement
 import Records

@@ -1,3 +1,4 @@
+import Analysis
 import Harness
 import ProtocolKit
 import Records
@@ -23,17 +24,17 @@ struct GateCheckReader {
         pairs = try file.yaml.mapping(node, what: "a check")
     }
 
-    func check() throws(ScenarioError) -> GateCheck {
+    func check() throws(ScenarioError) -> PlannedCheck {
         let kind = try kind()
         let valid = Self.keys[kind] ?? []
         for (key, _) in pairs where !valid.contains(key.value) { throw file.yaml.unknown(key, valid: valid) }
-        let subject: GateCheck.Subject =
+        let subject: PlannedCheck.Subject =
             switch kind {
             case .exact: .exact(try exact())
             case .stored: .stored(try stored())
             case .paired: .paired(try paired())
             }
-        return GateCheck(name: try file.yaml.word(pairs, "name") ?? kind.rawValue, place: place, subject: subject)
+        return PlannedCheck(name: try file.yaml.word(pairs, "name") ?? kind.rawValue, place: place, subject: subject)
     }
 
     func kind() throws(ScenarioError) -> GateCheck.Kind {

@@ -1,3 +1,4 @@
+import Analysis
 import Harness
 import ProtocolKit
 import Records
@@ -7,21 +8,11 @@ package struct Gate: Sendable {
     package var name: String
     /// A description of one or two lines.
     package var summary: String
-    package var checks: [GateCheck]
+    package var checks: [PlannedCheck]
 }
 
 /// One check of a gate.
-public struct GateCheck: Sendable {
-    /// The kinds of comparison, from the strictest to the most lenient.
-    public enum Kind: String, Sendable, Codable, CaseIterable {
-        /// Figures of the simulator, which are equal on every machine and in every run.
-        case exact
-        /// Two builds on one machine in one run, in interleaved pairs.
-        case paired
-        /// A new run compared with a stored baseline or fixed bounds.
-        case stored
-    }
-
+package struct PlannedCheck: Sendable {
     package enum Subject: Sendable {
         case exact(ExactCheck)
         case stored(StoredCheck)
@@ -42,7 +33,7 @@ public struct GateCheck: Sendable {
         }
     }
 
-    package var kind: Kind {
+    package var kind: GateCheck.Kind {
         switch subject {
         case .exact: .exact
         case .stored: .stored

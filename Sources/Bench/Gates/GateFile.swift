@@ -1,3 +1,4 @@
+import Analysis
 import Harness
 import ProtocolKit
 import Records
@@ -79,7 +80,7 @@ package struct GateFile {
         guard entries.count <= Self.mostChecks else {
             throw ScenarioError("checks has more than \(Self.mostChecks) entries", at: yaml.place(list))
         }
-        var checks: [GateCheck] = []
+        var checks: [PlannedCheck] = []
         for entry in entries {
             let check = try GateCheckReader(self, entry).check()
             guard !checks.contains(where: { $0.name == check.name }) else {

@@ -1,5 +1,6 @@
-import Harness
 import Records
+import Analysis
+import Harness
 import Yams
 
 extension GateCheckReader {

@@ -1,3 +1,4 @@
+import Analysis
 import Glibc
 import Harness
 import LoopbackRuntime
@@ -5,20 +6,6 @@ import Measurement
 import ProtocolKit
 import Records
 import Statistics
-
-/// The configuration shared by all data in a calibration folder.
-package struct ErrorRateSubject: RecordFile {
-    package static let currentSchema = "coordbench.error-rates/2"
-    package var schema = ErrorRateSubject.currentSchema
-    /// The trial to repeat.
-    package var plan: PlannedTrial
-    /// The approximate length of a turn.
-    package var turnNanoseconds: UInt64
-    package var host: HostFacts
-    package var slowdowns: PlantedSlowdowns
-    /// The gate's metrics in the syntax of ``ComparedMetric``.
-    package var metrics: [String]
-}
 
 /// An observer of a calibration's progress.
 package protocol ErrorRateProgress: PairedProgress {
@@ -92,7 +79,7 @@ package struct ErrorRateRun {
             let records = try inTurns(
                 environment, number,
                 zip(places, arms).map { place, arm in
-                    (programs[place], subject.slowdowns.delay(of: arm))
+                    (programs[place], subject.slowdowns.delay(of: arm).map(PlantedDelay.init))
                 })
             for (arm, record) in zip(arms, records) {
                 guard let record, !record.isInterrupted else { return }
@@ -256,35 +243,5 @@ package struct ErrorRateRun {
         return (
             Metric.named("throughput_per_s")?.number(in: row) ?? 0, Metric.named("latency_p99_ns")?.number(in: row) ?? 0
         )
-    }
-}
-
-package enum ErrorRateError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The folder was recorded on another machine or build.
-    case otherHost(String, [String])
-    /// The folder was recorded with another load.
-    case otherSubject(String)
-    /// The trials produced no figures from which to estimate the delays.
-    case noFigures
-    case noEffect
-    /// Only clusters of processes can be slowed down.
-    case notACluster(String)
-    case nothing(String)
-
-    package var description: String {
-        switch self {
-        case .otherHost(let folder, let differences):
-            "\(folder) was recorded on another machine or build (\(differences.joined(separator: "; "))); "
-                + "name another --output"
-        case .otherSubject(let folder):
-            "\(folder) was recorded with another load or other metrics; give the same flags, or name another --output"
-        case .noFigures: "the trials completed no operations; try the load with 'coordbench run' first"
-        case .noEffect:
-            "a delay in the server doesn't change the throughput, which the load itself limits; offer more with --clients"
-                + " and --in-flight, in a closed loop"
-        case .notACluster(let system):
-            "\(system) has no node processes to slow down; name a replicated system"
-        case .nothing(let folder): "\(folder) holds no trials yet; record some with --record 10m"
-        }
     }
 }

@@ -1,3 +1,4 @@
+import Analysis
 import Harness
 import Measurement
 import Records
@@ -78,7 +79,7 @@ package struct GateRun {
         return GateReport(gate: gate.name, summary: gate.summary, checks: reports.compactMap { $0 })
     }
 
-    private func report(on check: GateCheck) throws -> CheckReport {
+    private func report(on check: PlannedCheck) throws -> CheckReport {
         switch check.subject {
         case .exact(let exact):
             let figures = try ExactFigures.simulate(
