@@ -23,7 +23,11 @@ struct EvictionWatch {
     private var connection: ControlConnection? { try? ControlConnection(to: socket, patience: patience) }
 
     private var keyCount: Int64? {
-        if case .integer(let count)? = try? connection?.ask(["DBSIZE"]) { count } else { nil }
+        let nanoseconds = interruption.isRequested ? Interruption.graceNanoseconds : ControlConnection.usualNanoseconds
+        guard case .integer(let count)? = try? connection?.ask(["DBSIZE"], timeoutNanoseconds: nanoseconds) else {
+            return nil
+        }
+        return count
     }
 
     private var finding: String? {

@@ -251,12 +251,12 @@ extension TrialSetting {
         case .warmUp:
             SettingFacts(
                 help: "Time before the window, excluded from all figures.",
-                usual: "1s; 200ms in a comparison, 300ms in a search",
+                usual: "1s, 200ms in a comparison, or 300ms in a search",
                 example: "500ms, 10s, 2m", isLoad: true,
                 values: { [DurationText.write($0.warmUpNanoseconds)] })
         case .duration:
             SettingFacts(
-                help: "The length of the measured window.", usual: "5s; 700ms in a comparison, 1s in a search",
+                help: "The length of the measured window.", usual: "5s, 700ms in a comparison, or 1s in a search",
                 example: "500ms, 10s, 2m",
                 isLoad: true,
                 values: { [DurationText.write($0.windowNanoseconds)] },

@@ -33,8 +33,13 @@ private struct DiskRun: SystemRegistry {
 
     mutating func add<System: ClusterSystem>(_ system: System.Type) {
         guard System.descriptor.name == variant.system else { return }
+        var options = variant.options
+        // On a busy machine the largest value takes longer than the usual election timeout, and no leader would last.
+        if System.descriptor.options.contains(where: { $0.name == "election-ms" }) {
+            options.values.append(("election-ms", "1500"))
+        }
         do {
-            findings = try run(try System(options: variant.options, mutation: nil))
+            findings = try run(try System(options: options, mutation: nil))
         } catch {
             findings = ["\(error)"]
         }
