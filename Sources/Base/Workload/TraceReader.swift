@@ -31,6 +31,7 @@ package struct TraceReader {
         func refuse(_ reason: String) -> WorkloadError { .impossible(subject: "\(name):\(number)", reason: reason) }
         let comment = whole.indices.first {
             whole[$0] == UInt8(ascii: "#") && ($0 == whole.startIndex || whole[$0 - 1].isSpace)
+                && !Self.isSpreadsheetError(whole[$0...])
         }
         let line = whole[..<(comment ?? whole.endIndex)]
         if layout == nil, let comment, line.allSatisfy(\.isSpace) {
@@ -60,6 +61,11 @@ package struct TraceReader {
             throw refuse("the trace has more than \(ArrivalTrace.largestCount) arrivals")
         }
         times.append(time)
+    }
+
+    /// Whether a text begins with what a spreadsheet writes for a failed formula, which is no comment.
+    private static func isSpreadsheetError(_ text: ArraySlice<UInt8>) -> Bool {
+        ["#N/A", "#VALUE!", "#DIV/0!", "#REF!", "#NAME?", "#NUM!", "#NULL!"].contains { text.starts(with: $0.utf8) }
     }
 
     private mutating func keep(title line: ArraySlice<UInt8>, _ number: Int) throws(WorkloadError) {

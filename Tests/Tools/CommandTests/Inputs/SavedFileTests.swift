@@ -74,6 +74,7 @@ struct SavedFileTests {
         arguments: [
             ("t", "time,key\nn/a,a\n1,b\n2,c\n", "t:2: 'n/a,a' isn't a time"),
             ("t", "time_ms\tkey\n0\ta\n1,250\tb\n", "a fraction or thousands"),
+            ("t", "0\n#VALUE!\n2\n", "t:2: '#VALUE!' isn't a time"),
             ("t", "1.250;a\n3.100,5;b\n", "a fraction or thousands"),
             ("t", "0,25\n0,5\n", "may be one number or several columns"), ("t", "\n\n\n", "no arrivals"),
             ("s.yaml", "trials:\n\t- systems: raft\n", "indented with a tab"),
