@@ -4,14 +4,17 @@ import PackageDescription
 // The folders of `Sources` and `Tests`, from the lowest layer up. Imports go downwards only.
 let layers: KeyValuePairs = [
     "Base": [
-        "CLinux", "CJemalloc", "CZlib", "ByteCoding", "Measurement", "Statistics", "UserText", "Workload", "RESP",
+        "CLinux", "CJemalloc", "CZlib", "CClientLibraries", "ByteCoding", "Measurement", "Statistics", "UserText",
+        "Workload", "RESP",
     ],
     "Contract": ["Variants", "Verification", "ProtocolKit"],
     "Services": ["KeyValue"],
     "Systems": ["Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit"],
     "Runtimes": ["Simulation", "LoopbackRuntime", "Migration"],
     "Bench": ["Records", "Harness", "Analysis", "Reporting", "Gates"],
-    "Catalogue": ["ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "Systems"],
+    "Catalogue": [
+        "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "RealSystems", "Systems",
+    ],
     "Tools": ["Torture", "CoordbenchCommand", "coordbench", "FuzzTargets"],
 ]
 
@@ -49,6 +52,7 @@ let package = Package(
         .target(name: "CLinux"),
         .systemLibrary(name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
+        .systemLibrary(name: "CClientLibraries", providers: [.apt(["libnghttp2-dev", "libpq-dev", "libssl-dev"])]),
         .target(name: "ByteCoding", dependencies: ["CLinux"]),
         .target(name: "Measurement", dependencies: ["CLinux"]),
         .target(name: "Statistics"),
@@ -137,12 +141,20 @@ let package = Package(
         .target(name: "LockRuntimes", dependencies: ["Harness", "Locks"]),
         .target(name: "LockServiceRuntimes", dependencies: ["Harness", "LockServices"]),
         .target(name: "CommitRuntimes", dependencies: ["Commit", "Harness"]),
+        // The drivers and deployments of etcd, ZooKeeper, Consul, PostgreSQL and Redis.
+        .target(
+            name: "RealSystems",
+            dependencies: [
+                "ByteCoding", "CClientLibraries", "CLinux", "Commit", "Harness", "KeyValue", "LockServices", "Locks",
+                "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "Records", "UserText",
+                "Verification", "Workload",
+            ]),
         .target(
             name: "Systems",
             dependencies: [
                 "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Harness", "LockRuntimes",
                 "LockServiceRuntimes", "LockServices",
-                "Locks", "Placement", "ProtocolKit", "ThreadLocks",
+                "Locks", "Placement", "ProtocolKit", "RealSystems", "ThreadLocks",
             ]),
         .executableTarget(
             name: "coordbench", dependencies: ["CoordbenchCommand", "Harness", "Systems"], plugins: ["Distribute"]),

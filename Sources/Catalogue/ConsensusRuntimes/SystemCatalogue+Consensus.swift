@@ -16,6 +16,10 @@ extension SystemCatalogue {
                     name: "resp", family: .consensus,
                     summary: "any server that speaks the Redis protocol; needs connect: host:port",
                     source: "Redis serialization protocol specification, version 2", defaultNodes: 1, nodeRange: 1...64),
-                subject: .external, aliases: ServerIdentity.names, client: ClusterEntry(UnreplicatedSystem.self).load))
+                subject: .external, aliases: ServerIdentity.names.filter { !ServerIdentity.managed.contains($0) },
+                client: Self.singleServerLoad))
     }
+
+    /// The load for one server of the Redis protocol.
+    package static var singleServerLoad: LoadEntry { ClusterEntry(UnreplicatedSystem.self).load }
 }

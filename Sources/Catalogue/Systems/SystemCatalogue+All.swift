@@ -9,6 +9,7 @@ import LockServices
 import Locks
 import Placement
 import ProtocolKit
+import RealSystems
 import ThreadLocks
 
 extension SystemCatalogue {
@@ -23,6 +24,7 @@ extension SystemCatalogue {
         catalogue.add(.threadStack)
         for function in PlacementCatalogue.entries { catalogue.add(CatalogueEntry(placement: function)) }
         catalogue.addServersElsewhere()
+        catalogue.addRealSystems(singleServerLoad: singleServerLoad)
         return catalogue
     }()
 }

@@ -60,6 +60,15 @@ public struct OptionReader: Sendable {
         return text == word ? nil : text.split(separator: "/").compactMap { Int($0) }
     }
 
+    /// Reads any text; returns nil if the value is `word`.
+    ///
+    /// - Parameter meaning: what the text is, such as `a path`.
+    public mutating func text(_ name: String, or word: String, _ meaning: String, _ help: String) -> String? {
+        var option = OptionSpecification(name, .choice([word]), default: word, help: help)
+        option.freeText = meaning
+        return declare(option).flatMap { $0 == word ? nil : $0 }
+    }
+
     /// The planted fault that was asked for, or nil. A system declares all its planted faults in one type.
     ///
     /// - Parameter rules: the faults that apply to this system, if several systems share the type.

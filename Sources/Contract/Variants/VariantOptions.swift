@@ -97,6 +97,8 @@ public struct OptionSpecification: Sendable, Hashable {
     public var defaultValue: String
     /// One line on what it does, with its unit.
     public var help: String
+    /// What any other text than the words of its kind stands for, such as `a path`; nil if it takes no other.
+    var freeText: String?
 
     /// Creates an option.
     public init(_ name: String, _ kind: Kind, default defaultValue: String, help: String) {
@@ -111,7 +113,7 @@ public struct OptionSpecification: Sendable, Hashable {
         switch kind {
         case .integer(let range): "\(range.lowerBound)...\(range.upperBound)"
         case .toggle: "on, off"
-        case .choice(let words): words.joined(separator: ", ")
+        case .choice(let words): words.joined(separator: ", ") + (freeText.map { ", or \($0)" } ?? "")
         case .list(let range, let word):
             "\(word), or numbers \(range.lowerBound)...\(range.upperBound) with / between them"
         }
@@ -122,7 +124,7 @@ public struct OptionSpecification: Sendable, Hashable {
         switch kind {
         case .integer(let range): Int(text).map(range.contains) ?? false
         case .toggle: text == "on" || text == "off"
-        case .choice(let words): words.contains(text)
+        case .choice(let words): freeText != nil || words.contains(text)
         case .list(let range, let word):
             text == word
                 || text.split(separator: "/", omittingEmptySubsequences: false).allSatisfy {

@@ -73,7 +73,7 @@ enum ExitStatus: Int32, CaseIterable {
             }
         case ThreadLockError.threadRefused: self = .unavailable
         case is ThreadLockError, is PlacementError: self = .usage
-        case is MeasurementError, is TrialError, is ServerCommandError: self = .unavailable
+        case is MeasurementError, is TrialError, is ServerCommandError, is DeploymentError: self = .unavailable
         default: return nil
         }
     }

@@ -20,7 +20,9 @@ struct RunCommand: ParsableCommand {
               coordbench run consensus --dry-run
               coordbench run raft --fail-if 'p99 > 5ms' --fail-if 'throughput < 20k/s'
               coordbench run raft --find-max 'p99 < 5ms' --in-flight 16
+              coordbench run etcd zookeeper raft --nodes 3 --durability synced
               coordbench run --connect 127.0.0.1:6379 --clients 50
+              coordbench run --connect etcd://127.0.0.1:2379
               coordbench run --resume results/latest
 
             Without --rate the load is a closed loop, which measures capacity but not the latency that users would \
@@ -77,6 +79,9 @@ struct RunCommand: ParsableCommand {
     @Flag(help: "Don't exit with 5 for rows that are correct but not valid. The report still marks them.")
     var allowInvalid = false
 
+    @Flag(help: "Leave out real systems whose servers aren't installed, with a warning for each.")
+    var skipMissing = false
+
     @OptionGroup var eviction: EvictionFlag
 
     func validate() throws {
@@ -106,7 +111,7 @@ struct RunCommand: ParsableCommand {
     ///   - earlier: the results of the interrupted run to resume.
     func run(in output: String?, after earlier: LoadedResults?) throws {
         let thresholds = try failIf.map { text throws(ThresholdError) in try Threshold(parsing: text) }
-        let request = try RunRequest(arguments: systems, flags: load.fields)
+        var request = try RunRequest(arguments: systems, flags: load.fields)
         let quick = Terminal.wantsQuickLook ? QuickLimits() : nil
         // Validate the request before contacting any server.
         func planned(on servers: KnownServers) throws -> Plan {
@@ -115,10 +120,15 @@ struct RunCommand: ParsableCommand {
             return plan
         }
         var plan = try planned(on: .none)
+        if skipMissing {
+            Terminal.warn(try request.leaveOutMissingPrograms(of: plan, catalogue: .offered))
+            plan = try planned(on: .none)
+        }
         Terminal.warn(plan.notes)
         for limit in try plan.judgingLimits(catalogue: .offered) { Terminal.note("note: \(limit)") }
         if dryRun { return try Terminal.write(format == .json ? JSONText.of(plan) : plan.text) }
         try DebugBuild.refuse(unless: allowDebug)
+        try plan.trials.forEach(SystemCatalogue.offered.checkPrograms)
         let servers = try KnownServers(of: request.scenarios, passwords: load.passwords, catalogue: .offered)
         plan = try planned(on: servers)
         Terminal.warn(try servers.check(plan.trials, allowsEviction: eviction.allowEviction))

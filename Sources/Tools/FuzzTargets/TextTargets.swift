@@ -19,7 +19,7 @@ extension FuzzTarget {
         FuzzTarget("text/address") { region throws(FuzzFailure) in
             var passwords = ServerPasswords()
             let shown = passwords.takePasswords(fromList: string(region))
-            let addresses = shown.compactMap { text in unlessRefused { try ServerAddress(parsing: text) } }
+            let addresses = shown.compactMap { text in unlessRefused { try ServerURL(parsing: text) } }
             guard addresses.allSatisfy({ $0.password == nil }) else {
                 throw FuzzFailure("a password is left in \(shown)")
             }

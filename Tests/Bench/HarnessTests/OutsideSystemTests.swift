@@ -48,7 +48,8 @@ private struct Stranger: OutsideSystem {
     static let descriptor = SystemDescriptor(
         name: "stranger", family: .consensus, summary: "a test", source: "none", defaultNodes: 1, nodeRange: 1...1)
     static let durabilities = [Durability.synced, .memory]
-    static let hasLeader = true
+
+    func hasLeader(among members: Int) -> Bool { true }
     let promise = ConsistencyModel.linearizable
 
     init(options: VariantOptions) {}

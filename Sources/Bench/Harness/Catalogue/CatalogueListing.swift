@@ -77,7 +77,7 @@ extension CatalogueListing.System {
     init(_ entry: CatalogueEntry) {
         let descriptor = entry.descriptor
         let (defaults, nodes) = (VariantOptions(), descriptor.defaultNodes)
-        let isAnyRedis = entry.cluster == nil && entry.client?.speaksRedis == true
+        let isAnyRedis = !entry.subject.startsNodes && entry.client?.speaksRedis == true
         let faultModel = try? entry.cluster?.faultModel(defaults, nodes)
         self.init(
             name: descriptor.name, family: descriptor.family.rawValue, subject: entry.subject.rawValue,

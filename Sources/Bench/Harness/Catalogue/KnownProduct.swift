@@ -1,18 +1,16 @@
 /// Products that users may ask for but coordbench doesn't run, with the closest system for each.
 enum KnownProduct {
     private static let pointers: [(names: [String], advice: String)] = [
-        (
-            ["etcd", "consul", "nomad", "tikv", "cockroach", "cockroachdb"],
-            "replicates by Raft, which is here as 'raft'"
-        ),
-        (["zookeeper", "zk"], "replicates by Zab, which is here as 'zab'"),
+        (["nomad", "tikv", "cockroach", "cockroachdb"], "replicates by Raft, which is here as 'raft'"),
+        (["zk"], "is here as 'zookeeper'"),
+        (["postgres", "pg"], "is here as 'postgresql'"),
         (
             ["cassandra", "riak", "dynamodb", "scylla", "scylladb"],
             "replicates as Dynamo does, which is here as 'dynamo'"
         ),
         (["spanner", "chubby"], "replicates by Paxos, which is here as 'multi-paxos'"),
         (
-            ["postgres", "postgresql", "mysql", "mariadb"],
+            ["mysql", "mariadb"],
             "doesn't speak the Redis protocol; the closest match for its replication is here as 'primary-backup'"
         ),
         (

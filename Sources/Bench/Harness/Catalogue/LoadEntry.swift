@@ -9,7 +9,7 @@ import Workload
 /// The closures are formed where the types are known, so that nothing on a hot path is dynamic.
 @_documentation(visibility: internal)
 public struct LoadEntry: Sendable {
-    let service: ServiceFacts
+    var service: ServiceFacts
     var loadDefaults: LoadDefaults
     /// Whether its servers speak the Redis protocol, and can be asked what they are.
     var speaksRedis = false
@@ -21,13 +21,13 @@ public struct LoadEntry: Sendable {
     var roles: @Sendable (VariantOptions, Int) throws(OptionError) -> ClusterRoles = { _, _ in
         ClusterRoles(fixed: [], hasLeader: false)
     }
-    /// The durabilities of an outside system's deployment, the default first; nil for our own nodes, which have all.
-    var durabilities: [Durability]?
+    /// What an outside system declares; nil for our own nodes.
+    var outside: OutsideTraits?
     /// Whether a trial's history can be judged in pieces.
     let canSettle: @Sendable (PlannedTrial) throws -> Bool
     var deploy: @Sendable (VariantOptions, DeploymentRequest) throws -> any Deployment
     /// Creates a trial's driver and load.
-    let makeSession: @Sendable (PlannedTrial, DriverSettings, ArrivalTrace?) throws -> LoadSession
+    var makeSession: @Sendable (PlannedTrial, DriverSettings, ArrivalTrace?) throws -> LoadSession
 
     init<ProvidedService: Service, SystemDriver: Driver>(
         _: ProvidedService.Type, kinds: [String], defaultMix: String,

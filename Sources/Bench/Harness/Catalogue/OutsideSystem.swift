@@ -1,5 +1,6 @@
 import LoopbackRuntime
 import ProtocolKit
+import Records
 import Verification
 
 /// A system that other people wrote: a service, a driver for it, and perhaps a deployment. It isn't simulated.
@@ -18,8 +19,8 @@ public protocol OutsideSystem: Sendable {
     static var defaultMix: String { get }
     /// The durabilities with which ``deploy(_:)`` starts servers, the default first. Without any it needs `--connect`.
     static var durabilities: [Durability] { get }
-    /// Whether one member at a time leads, and the deployment can say which.
-    static var hasLeader: Bool { get }
+    /// The schemes of its addresses under `--connect`, such as `etcd`. It also takes `host:port`.
+    static var schemes: [String] { get }
 
     /// The system with a user's choice of options.
     init(options: VariantOptions) throws(OptionError)
@@ -27,11 +28,26 @@ public protocol OutsideSystem: Sendable {
     /// The guarantee that the history is checked against.
     var promise: ProvidedService.Promise { get }
 
+    /// Whether one of this many members at a time leads, and the deployment can say which.
+    func hasLeader(among members: Int) -> Bool
+
+    /// The number of members to start if the user names none.
+    var usualMembers: Int { get }
+
+    /// Why a trial can't be run, in words that follow the system's name; nil if it can.
+    func objection(to plan: PlannedTrial) -> String?
+
+    /// Throws if the programs that ``deploy(_:)`` starts for this trial are missing.
+    func checkPrograms(for plan: PlannedTrial) throws
+
     /// Creates the driver, on its loop.
     func makeDriver(_ settings: DriverSettings) throws -> SystemDriver
 
     /// Starts servers for a trial without `--connect`, and waits until they are ready.
     func deploy(_ request: DeploymentRequest) throws -> any Deployment
+
+    /// Checks the servers under `--connect`, and prepares them for the load.
+    func connect(_ request: DeploymentRequest) throws -> any Deployment
 }
 
 extension OutsideSystem {
@@ -41,8 +57,19 @@ extension OutsideSystem {
     public static var defaultMix: String { ProvidedService.defaultMix }
     /// By default the servers must run already.
     public static var durabilities: [Durability] { [] }
+    /// By default it takes only `host:port`.
+    public static var schemes: [String] { [] }
     /// By default no member leads.
-    public static var hasLeader: Bool { false }
+    public func hasLeader(among members: Int) -> Bool { false }
+    /// The descriptor's default.
+    public var usualMembers: Int { Self.descriptor.defaultNodes }
+    /// None.
+    public func objection(to plan: PlannedTrial) -> String? { nil }
+    /// Does nothing.
+    public func checkPrograms(for plan: PlannedTrial) throws {}
+
+    /// By default only the servers' addresses are known.
+    public func connect(_ request: DeploymentRequest) throws -> any Deployment { try AddressedServers(request) }
 
     /// By default there is nothing to start.
     public func deploy(_ request: DeploymentRequest) throws -> any Deployment {
@@ -50,18 +77,67 @@ extension OutsideSystem {
     }
 }
 
-extension SystemCatalogue {
-    /// Adds a system that other people wrote.
-    public mutating func add<System: OutsideSystem>(_ system: System.Type) {
-        var client = LoadEntry(
+/// What the planner needs to know of an outside system.
+struct OutsideTraits: Sendable {
+    /// The durabilities of its deployment, the default first.
+    let durabilities: [Durability]
+    let schemes: [String]
+    let system: @Sendable (VariantOptions) throws(OptionError) -> any OutsideSystem
+}
+
+extension LoadEntry {
+    init<System: OutsideSystem>(_ system: System.Type) {
+        self.init(
             System.ProvidedService.self, kinds: system.operationKinds, defaultMix: system.defaultMix,
             promise: { options throws(OptionError) in try System(options: options).promise },
             driver: { try System(options: $0).makeDriver($1) },
-            deploy: { $1.plan.connect.isEmpty ? try System(options: $0).deploy($1) : try AddressedServers($1) })
-        client.roles = { ClusterRoles(fixed: Array(repeating: [], count: $1), hasLeader: System.hasLeader) }
-        client.durabilities = system.durabilities
+            deploy: { options, request in
+                let system = try System(options: options)
+                return try request.plan.connect.isEmpty ? system.deploy(request) : system.connect(request)
+            })
+        roles = { options, nodes throws(OptionError) in
+            ClusterRoles(
+                fixed: Array(repeating: [], count: nodes),
+                hasLeader: try System(options: options).hasLeader(among: nodes))
+        }
+        outside = OutsideTraits(durabilities: system.durabilities, schemes: system.schemes) {
+            options throws(OptionError) in try System(options: options)
+        }
+    }
+}
+
+extension SystemCatalogue {
+    /// Adds a system that other people wrote.
+    public mutating func add<System: OutsideSystem>(_ system: System.Type) { add(system, ignoring: []) }
+
+    /// Adds a system that other people wrote, on which some settings of its service have no effect.
+    package mutating func add<System: OutsideSystem>(_ system: System.Type, ignoring settings: [TrialSetting]) {
+        var client = LoadEntry(system)
+        client.service.ignoredSettings += settings
         add(
             CatalogueEntry(
                 system.descriptor, subject: system.durabilities.isEmpty ? .external : .cluster, client: client))
+    }
+
+    /// Adds Redis itself. A single running server without TLS gets the load of `plain`, as any server of the protocol.
+    package mutating func add<System: OutsideSystem>(redis system: System.Type, aliases: [String], plain: LoadEntry) {
+        let own = LoadEntry(system)
+        var client = own
+        (client.speaksRedis, client.runsOnRedis) = (true, plain.runsOnRedis)
+        client.deploy = { options, request in
+            let addresses = request.plan.connect
+            let isPlain = !addresses.isEmpty && options.values.isEmpty && !addresses.contains(where: ServerURL.isNeeded)
+            return try (isPlain ? plain : own).deploy(options, request)
+        }
+        client.makeSession = { try ($1.access == nil ? plain : own).makeSession($0, $1, $2) }
+        add(CatalogueEntry(system.descriptor, subject: .cluster, aliases: aliases, client: client))
+    }
+
+    /// Throws if a program is missing that a trial has to start.
+    package func checkPrograms(of trial: PlannedTrial) throws {
+        guard trial.subject.startsNodes, let outside = try entry(named: trial.systemName).client?.outside else {
+            return
+        }
+        try outside.system(try Variant(parsing: trial.variant).options).checkPrograms(for: trial)
     }
 }

@@ -4,13 +4,15 @@ import Records
 
 /// Measures the trials of an ``Interleaving``, block by block, and makes one record of each.
 ///
-/// Every block starts all trials anew, so the blocks show what differs from one start of the processes to the next.
+/// Every block starts all trials anew, so the blocks show what differs from one start of the processes to the next. Only
+/// ``KeptServers`` stay up.
 /// Within a block, trials with servers take short turns, and the others run one after the other in random order.
 struct InterleavedTrials {
     private let trials: [PlannedTrial]
     private let blocks: Int
     private let catalogue: SystemCatalogue
     private let environment: TrialEnvironment
+    private let servers = KeptServers()
 
     /// The most nodes that run at the same time. With more, a block's clusters run one after the other.
     private static let mostNodes = 64
@@ -35,6 +37,7 @@ struct InterleavedTrials {
     ///   run, if any. After a failure or a request to stop, the records are marked as interrupted.
     func run() -> (records: [TrialRecord], failure: (trial: PlannedTrial, error: any Error)?) {
         guard let first = trials.first else { return ([], nil) }
+        defer { servers.release() }
         var sums = trials.map { TrialBlocks(TurnTaking.canTake($0) ? .allBlocks : .ownBlock) }
         var recorders: [LoadRecorder?] = trials.map { _ in nil }
         var (kept, discarded) = (0, 0)
@@ -83,6 +86,7 @@ struct InterleavedTrials {
 
     /// Measures each trial in one piece.
     private func oneByOne() -> (records: [TrialRecord], failure: (trial: PlannedTrial, error: any Error)?) {
+        servers.release()
         var records: [TrialRecord] = []
         for trial in trials where !environment.interruption.isRequested {
             do {
@@ -140,6 +144,7 @@ struct InterleavedTrials {
     private func member(_ place: Int, inBlock number: Int, _ recorder: LoadRecorder?) -> TurnTaking.Member {
         var member = TurnTaking.Member(plan: trials[place], environment: environment)
         member.recorder = recorder
+        member.environment.kept = servers
         member.plan.windowNanoseconds = trials[place].windowNanoseconds.part(number, of: blocks)
         // A server that runs elsewhere stays up, so it needs its whole warm-up before the first block.
         if !member.plan.subject.sharesServers || number > 0 { member.plan.warmUpNanoseconds /= UInt64(blocks) }

@@ -56,6 +56,8 @@ package struct PairedRun {
         let host = try HostFacts.current(folder: data.path)
         let floor = try MachineFloor.measure(folder: data.path, isCancelled: { interruption.isRequested })
         results.setMachine(host: host, floor: floor)
+        let kept = (a: KeptServers(), b: KeptServers())
+        defer { for servers in [kept.a, kept.b] { servers.release() } }
         func member(_ trial: PlannedTrial) -> TurnTaking.Member {
             let arm = trial.pairing?.arm ?? .a
             var environment = TrialEnvironment(
@@ -63,6 +65,7 @@ package struct PairedRun {
                 executable: executables.path(of: arm), interruption: interruption)
             environment.nodeArguments = design.side(of: arm).nodeArguments
             environment.server = design.side(of: arm).server
+            environment.kept = arm == .a ? kept.a : kept.b
             environment.passwords = passwords
             environment.allowsEviction = allowsEviction
             return TurnTaking.Member(plan: trial, environment: environment)

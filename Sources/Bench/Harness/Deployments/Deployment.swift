@@ -8,6 +8,8 @@ import Records
 public protocol Deployment: AnyObject, Sendable {
     /// Where the members take clients, in the order of their numbers.
     var addresses: [SocketAddress] { get }
+    /// What its own driver needs besides the addresses, such as a login. The driver finds it in its settings.
+    var access: (any Sendable)? { get }
     /// The member that led when all were ready.
     var firstLeader: NodeID { get }
     /// The member that leads now, as these running members see it; nil during an election.
@@ -26,6 +28,12 @@ public protocol Deployment: AnyObject, Sendable {
     ///
     /// - Parameter failure: the reason why the load has given up, if it has. It is to be thrown, or explained.
     func check(after failure: (any Error)?) throws
+    /// Whether ``removeData()`` removes the load's data. Otherwise the driver deletes key by key from running servers.
+    var removesData: Bool { get }
+    /// Removes the load's data, after the driver has stopped.
+    ///
+    /// - Returns: a warning about the data that is left; nil if nothing is left.
+    func removeData() -> String?
     /// How a user can remove keys that the load had to leave; nil if nothing is to be said.
     ///
     /// - Parameters:
@@ -39,6 +47,12 @@ public protocol Deployment: AnyObject, Sendable {
 }
 
 extension Deployment {
+    /// Nothing.
+    public var access: (any Sendable)? { nil }
+    /// False.
+    public var removesData: Bool { false }
+    /// Does nothing.
+    public func removeData() -> String? { nil }
     /// Member 0.
     public var firstLeader: NodeID { NodeID(0) }
     /// The first leader, while it runs.
@@ -77,6 +91,24 @@ public struct DeploymentRequest: Sendable {
 
     /// Whether the user has asked to stop, so that waiting for members is to end.
     public var isCancelled: Bool { environment.interruption.isRequested }
+
+    /// The addresses under `--connect`, with their passwords.
+    public func servers() throws -> [ServerURL] { try plan.connect.map(environment.passwords.url) }
+
+    /// Where members can stay for the trial's next block; nil if they must stop with this one.
+    package var kept: KeptServers? { plan.faults.isEmpty ? environment.kept : nil }
+
+    /// Whether a load may make running servers evict their users' keys.
+    package var allowsEviction: Bool { environment.allowsEviction }
+}
+
+/// A server can't be started, reached or used.
+public struct DeploymentError: Error, CustomStringConvertible {
+    /// The cause, and what to do about it.
+    public let description: String
+
+    /// An error with this message.
+    public init(_ description: String) { self.description = description }
 }
 
 /// Servers under `--connect` of which only the addresses are known.

@@ -18,6 +18,9 @@ package struct ServerIdentity: Sendable, Hashable {
     /// All names that such a server may have.
     package static let names = ["redis"] + relatives
 
+    /// The names of those that coordbench can also start, and follow through Sentinel or a Redis Cluster.
+    package static let managed = ["redis", "valkey"]
+
     /// Parses the response to `INFO`; nil if it doesn't identify the server.
     init?(facts: [String: String]) {
         if let system = facts["system"], facts["coordbench_wire_version"] != nil {
@@ -61,7 +64,8 @@ package struct KnownServers: Sendable {
         let matrices = scenarios.flatMap(\.matrices).filter { matrix in
             !matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.client?.speaksRedis == false }
         }
-        for address in matrices.flatMap(\.connect).map(\.value) where states[address] == nil {
+        for address in matrices.flatMap(\.connect).map(\.value)
+        where states[address] == nil && !ServerURL.isNeeded(for: address) {
             let probe = try ServerProbe(address, passwords)
             (identities[address], states[address]) = (probe.identity(), probe.state)
         }
@@ -73,6 +77,12 @@ package struct KnownServers: Sendable {
             for address in trial.connect { try states[address]?.check(trial, allowsEviction: allowsEviction) }
         }
         return allowsEviction ? [] : states.values.compactMap(\.doubt).sorted()
+    }
+
+    /// The options with which the driver of Redis reaches the whole system behind an address; none for one server.
+    func options(for address: String, keyPrefix: String?) -> VariantOptions {
+        guard let state = states[address], let mode = state.mode(keyPrefix: keyPrefix) else { return VariantOptions() }
+        return VariantOptions([("mode", mode)])
     }
 
     /// The identity of the server at an address; nil if unknown.

@@ -11,6 +11,7 @@ public struct MemberUsage: Sendable {
         case logWrites = "log_writes"
         case logBytes = "log_bytes"
         case syncs = "log_syncs"
+        case diskBytes = "process_disk_bytes"
         case processorNanoseconds = "process_processor_ns"
         case userNanoseconds = "process_user_ns"
         case systemNanoseconds = "process_system_ns"

@@ -7,8 +7,8 @@ import Records
 ///
 /// They form a process group. A watcher in the group ends it when a socket to this program closes, which covers a kill
 /// of this program. Processes that leave the group, as daemons do, are found by a descriptor that they inherit.
-final class ProcessGroup {
-    private let leader: pid_t
+package final class ProcessGroup {
+    package let leader: pid_t
     /// This program's end of the socket.
     private let lifeline: Int32
     /// What `/proc/PID/fd/9` links to in every process of the command.
@@ -16,6 +16,7 @@ final class ProcessGroup {
     private var ended: Int32?
     private var isOver = false
 
+    // The kernel sends SIGHUP to a group with a stopped process when its parent ends, and the watcher must outlive that.
     private static let script = """
         exec 9<&0 </dev/null
         send() {
@@ -24,14 +25,16 @@ final class ProcessGroup {
             done
             kill "$1" 0
         }
-        (trap '' TERM; exec <&9 9<&-; read -r _; send -TERM; sleep 5; send -KILL) &
+        (trap '' TERM HUP; exec <&9 9<&-; read -r _; send -TERM; sleep 5; send -KILL) &
         cd "$1" && exec /bin/sh -c "$2"
         """
 
     /// - Parameters:
     ///   - output: the file for standard output and standard error.
     ///   - environment: variables in addition to this program's.
-    init(_ command: String, in folder: String, output: String, environment: [String: String]) throws(RuntimeError) {
+    package init(_ command: String, in folder: String, output: String, environment: [String: String])
+        throws(RuntimeError)
+    {
         var ends: [Int32] = [0, 0]
         guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
             throw .socket(call: "socketpair", reason: String(cString: strerror(errno)))
@@ -52,14 +55,32 @@ final class ProcessGroup {
     deinit { end(withinNanoseconds: 0) }
 
     /// How the command has ended, as `waitpid` says it; nil while it runs.
-    var status: Int32? {
+    package var status: Int32? {
         var status: Int32 = 0
         if ended == nil, waitpid(leader, &status, WNOHANG) == leader { ended = status }
         return ended
     }
 
+    /// How a command has ended, in words: `with exit code 1`.
+    package static func words(of status: Int32) -> String {
+        status & 0x7F == 0 ? "with exit code \(status >> 8 & 0xFF)" : "by signal \(status & 0x7F)"
+    }
+
+    /// The last lines of a command's output, indented.
+    package static func lastLines(of output: String) -> String {
+        var bytes = [UInt8](repeating: 0, count: 2048)
+        let file = open(output, O_RDONLY | O_CLOEXEC)
+        let count = pread(file, &bytes, bytes.count, off_t(max(0, (AtomicFile.size(of: output) ?? 0) - bytes.count)))
+        if file >= 0 { close(file) }
+        let lines = String(decoding: bytes.prefix(max(0, count)), as: UTF8.self).split(whereSeparator: \.isNewline)
+        return lines.suffix(8).map { line in
+            let scalars = line.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }
+            return "    " + String(String.UnicodeScalarView(scalars))
+        }.joined(separator: "\n")
+    }
+
     /// Asks the processes to end, and kills those that haven't after a time.
-    func end(withinNanoseconds: UInt64) {
+    package func end(withinNanoseconds: UInt64) {
         guard !isOver else { return }
         isOver = true
         // The watcher is still in the group, so its number can't have been given to another.

@@ -54,8 +54,10 @@ struct ServerProbe {
     }
 
     private static func evidence(_ bytes: [UInt8]) -> String {
-        guard !bytes.isEmpty else { return "it closed the connection without an answer, as a port for TLS does" }
-        if bytes.starts(with: [0x15, 0x03]) { return "it answered in TLS, and encrypted connections aren't possible" }
+        guard !bytes.isEmpty else {
+            return "it closed the connection without an answer, as a port for TLS does (write rediss://)"
+        }
+        if bytes.starts(with: [0x15, 0x03]) { return "it answered in TLS; write rediss://" }
         let line = bytes.prefix { $0 != UInt8(ascii: "\r") && $0 != UInt8(ascii: "\n") }
         let isText = line.count > 3 && line.allSatisfy { (0x20..<0x7F).contains($0) }
         return isText ? "it answered '\(String(decoding: line, as: UTF8.self))'" : "it answered with binary data"

@@ -2,7 +2,7 @@ import Records
 import UserText
 
 /// What a running server says about itself before a load, and whether it can take that load without harm.
-struct ServerState: Sendable {
+package struct ServerState: Sendable {
     /// The address as the plan has it.
     let address: String
     /// The answer to `INFO`; empty without one.
@@ -11,6 +11,8 @@ struct ServerState: Sendable {
     var hidesFacts = false
     /// Whether it is a node of a Redis Cluster that spreads keys over several nodes.
     var isSharded = false
+
+    package init(address: String, facts: [String: String] = [:]) { (self.address, self.facts) = (address, facts) }
 
     /// What a connection takes in Redis besides its requests, and what an allocator's size classes add to a value.
     private static let bytesOfConnection = 40_000.0
@@ -21,7 +23,7 @@ struct ServerState: Sendable {
     }
 
     /// The policy by which a full server deletes keys; nil if it never does.
-    var evictionPolicy: String? {
+    package var evictionPolicy: String? {
         guard number("maxmemory") ?? 0 > 0, let policy = facts["maxmemory_policy"], policy != "noeviction" else {
             return nil
         }
@@ -31,7 +33,7 @@ struct ServerState: Sendable {
     /// What tells this server from others. Nodes of coordbench that share a process have the same.
     var run: String? { facts["coordbench_wire_version"] == nil ? facts["run_id"] : nil }
 
-    var evictedKeys: UInt64? { facts["evicted_keys"].flatMap { UInt64($0) } }
+    package var evictedKeys: UInt64? { facts["evicted_keys"].flatMap { UInt64($0) } }
 
     /// What couldn't be checked.
     var doubt: String? {
@@ -39,10 +41,17 @@ struct ServerState: Sendable {
             ? "this user may not run INFO on \(address), so it isn't known whether the load makes it evict keys" : nil
     }
 
-    func check(_ trial: PlannedTrial, allowsEviction: Bool) throws(TrialError) {
+    /// `sentinel` or `cluster` if the load's keys are on other servers than this one; otherwise nil.
+    func mode(keyPrefix: String?) -> String? {
+        if facts["redis_mode"] == "sentinel" || facts["server_mode"] == "sentinel" { return "sentinel" }
         // The keys of one hash tag are all on one node, which a single address leads to.
-        let tag = trial.workload.keyPrefix?.drop { $0 != "{" }.dropFirst() ?? ""
-        if isSharded, trial.connect.count > 1 || tag.first == "}" || !tag.contains("}") {
+        let tag = keyPrefix?.drop { $0 != "{" }.dropFirst() ?? ""
+        return isSharded && (tag.first == "}" || !tag.contains("}")) ? "cluster" : nil
+    }
+
+    package func check(_ trial: PlannedTrial, allowsEviction: Bool) throws(TrialError) {
+        let isFollowed = ServerIdentity.managed.contains(trial.systemName) && trial.variant != trial.systemName
+        if isSharded, !isFollowed, trial.connect.count > 1 || mode(keyPrefix: trial.workload.keyPrefix) != nil {
             throw .redisCluster(address: address)
         }
         if let most = number("maxclients"), let present = number("connected_clients"),

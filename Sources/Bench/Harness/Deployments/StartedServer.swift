@@ -75,25 +75,13 @@ final class StartedServer {
     /// - Parameter moment: when the command must have ended if it has.
     func checkRunning(_ moment: String) throws(ServerCommandError) {
         guard let status = group.status else { return }
-        let how = status & 0x7F == 0 ? "with exit code \(status >> 8 & 0xFF)" : "by signal \(status & 0x7F)"
+        let how = ProcessGroup.words(of: status)
         throw failure("ended \(how)" + (status == 0 ? "; it must stay in the foreground" : " \(moment)"))
     }
 
     func stop() { group.end(withinNanoseconds: Self.stopNanoseconds) }
 
     func failure(_ reason: String) -> ServerCommandError {
-        var bytes = [UInt8](repeating: 0, count: 2048)
-        let file = open(output, O_RDONLY | O_CLOEXEC)
-        let count = pread(file, &bytes, bytes.count, off_t(max(0, (AtomicFile.size(of: output) ?? 0) - bytes.count)))
-        if file >= 0 { close(file) }
-        let lines = String(decoding: bytes.prefix(max(0, count)), as: UTF8.self).split(whereSeparator: \.isNewline)
-        let shown = lines.suffix(8).map { line in
-            "    " + String(String.UnicodeScalarView(line.unicodeScalars.map { $0.isControl ? " " : $0 }))
-        }
-        return ServerCommandError(command: command, reason: reason, output: shown.joined(separator: "\n"))
+        ServerCommandError(command: command, reason: reason, output: ProcessGroup.lastLines(of: output))
     }
-}
-
-extension Unicode.Scalar {
-    fileprivate var isControl: Bool { properties.generalCategory == .control }
 }

@@ -66,15 +66,24 @@ package struct BenchmarkRun {
         environment.passwords = passwords
         environment.allowsEviction = allowsEviction
         environment.live = live
+        // The steps of a search share their servers.
+        let searched = KeptServers()
+        var variant: String?
+        defer { searched.release() }
         var trials = PlanRun<TrialRecord>(
             perform: { trial in
-                try done.first { $0.plan == trial } ?? catalogue.perform(trial, in: environment)
+                if trial.search == nil || trial.variant != variant { searched.release() }
+                variant = trial.variant
+                var own = environment
+                own.kept = trial.search == nil ? nil : searched
+                return try done.first { $0.plan == trial } ?? catalogue.perform(trial, in: own)
             },
             save: { record in
                 if !done.contains(where: { $0.plan == record.plan }) { try results.append(record) }
             },
             follow: { trial, records in trial.search?.next(after: records, of: trial) })
         trials.together = { all, blocks in
+            searched.release()
             // Trials are saved in order, so those that are done come first.
             let kept = all.compactMap { trial in done.first { $0.plan == trial } }
             let rest = Array(all.dropFirst(kept.count))

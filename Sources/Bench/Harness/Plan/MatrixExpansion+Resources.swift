@@ -51,7 +51,7 @@ extension PlannedTrial {
     /// What a store needs for a key besides its value: the name and the entry of its table.
     private static let bytesOfKey = 100.0
 
-    var valueBytes: ClosedRange<Int> {
+    package var valueBytes: ClosedRange<Int> {
         switch workload.valueSize {
         case .fixed(let bytes): bytes...bytes
         case .uniform(let range): range

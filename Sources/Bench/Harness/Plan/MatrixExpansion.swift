@@ -9,8 +9,8 @@ import Workload
 struct MatrixExpansion {
     let matrix: TrialMatrix
     private let group: String
-    private let catalogue: SystemCatalogue
-    private let servers: KnownServers
+    let catalogue: SystemCatalogue
+    let servers: KnownServers
     let traces: TraceFile.Cache
 
     init(
@@ -38,6 +38,10 @@ struct MatrixExpansion {
             if one.mix.isEmpty, one.population.isEmpty, let shared = Self.sharedMix(of: systems.map(\.entry)) {
                 one.mix = [Placed(shared, at: .builtIn)]
             }
+            if one.durability.isEmpty, one.connect.isEmpty, let shared = Self.sharedDurability(of: systems.map(\.entry))
+            {
+                one.durability = [Placed(shared, at: .builtIn)]
+            }
             var cell: [PlannedTrial] = []
             for (name, entry) in systems {
                 let trial = try trial(of: name, entry, one)
@@ -57,50 +61,15 @@ struct MatrixExpansion {
         }
     }
 
+    /// The durability that all systems have, if an outside system's default differs from ours.
+    private static func sharedDurability(of entries: [CatalogueEntry]) -> Durability? {
+        let lists = entries.compactMap { $0.client?.outside?.durabilities }.filter { !$0.isEmpty }
+        return lists.joined().first { durability in
+            lists.allSatisfy { $0.contains(durability) } && durability != .buffered
+        }
+    }
+
     // MARK: Systems
-
-    /// The name that stands for any server of the Redis protocol.
-    private static let anyServer = "resp"
-
-    private func systemNames() throws(ScenarioError) -> [Placed<Variant>] {
-        guard let address = matrix.connect.first else {
-            guard matrix.systems.isEmpty else { return matrix.systems }
-            throw ScenarioError(
-                "no systems are named; for example systems: [\(TrialSetting.systems.facts.example)]", at: matrix.place)
-        }
-        let named =
-            matrix.systems.isEmpty ? [Placed(Variant(system: Self.anyServer), at: address.place)] : matrix.systems
-        guard let identity = servers[address.value] else { return named }
-        var systems: [Placed<Variant>] = []
-        for name in named {
-            guard name.value.system == Self.anyServer else {
-                for address in matrix.connect { try check(name, servers[address.value], at: address.value) }
-                systems.append(name)
-                continue
-            }
-            let isKnown = (try? catalogue.entry(named: identity.system)) != nil
-            systems.append(isKnown ? Placed(Variant(system: identity.system), at: name.place) : name)
-        }
-        return systems
-    }
-
-    /// Checks that the named system matches the server, or that its clients need only Redis commands.
-    private func check(
-        _ name: Placed<Variant>, _ identity: ServerIdentity?, at address: String
-    ) throws(ScenarioError) {
-        guard let identity, name.value.system != identity.system else { return }
-        if runsOnRedis(name.value.system),
-            ServerIdentity.names.contains(identity.system) || runsOnRedis(identity.system)
-        {
-            return
-        }
-        throw ScenarioError(
-            "\(address) is \(identity.title), not \(name.value.system); leave \(name.value.system) out", at: name.place)
-    }
-
-    private func runsOnRedis(_ system: String) -> Bool {
-        (try? catalogue.entry(named: system))?.client?.runsOnRedis == true
-    }
 
     private func entry(_ name: Placed<Variant>) throws(ScenarioError) -> CatalogueEntry {
         do {
@@ -159,7 +128,8 @@ struct MatrixExpansion {
             throw ScenarioError("hold has no effect on \(trial.variant); leave it out of '\(group)'", at: name.place)
         }
         // The options have been checked already.
-        if subject.startsNodes, let objection = try? entry.cluster?.objection(name.value.options, trial.workload) {
+        let own = subject.startsNodes ? try? entry.cluster?.objection(name.value.options, trial.workload) : nil
+        if let objection = own ?? (try? entry.client?.outside?.system(name.value.options))?.objection(to: trial) {
             throw ScenarioError("\(trial.variant): \(objection)", at: name.place)
         }
         return trial
@@ -214,7 +184,7 @@ struct MatrixExpansion {
     ) throws(ScenarioError) {
         switch trial.subject {
         case .cluster:
-            guard let possible = entry.client?.durabilities else { break }
+            guard let possible = entry.client?.outside?.durabilities else { break }
             if one.durability.isEmpty { trial.durability = possible[0] }
             guard possible.contains(trial.durability), trial.isolation == .processes else {
                 let names = possible.map(\.rawValue).joined(separator: " or ")
@@ -260,6 +230,9 @@ struct MatrixExpansion {
     private func nodes(
         _ one: TrialMatrix, _ name: Placed<Variant>, _ entry: CatalogueEntry, _ subject: PlannedTrial.Subject
     ) throws(ScenarioError) -> Int {
+        if one.nodes.isEmpty, let outside = try? entry.client?.outside?.system(name.value.options) {
+            return outside.usualMembers
+        }
         let count = try nodeCount(one, entry, subject)
         guard subject.startsNodes, let cluster = entry.cluster else { return count }
         do throws(OptionError) {

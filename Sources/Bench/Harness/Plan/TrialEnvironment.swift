@@ -20,6 +20,8 @@ package struct TrialEnvironment: Sendable {
     package var nodeArguments: [String] = []
     /// The command that starts the server of an external trial; nil if the server already runs.
     package var server: ServerCommand?
+    /// The servers of a trial's earlier blocks; nil if it has one block.
+    var kept: KeptServers?
     package var interruption: Interruption
     /// Shows the user a warning that belongs to no record.
     package var note: @Sendable (String) -> Void = { _ in }

@@ -59,6 +59,31 @@ package struct RunRequest: Sendable {
         return plan
     }
 
+    /// Removes the systems whose programs aren't installed, and returns the reason for each.
+    ///
+    /// - Throws: the first reason if no system is left.
+    package mutating func leaveOutMissingPrograms(of plan: Plan, catalogue: SystemCatalogue) throws -> [String] {
+        let missing = plan.trials.compactMap { trial -> (variant: String, error: any Error)? in
+            guard case .failure(let error) = Result(catching: { try catalogue.checkPrograms(of: trial) }) else {
+                return nil
+            }
+            return (trial.variant, error)
+        }
+        if missing.count == plan.trials.count, let first = missing.first { throw first.error }
+        for index in scenarios.indices {
+            scenarios[index].matrices = scenarios[index].matrices.compactMap { matrix in
+                var rest = matrix
+                rest.systems.removeAll { name in
+                    matrix.connect.isEmpty
+                        && missing.contains { $0.variant == (try? catalogue.variant("\(name.value)"))?.description }
+                }
+                return rest.systems.isEmpty && !matrix.systems.isEmpty ? nil : rest
+            }
+        }
+        scenarios.removeAll { $0.matrices.isEmpty }
+        return missing.map { "\($0.variant) is left out: \($0.error)" }.uniqued()
+    }
+
     /// Whether an argument names a scenario, and not a system.
     package static func isFile(_ argument: String) -> Bool {
         let name = argument.lowercased()

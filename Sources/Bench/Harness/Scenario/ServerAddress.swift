@@ -18,6 +18,8 @@ package struct ServerAddress: Sendable, Hashable {
     /// The port of a `redis://` address that names none.
     private static let usualPort: UInt16 = 6379
 
+    static let localSchemes = ["unix", "redis+unix", "redis-socket"]
+
     private var place = Place.path("")
     /// The user; nil for the server's default user.
     package var user: String?
@@ -26,12 +28,9 @@ package struct ServerAddress: Sendable, Hashable {
 
     package init(parsing text: String) throws(Refusal) {
         let (scheme, body) = Self.scheme(of: text.trimmed)
-        let isLocal = ["unix", "redis+unix", "redis-socket"].contains(scheme) || (scheme == nil && body.first == "/")
-        guard isLocal || scheme == nil || scheme == "redis" || scheme == "valkey" else {
-            throw Refusal(
-                reason: scheme == "rediss" || scheme == "valkeys"
-                    ? "encrypted connections (TLS) aren't possible; take the server's plain port, or a tunnel such as stunnel"
-                    : "only servers of the Redis protocol can be measured: write redis://, unix:// or host:port")
+        let isLocal = Self.localSchemes.contains { $0 == scheme } || (scheme == nil && body.first == "/")
+        guard !ServerURL.isNeeded(for: text) else {
+            throw Refusal(reason: "only a server of the Redis protocol without TLS can be used here")
         }
         var (rest, query) = Self.splitQuery(body)
         if rest.first != "/" || !isLocal, let at = rest.lastIndex(of: "@") {
@@ -46,12 +45,13 @@ package struct ServerAddress: Sendable, Hashable {
         } else {
             let host = rest.prefix { $0 != "/" }
             try takeDatabase(rest.dropFirst(host.count + 1))
-            place = try Self.place(host, usualPort: scheme == nil ? nil : Self.usualPort)
+            let (name, port) = try Self.host(host, usualPort: scheme == nil ? nil : Self.usualPort)
+            place = .host(name, port: port)
         }
         try take(query: query)
     }
 
-    private static func scheme(of text: String) -> (name: String?, rest: Substring) {
+    static func scheme(of text: String) -> (name: String?, rest: Substring) {
         let name = text.prefix { $0.isLetter || $0 == "+" || $0 == "-" }
         let rest = text.dropFirst(name.count)
         if rest.hasPrefix("://") { return (name.lowercased(), rest.dropFirst(3)) }
@@ -59,7 +59,7 @@ package struct ServerAddress: Sendable, Hashable {
     }
 
     /// Splits options such as `?db=2` off. A question mark before the last `@` is otherwise a part of a password.
-    private static func splitQuery(_ text: Substring) -> (rest: Substring, query: Substring) {
+    static func splitQuery(_ text: Substring) -> (rest: Substring, query: Substring) {
         let marks = text.indices.filter { text[$0] == "?" }
         let mark = marks.first { !text[$0...].contains("@") || text[$0...].lowercased().contains("password=") }
         return mark.map { (text[..<$0], text[$0...].dropFirst()) } ?? (text, "")
@@ -91,7 +91,7 @@ package struct ServerAddress: Sendable, Hashable {
         }
     }
 
-    private static func place(_ text: Substring, usualPort: UInt16?) throws(Refusal) -> Place {
+    static func host(_ text: Substring, usualPort: UInt16?) throws(Refusal) -> (name: String, port: UInt16) {
         let isBracketed = text.first == "["
         let host = isBracketed ? text.dropFirst().prefix { $0 != "]" } : text.prefix { $0 != ":" }
         let rest = text.dropFirst(host.count + (isBracketed ? 2 : 0))
@@ -102,11 +102,11 @@ package struct ServerAddress: Sendable, Hashable {
         guard isName, (1...253).contains(host.count), let port, port > 0 else {
             throw Refusal(reason: "host:port is needed, the port from 1 to 65535, and an IPv6 host in brackets")
         }
-        return .host(String(host), port: port)
+        return (String(host), port)
     }
 
     /// Decodes percent escapes such as `%3A`.
-    private static func decoded(_ text: Substring) -> String {
+    static func decoded(_ text: Substring) -> String {
         var bytes: [UInt8] = []
         var rest = text.utf8[...]
         while let byte = rest.popFirst() {
@@ -120,7 +120,7 @@ package struct ServerAddress: Sendable, Hashable {
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    private static func encoded(_ text: String) -> String {
+    static func encoded(_ text: String) -> String {
         text.utf8.map { byte in
             let character = Character(Unicode.Scalar(byte))
             let isPlain = byte > 0x20 && byte < 0x7F && !"%:@/?&=,'\"".contains(character)
@@ -149,7 +149,7 @@ package struct ServerAddress: Sendable, Hashable {
                 addresses.append(part)
             }
         }
-        return addresses
+        return ServerURL.completed(addresses)
     }
 
     /// The sockets that the address stands for, with the login. A name may have several.
@@ -162,6 +162,17 @@ package struct ServerAddress: Sendable, Hashable {
         }
         for place in sockets.indices where !login.commands.isEmpty { sockets[place].login = login }
         return sockets
+    }
+
+    /// The address in the form that all systems share.
+    var url: ServerURL {
+        var url =
+            switch place {
+            case .host(let name, let port): ServerURL(host: name, port: port)
+            case .path(let path): ServerURL(host: path, port: nil)
+            }
+        (url.user, url.password, url.path) = (user, password, database == 0 ? "" : "\(database)")
+        return url
     }
 
     /// The connection arguments for `redis-cli`, which reads the password from `REDISCLI_AUTH`.

@@ -30,9 +30,16 @@ package struct ServerPasswords: Sendable {
 
     /// Strips the password from an address and stores it. Any other text is returned unchanged.
     package mutating func takePassword(from text: String) -> String {
-        guard let address = try? ServerAddress(parsing: text), let password = address.password else { return text }
-        byAddress[address.description] = password
-        return address.description
+        guard case (let address, let password?)? = try? ServerURL.stored(text) else { return text }
+        byAddress[address] = password
+        return address
+    }
+
+    /// A plan's address with its own password. The default one is only for the Redis protocol.
+    func url(of text: String) throws(ServerAddress.Refusal) -> ServerURL {
+        var url = try ServerURL(parsing: text)
+        url.password = byAddress[text]
+        return url
     }
 
     /// The addresses of a list with commas, without their passwords, which are stored.

@@ -19,7 +19,7 @@ struct TypedValues {
             if Self.numeric.contains(setting) {
                 add(CommaList(setting.facts.number == .one ? TypedNumber.ungrouped(flag) : flag), at: [place])
             } else if setting == .connect {
-                texts += ServerAddress.list(flag).map { Placed($0, at: place) }
+                texts += Self.addresses(in: Placed(flag, at: place))
             } else if setting.facts.keepsCommas {
                 texts.append(Placed(flag, at: place))
             } else {
@@ -31,13 +31,17 @@ struct TypedValues {
         if setting == .mix { joinMix() }
     }
 
+    private static func addresses(in list: Placed<String>) -> [Placed<String>] {
+        ServerAddress.list(list.value).map { Placed($0, at: list.place) }
+    }
+
     /// The items of a list in a file.
     ///
     /// - Parameter runs: the items, together where only a comma stands between them, as in `[4,096]`.
     init(_ setting: TrialSetting, runs: [[Placed<String>]]) {
         for run in runs {
             guard Self.numeric.contains(setting) else {
-                texts += run
+                texts += setting == .connect ? run.flatMap(Self.addresses) : run
                 continue
             }
             let list = CommaList(run.map(\.value).joined(separator: ","))

@@ -33,7 +33,9 @@ final class ClusterTrial {
     init(_ entry: LoadEntry, _ planned: PlannedTrial, _ environment: TrialEnvironment) throws {
         var plan = planned
         // The record keeps the original plan, because each run draws a new prefix.
-        if plan.subject.sharesServers { plan.workload.keyPrefix = NamePrefix.drawn(behind: planned.workload.keyPrefix) }
+        if plan.subject.sharesServers || entry.outside != nil {
+            plan.workload.keyPrefix = NamePrefix.drawn(behind: planned.workload.keyPrefix)
+        }
         self.plan = plan
         self.environment = environment
         folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
@@ -52,6 +54,7 @@ final class ClusterTrial {
             if environment.server != nil { plan.connect = deployment.addresses.map(\.description) }
             session = try entry.makeSession(plan, try DriverSettings(of: plan, on: deployment), trace)
         } catch {
+            _ = started?.removeData()
             started?.stop(withinNanoseconds: .seconds(1))
             FileTree.remove(folder)
             throw error
@@ -98,10 +101,16 @@ final class ClusterTrial {
     ///
     /// - Returns: a warning about the data that is left; nil if nothing is left.
     private func removeWrites() -> String? {
-        guard plan.subject.sharesServers, !hasRemovedWrites, (try? deployment.check(after: nil)) != nil else {
-            return nil
-        }
+        guard !hasRemovedWrites else { return nil }
         hasRemovedWrites = true
+        if deployment.removesData {
+            session.loop.ask { [session] in
+                session.abandon()
+                session.stopClients()
+            }
+            return deployment.removeData()
+        }
+        guard plan.subject.sharesServers, (try? deployment.check(after: nil)) != nil else { return nil }
         let left = session.removeWrites(environment.interruption)
         let (hasWritten, errors) = session.loop.ask { [session] in (session.mayHaveWritten, session.serverErrors) }
         guard !left.isEmpty, hasWritten, let advice = deployment.advice(onRemoving: left, after: errors.map(\.text))
@@ -237,6 +246,6 @@ extension DriverSettings {
     fileprivate init(of plan: PlannedTrial, on deployment: any Deployment) throws {
         self.init(loop: try EventLoop(label: "coordbench.load"), addresses: deployment.addresses)
         (preferred, clients, timeoutNanoseconds) = (deployment.firstLeader, plan.clients, plan.timeoutNanoseconds)
-        (keyPrefix, seed) = (plan.workload.keyPrefix, plan.seed)
+        (keyPrefix, seed, inFlight, access) = (plan.workload.keyPrefix, plan.seed, plan.inFlight, deployment.access)
     }
 }

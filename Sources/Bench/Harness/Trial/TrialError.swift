@@ -35,8 +35,8 @@ package enum TrialError: Error, Sendable, CustomStringConvertible {
             "the server at \(address) speaks another protocol than Redis's: \(evidence)"
         case .refusesConnection(let address, let reason): "\(address) refuses the load's connections: \(reason)"
         case .redisCluster(let address):
-            "\(address) is a node of a Redis Cluster, which can't be measured as a whole; to measure one of its nodes, "
-                + "give one address and a hash tag: --key-prefix '{bench}'"
+            "\(address) is a node of a Redis Cluster; measure the cluster as 'redis[mode=cluster]' or "
+                + "'redis-server-lock', or one node by one address and a hash tag: --key-prefix '{bench}'"
         case .wouldEvict(let address, let reason):
             "the load would make \(address) evict its users' keys: \(reason); lower --key-count or --value-size, or go on "
                 + "with --allow-eviction"

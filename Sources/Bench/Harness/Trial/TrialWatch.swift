@@ -99,6 +99,7 @@ final class TrialWatch {
         }
         record.hostActivity = activity.count == turns.count ? activity.joined { $0.add($1) } : nil
         record.counters = counters()
+        record.counters.diskBytes = difference(.diskBytes)
         record.server = isShared ? sharedServer(own, loopNanoseconds) : servers(last)
         record.events = events()
         record.subjectVersion = nodes.lazy.compactMap { ($0.after ?? $0.before)?.version }.first

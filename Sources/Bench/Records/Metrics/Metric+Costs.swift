@@ -100,3 +100,10 @@ extension Metric {
         .text("program_version", .setting, "The version of coordbench.") { $0.record.programVersion },
     ]
 }
+
+extension Metric {
+    static let diskBytes = Metric.number(
+        "disk_bytes_per_op", .bytes, .lower, .measured,
+        "Bytes that the servers of a managed real system wrote to disks per useful operation, in whole pages."
+    ) { $0.perOperation($0.record.counters.diskBytes) }
+}

@@ -88,7 +88,9 @@ public struct Metric: Sendable {
 
     /// Every metric, in the order of the CSV's columns.
     public static let all: [Metric] =
-        settings + outcome + latencies + transactions + isolation + fairness + costs + judgements + [storage]
+        settings + outcome + latencies + transactions + isolation + fairness + costs + judgements + [
+            storage, diskBytes,
+        ]
 
     /// The metric of this name or alias, of a measured row or of the simulator.
     public static func named(_ name: String) -> Metric? {

@@ -101,6 +101,7 @@ package enum MetricDocumentation {
         ("schema", "`\(TrialRecord.currentSchema)`."),
         ("server", "The resources that all servers together used."),
         ("serverErrors", "The first error of each kind that each server answered with, and how often it came."),
+        ("serverSettings", "The settings of an outside program's servers that bear on the figures."),
         ("started", "When it began, ISO 8601 in UTC."),
         ("steadiness", "Whether throughput was stable, with the test's numbers."),
         ("subjectVersion", "The version that an external server reports."),

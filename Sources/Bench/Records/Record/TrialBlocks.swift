@@ -135,7 +135,7 @@ extension TrialRecord {
         generatorCost.add(earlier.generatorCost)
         if let activity = earlier.hostActivity { hostActivity?.add(activity) } else { hostActivity = nil }
         let fields: [WritableKeyPath<TrafficCounters, UInt64?>] = [
-            \.messages, \.messageBytes, \.requests, \.clientBytes, \.logWrites, \.logBytes, \.syncs,
+            \.messages, \.messageBytes, \.requests, \.clientBytes, \.logWrites, \.logBytes, \.syncs, \.diskBytes,
         ]
         for field in fields {
             counters[keyPath: field] = both(counters[keyPath: field], earlier.counters[keyPath: field])

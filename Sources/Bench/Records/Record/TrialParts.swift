@@ -144,6 +144,8 @@ public struct TrafficCounters: Sendable, Codable, Hashable {
     public var logBytes: UInt64?
     /// Syncs of log files.
     public var syncs: UInt64?
+    /// Bytes that an outside program's processes made the kernel write to disks.
+    package var diskBytes: UInt64?
 
     /// Creates counters; nil stands for unknown.
     public init(

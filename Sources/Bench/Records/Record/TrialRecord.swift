@@ -20,6 +20,8 @@ public struct TrialRecord: Sendable, Codable {
     public var plan: PlannedTrial
     /// The version reported by an external server; nil for our own systems.
     public var subjectVersion: String?
+    /// The settings of an outside program's servers that bear on the figures.
+    package var serverSettings: [String]?
     /// The machine and build.
     public var host: HostFacts?
     /// The machine's lower bounds for round trips, syncs and other basic steps.

@@ -55,8 +55,9 @@ extension TrialSetting {
         case .connect:
             SettingFacts(
                 help:
-                    "Measure running servers that speak the Redis protocol: host:port, unix:///path, or "
-                    + "redis://host:port/2 to select a database. Put a password in REDISCLI_AUTH or in the address.",
+                    "Measure running servers: etcd://a:2379,b:2379, zookeeper://, consul://, postgresql://, redis:// or "
+                    + "rediss://. For the Redis protocol also host:port or unix:///path. Put a password in the address, "
+                    + "or where the system's own client reads it, such as REDISCLI_AUTH.",
                 example: "127.0.0.1:6379, redis://127.0.0.1:6379/2", number: .several, keepsCommas: true,
                 values: { $0.connect.isEmpty ? [] : [$0.connect.joined(separator: ",")] },
                 cell: { $0.subject.sharesServers ? ["at \($0.connect.joined(separator: " "))"] : [] })

@@ -11,7 +11,16 @@ struct ResultRow: Sendable {
 
     init(repetitions: [MetricRow]) {
         self.repetitions = repetitions
-        name = repetitions[0].record.subjectVersion ?? repetitions[0].plan.variant
+        name = Self.name(of: repetitions[0].record)
+    }
+
+    /// `redis 7.0.15`, or with the variant of a real system: `etcd-lock 3.4.23`, `redis-server-lock (valkey 8.0.1)`.
+    private static func name(of record: TrialRecord) -> String {
+        let variant = record.plan.variant
+        guard let version = record.subjectVersion else { return variant }
+        guard record.serverSettings != nil else { return version }
+        let program = version.prefix { $0 != " " }
+        return variant.hasPrefix(program) ? variant + version.dropFirst(program.count) : "\(variant) (\(version))"
     }
 
     /// The records by setting, in the order in which the settings first ran. Trials under different headings stay

@@ -9,7 +9,7 @@ enum TrialDetails {
         let repetition = record.plan.repetition > 1 ? ", repetition \(record.plan.repetition)" : ""
         return .section(
             "\(record.plan.number). \(phrases.joined(separator: ", "))\(repetition)", fold: .always,
-            verdicts(record) + [.table(kinds(record))] + timeline(record)
+            verdicts(record) + unpromised(record) + [.table(kinds(record))] + timeline(record)
                 + [.sentences((costs(record) + accounts(record) + notes(record)).map { Sentence(text: $0) })]
                 + [.code(ReproduceCommand.text(of: record.plan))])
     }
@@ -59,13 +59,17 @@ enum TrialDetails {
         }
         let whole = MetricRow.whole(record)
         let names = [
-            "messages_per_op", "bytes_per_op", "syncs_per_op", "log_bytes_per_op", "server_cpu_us_per_op",
+            "messages_per_op", "bytes_per_op", "syncs_per_op", "log_bytes_per_op", "disk_bytes_per_op",
+            "server_cpu_us_per_op",
             "generator_cpu_us_per_op", "server_context_switches_per_op", "server_allocations_per_op",
         ]
         let measured = names.compactMap(Metric.named).compactMap { metric in
             metric.number(in: whole).map { "\(metric.label) \(HumanUnits.text($0, of: metric))" }
         }
         if !measured.isEmpty { lines.append("Each operation took: \(measured.joined(separator: ", ")).") }
+        if let settings = record.serverSettings, !settings.isEmpty {
+            lines.append("Servers: \(([record.subjectVersion].compactMap { $0 } + settings).joined(separator: "; ")).")
+        }
         if let peak = record.server.peakResidentBytes {
             lines.append("Peak memory of a server process: \(HumanUnits.bytes(Double(peak))).")
         }
@@ -128,6 +132,14 @@ enum TrialDetails {
             return [.sentences([sentence]), .code(example.text)]
                 + drawing(of: example, against: judged.property, record)
         }
+    }
+
+    /// The counter-example to linearizability of a system that promises less.
+    private static func unpromised(_ record: TrialRecord) -> [Block] {
+        guard record.verdict.counterexample == nil,
+            let example = record.consistency?.levels.first(where: { $0.model == .linearizable })?.verdict.counterexample
+        else { return [] }
+        return [.sentences([Sentence(text: "Not linearizable, which isn't promised:")]), .code(example.text)]
     }
 
     private static func drawing(of example: Counterexample, against property: String, _ record: TrialRecord) -> [Block]

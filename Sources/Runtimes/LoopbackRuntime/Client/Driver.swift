@@ -41,12 +41,16 @@ public struct DriverSettings: Sendable {
     public var preferred = NodeID(0)
     /// The number of clients.
     public var clients = 1
+    /// The most operations that one client's users have in flight.
+    public var inFlight = 1
     /// How long an operation may take, in nanoseconds.
     public var timeoutNanoseconds = UInt64.seconds(5)
     /// The start of every key that the driver names itself; nil if the servers hold no other data.
     public var keyPrefix: String?
     /// The seed of the clients' random choices.
     public var seed: UInt64 = 1
+    /// What the deployment tells its own driver, such as a login.
+    public var access: (any Sendable)?
 
     /// The settings for one client.
     public init(loop: EventLoop, addresses: [SocketAddress]) {

@@ -3,36 +3,36 @@ import CLinux
 import Glibc
 
 /// A connected socket on a loop that reads all available input and flushes its output once per pass.
-final class Channel {
+package final class Channel {
     /// The maximum number of bytes queued for a slow peer before the connection is closed.
-    static let writeBound = 256 << 20
+    package static let writeBound = 256 << 20
     private static let keptBytes = 4 << 20
     private static let readRoom = 64 << 10
 
-    let fd: Int32
+    package let fd: Int32
     private let loop: EventLoop
     private let readBound: ReadBound
     private var slot = -1
     private var interest = CLINUX_READABLE
     private var isConnecting: Bool
-    private(set) var isOpen = true
+    package private(set) var isOpen = true
     /// The system's error number if the connection couldn't be made.
-    private(set) var connectError: Int32 = 0
+    package private(set) var connectError: Int32 = 0
     private(set) var bytesRead: UInt64 = 0
     private(set) var bytesWritten: UInt64 = 0
     /// Bytes that were read and not consumed.
-    var inbound = ByteWriter(capacity: Channel.readRoom)
+    package var inbound = ByteWriter(capacity: Channel.readRoom)
     /// Bytes to be written. It refers to long byte strings and doesn't copy them.
-    var outbound = ByteWriter(capacity: 16 << 10)
-    var onReadable: () -> Void = {}
+    package var outbound = ByteWriter(capacity: 16 << 10)
+    package var onReadable: () -> Void = {}
     /// Called when the socket has accepted queued output.
-    var onWritten: () -> Void = {}
+    package var onWritten: () -> Void = {}
     /// Called once when an outgoing connection is established.
-    var onConnected: () -> Void = {}
+    package var onConnected: () -> Void = {}
     /// Runs once when the connection has ended, for whatever reason but ``close()``.
-    var onClosed: () -> Void = {}
+    package var onClosed: () -> Void = {}
 
-    init(fd: Int32, loop: EventLoop, isConnecting: Bool = false, readBound: ReadBound = ReadBound())
+    package init(fd: Int32, loop: EventLoop, isConnecting: Bool = false, readBound: ReadBound = ReadBound())
         throws(RuntimeError)
     {
         self.fd = fd
@@ -56,14 +56,14 @@ final class Channel {
     }
 
     /// Ends the connection without calling ``onClosed``.
-    func close() {
+    package func close() {
         guard isOpen else { return }
         isOpen = false
         loop.unwatch(fd, slot: slot)
         Glibc.close(fd)
     }
 
-    var hasOutput: Bool { outbound.totalCount > 0 }
+    package var hasOutput: Bool { outbound.totalCount > 0 }
 
     private func ready(_ isReadable: Bool, _ isWritable: Bool, _ isBroken: Bool) {
         if isConnecting { return finishConnecting() }
@@ -120,7 +120,7 @@ final class Channel {
     }
 
     /// Stops or resumes reading, for back-pressure.
-    func setReading(_ isReading: Bool) {
+    package func setReading(_ isReading: Bool) {
         let wanted = isReading ? interest | CLINUX_READABLE : interest & ~CLINUX_READABLE
         guard wanted != interest, isOpen, !isConnecting else { return }
         interest = wanted
@@ -128,7 +128,7 @@ final class Channel {
     }
 
     /// Writes as much buffered output as the socket accepts.
-    func flush() {
+    package func flush() {
         guard isOpen, !isConnecting else { return }
         while hasOutput {
             let count = outbound.take { region, hasMore in
@@ -163,7 +163,9 @@ final class Channel {
 }
 
 /// The maximum number of bytes that a channel reads before it yields to others on the loop. Channels can share a bound.
-final class ReadBound {
+package final class ReadBound {
     static let usualBytes = 1 << 20
     var bytes = ReadBound.usualBytes
+
+    package init() {}
 }

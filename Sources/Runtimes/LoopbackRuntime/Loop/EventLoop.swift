@@ -46,7 +46,7 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
     }
 
     /// Called when a descriptor is ready: readable, writable, broken.
-    typealias Handler = (_ isReadable: Bool, _ isWritable: Bool, _ isBroken: Bool) -> Void
+    package typealias Handler = (_ isReadable: Bool, _ isWritable: Bool, _ isBroken: Bool) -> Void
 
     private static let timerToken = UInt64.max
     private static let eventToken = UInt64.max - 1
@@ -185,7 +185,7 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
     }
 
     /// Watches a descriptor and returns its slot. Only on the queue.
-    func watch(_ fd: Int32, interest: UInt32, _ handler: @escaping Handler) throws(RuntimeError) -> Int {
+    package func watch(_ fd: Int32, interest: UInt32, _ handler: @escaping Handler) throws(RuntimeError) -> Int {
         let slot: Int
         if let free = freeSlots.popLast() {
             slot = free
@@ -203,11 +203,11 @@ public final class EventLoop: @unchecked Sendable {  // everything mutable is co
     }
 
     /// Changes the events that a descriptor is watched for.
-    func change(_ fd: Int32, slot: Int, interest: UInt32) {
+    package func change(_ fd: Int32, slot: Int, interest: UInt32) {
         _ = clinux_epoll_modify(epoll, fd, interest, token(slot))
     }
 
-    func unwatch(_ fd: Int32, slot: Int) {
+    package func unwatch(_ fd: Int32, slot: Int) {
         guard !isStopped else { return }
         _ = clinux_epoll_remove(epoll, fd)
         release(slot)

@@ -31,7 +31,7 @@ package enum Socket {
 
     /// - Parameter isOwn: whether to bind even if the port is reserved or has lingering connections of a previous
     ///   owner.
-    static func listen(
+    package static func listen(
         at address: SocketAddress, isOwn: Bool
     ) throws(RuntimeError) -> (fd: Int32, address: SocketAddress) {
         let fd = try make(for: address)
@@ -61,7 +61,7 @@ package enum Socket {
     }
 
     /// Binds a port without listening there; nil if it is taken.
-    static func hold(_ address: SocketAddress) -> Int32? {
+    package static func hold(_ address: SocketAddress) -> Int32? {
         guard let fd = try? make(for: address) else { return nil }
         allowReuse(fd)
         if address.withSockaddr({ bind(fd, $0, $1) }) == 0 { return fd }
@@ -88,7 +88,7 @@ package enum Socket {
     }
 
     /// Starts a non-blocking connect. The descriptor becomes writable (or broken) when the attempt ends.
-    static func connect(to address: SocketAddress) throws(RuntimeError) -> Int32 {
+    package static func connect(to address: SocketAddress) throws(RuntimeError) -> Int32 {
         let fd = try make(for: address)
         setNoDelay(fd)
         let result = address.withSockaddr { Glibc.connect(fd, $0, $1) }

@@ -96,7 +96,7 @@ public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// Calls a socket function with the address. It fails without a call if the host is no address, since zeros would
     /// stand for all interfaces.
-    func withSockaddr(_ body: (UnsafePointer<sockaddr>, socklen_t) -> Int32) -> Int32 {
+    package func withSockaddr(_ body: (UnsafePointer<sockaddr>, socklen_t) -> Int32) -> Int32 {
         func call<Address>(_ address: Address) -> Int32 {
             withUnsafePointer(to: address) {
                 $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { body($0, socklen_t(MemoryLayout<Address>.size)) }

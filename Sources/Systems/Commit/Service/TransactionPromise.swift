@@ -30,6 +30,11 @@ public struct TransactionPromise: ServicePromise {
     /// The isolation between concurrent transactions.
     public var isolation: Isolation
 
+    package init(atomicity: Atomicity, isolation: Isolation) {
+        self.atomicity = atomicity
+        self.isolation = isolation
+    }
+
     /// `atomic, serializable`.
     public var name: String { "\(atomicity.rawValue), \(isolation.rawValue)" }
 

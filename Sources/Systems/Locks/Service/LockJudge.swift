@@ -116,7 +116,8 @@ public struct LockJudge: HistoryJudge {
         let elapsed = received - min(received, sent)
         // The wait comes from the server, so it may be any number.
         let waited = min(grant.waitedMicroseconds, elapsed / 1_000) * 1_000
-        let leaseEnd = promise.exclusion == .always ? .max : sent + waited + Self.sureNanoseconds(lease)
+        let isEndless = promise.exclusion == .always || !promise.hasLeases
+        let leaseEnd = isEndless ? .max : sent + waited + Self.sureNanoseconds(lease)
         longestWait = max(longestWait, elapsed)
         roundTrip = min(roundTrip, elapsed)
         open[owner] = Hold(

@@ -29,6 +29,8 @@ public struct LockPromise: ServicePromise {
     public var order: Order
     /// Whether grants carry increasing fencing tokens, with which a resource can refuse late writes.
     public var isFenced: Bool
+    /// Whether a lock that is lost with its connection also ends with its lease.
+    package var hasLeases = true
 
     /// Creates a promise.
     public init(exclusion: Exclusion, order: Order, isFenced: Bool) {
@@ -43,7 +45,7 @@ public struct LockPromise: ServicePromise {
             switch exclusion {
             case .always: ["exclusive"]
             case .withinLeases: ["exclusive within leases"]
-            case .whileConnected: ["exclusive within leases and connections"]
+            case .whileConnected: ["exclusive within \(hasLeases ? "leases and " : "")connections"]
             }
         switch order {
         case .any: break

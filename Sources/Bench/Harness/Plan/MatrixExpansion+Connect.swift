@@ -1,0 +1,83 @@
+import ProtocolKit
+import Records
+
+// Which systems a matrix stands for, given the servers under `connect`.
+extension MatrixExpansion {
+    /// The name that stands for any server of the Redis protocol.
+    private static let anyServer = "resp"
+
+    func systemNames() throws(ScenarioError) -> [Placed<Variant>] {
+        guard let address = matrix.connect.first else {
+            guard matrix.systems.isEmpty else { return matrix.systems }
+            throw ScenarioError(
+                "no systems are named; for example systems: [\(TrialSetting.systems.facts.example)]", at: matrix.place)
+        }
+        let schemes = matrix.connect.map { (try? ServerURL(parsing: $0.value))?.scheme }.uniqued()
+        guard schemes.count == 1 else {
+            throw ScenarioError(
+                "the addresses are the servers of one system, so they need one scheme", at: address.place)
+        }
+        if let scheme = schemes[0] { return try systems(withScheme: scheme, at: address.place) }
+        let named =
+            matrix.systems.isEmpty ? [Placed(Variant(system: Self.anyServer), at: address.place)] : matrix.systems
+        guard let identity = servers[address.value] else { return named }
+        var systems: [Placed<Variant>] = []
+        for var name in named {
+            if name.value.system != Self.anyServer {
+                for address in matrix.connect { try check(name, servers[address.value], at: address.value) }
+            } else if (try? catalogue.entry(named: identity.system)) != nil {
+                name.value = Variant(system: identity.system)
+            }
+            if ServerIdentity.managed.contains(name.value.system), name.value.options.values.isEmpty {
+                name.value.options = servers.options(for: address.value, keyPrefix: matrix.keyPrefix?.value)
+            }
+            systems.append(name)
+        }
+        return systems
+    }
+
+    /// The named systems, which must take the scheme, or else the first system that does.
+    private func systems(withScheme scheme: String, at place: ScenarioPlace) throws(ScenarioError) -> [Placed<Variant>]
+    {
+        let lists = catalogue.entries.compactMap { entry in
+            entry.client?.outside.map { (name: entry.descriptor.name, schemes: $0.schemes) }
+        }
+        let takers = lists.filter { $0.schemes.contains(scheme) }
+        guard let first = takers.first else {
+            let known = (["redis", "unix"] + lists.flatMap(\.schemes)).uniqued().map { "\($0)://" }
+            throw ScenarioError(
+                "no system has addresses of this scheme; write host:port, \(known.joined(separator: ", "))", at: place)
+        }
+        let names = takers.map(\.name).joined(separator: ", ")
+        for name in matrix.systems {
+            guard let entry = try? catalogue.entry(named: name.value.system) else { continue }
+            guard takers.contains(where: { $0.name == entry.descriptor.name }) else {
+                throw ScenarioError(
+                    "\(name.value) can't be reached at \(scheme)://; these can: \(names)", at: name.place)
+            }
+        }
+        guard matrix.systems.isEmpty else { return matrix.systems }
+        guard takers.allSatisfy({ $0.schemes == first.schemes }) else {
+            throw ScenarioError("\(scheme):// doesn't say which system this is; name one of \(names)", at: place)
+        }
+        return [Placed(Variant(system: first.name), at: place)]
+    }
+
+    /// Checks that the named system matches the server, or that its clients need only Redis commands.
+    private func check(
+        _ name: Placed<Variant>, _ identity: ServerIdentity?, at address: String
+    ) throws(ScenarioError) {
+        guard let identity, name.value.system != identity.system else { return }
+        if runsOnRedis(name.value.system),
+            ServerIdentity.names.contains(identity.system) || runsOnRedis(identity.system)
+        {
+            return
+        }
+        throw ScenarioError(
+            "\(address) is \(identity.title), not \(name.value.system); leave \(name.value.system) out", at: name.place)
+    }
+
+    private func runsOnRedis(_ system: String) -> Bool {
+        (try? catalogue.entry(named: system))?.client?.runsOnRedis == true
+    }
+}

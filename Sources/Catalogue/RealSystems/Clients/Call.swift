@@ -1,0 +1,85 @@
+import ProtocolKit
+
+/// Work with a deadline: an operation, or something that a client does on its own. It ends once.
+class Pending {
+    /// How long a client waits after a failure that may pass.
+    static let pause = UInt64.milliseconds(20)
+
+    let hub: ClientHub
+    let started: UInt64
+    private(set) var isOver = false
+    /// The connection on which an answer is awaited. It is given up at the deadline.
+    var connection: Connection?
+    /// Whether a request has been sent that may take effect.
+    var mayHaveEffect = false
+    /// The latest failure that didn't end the work.
+    var setback: Failure?
+    /// Begins the work again after a failure that may pass; nil if any failure ends it.
+    var restart: (() -> Void)?
+    /// Undoes what the work may have left on the servers.
+    var onFailure: ((Failure) -> Void)?
+    /// Returns what the work has borrowed, when it ends or begins again.
+    var giveBack: (() -> Void)?
+
+    init(_ hub: ClientHub, started: UInt64) {
+        self.hub = hub
+        self.started = started
+    }
+
+    /// Ends the work, and returns whether it was still under way.
+    @discardableResult
+    final func finish() -> Bool {
+        guard !isOver else { return false }
+        (isOver, connection, restart, onFailure) = (true, nil, nil, nil)
+        giveBack.take()?()
+        return true
+    }
+
+    /// Begins again if that is safe and may help, and otherwise ends the work.
+    final func fail(_ failure: Failure) {
+        guard !isOver else { return }
+        guard failure.isPassing else { return end(with: failure) }
+        (setback, connection, mayHaveEffect) = (failure, nil, false)
+        giveBack.take()?()
+        // The pause also keeps a closed loop from counting errors as fast as the server can refuse.
+        hub.after(Self.pause) { [self] in
+            if let restart { restart() } else { end(with: failure) }
+        }
+    }
+
+    /// Ends the work at its deadline.
+    final func expire() {
+        let (silent, text) = (connection, "no answer in time")
+        end(with: mayHaveEffect ? .unknown(.timedOut, text) : setback ?? .notDone(.unreachable, text)) {
+            silent?.end(.unknown(.timedOut, text))
+        }
+    }
+
+    /// - Parameter first: runs when the work counts as over, and before what it has borrowed can be used again.
+    private func end(with failure: Failure, first: () -> Void = {}) {
+        let (undo, borrowed) = (onFailure, giveBack.take())
+        guard finish() else { return }
+        first()
+        borrowed?()
+        undo?(failure)
+        didFail(failure)
+    }
+
+    func didFail(_ failure: Failure) {}
+}
+
+/// Work that has a result.
+final class Call<Value>: Pending {
+    private let complete: (Result<Value, Failure>) -> Void
+
+    init(_ hub: ClientHub, started: UInt64, complete: @escaping (Result<Value, Failure>) -> Void) {
+        self.complete = complete
+        super.init(hub, started: started)
+    }
+
+    func answer(_ value: Value) {
+        if finish() { complete(.success(value)) }
+    }
+
+    override func didFail(_ failure: Failure) { complete(.failure(failure)) }
+}

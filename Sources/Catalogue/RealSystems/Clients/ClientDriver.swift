@@ -1,0 +1,51 @@
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
+
+/// The driver of all real systems. It gives each operation a deadline, and hands it to its client.
+final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver {
+    /// A client, which answers or fails the call.
+    typealias Client = (Operation, Call<Result>) -> Void
+
+    var onComplete: (Int, OperationID, Completion<Result>, UInt64) -> Void = { _, _, _, _ in }
+    private let hub: ClientHub
+    private let seats: [Seat]
+    private let clients: [Client]
+    private let serverCount: Int
+    private var isInvoking = false
+
+    init(_ settings: DriverSettings, clients makeClients: ([Seat]) -> [Client]) {
+        hub = ClientHub(settings.loop, timeoutNanoseconds: settings.timeoutNanoseconds)
+        seats = (0..<settings.clients).map(hub.makeSeat)
+        clients = makeClients(seats)
+        serverCount = settings.addresses.count
+    }
+
+    func invoke(_ client: Int, _ id: OperationID, _ operation: consuming Operation, at now: UInt64) {
+        let (operation, perform) = (operation, clients[client])
+        let call = Call<Result>(hub, started: now) { [unowned(unsafe) self] in complete(client, id, $0) }
+        call.restart = { [unowned(unsafe) call] in perform(operation, call) }
+        hub.watch(call)
+        isInvoking = true
+        perform(operation, call)
+        isInvoking = false
+    }
+
+    private func complete(_ client: Int, _ id: OperationID, _ outcome: Swift.Result<Result, Failure>) {
+        guard !isInvoking else { return hub.after(.milliseconds(1)) { self.complete(client, id, outcome) } }
+        let completion: Completion<Result> =
+            switch outcome {
+            case .success(let result): .answered(result)
+            case .failure(let failure): failure.isUnknown ? .indeterminate(failure.error) : .failed(failure.error)
+            }
+        onComplete(client, id, completion, MonotonicClock.now())
+    }
+
+    func cut(_ client: Int, from servers: [Int]) { seats[client].cut(from: servers) }
+
+    func stop() { hub.stop() }
+
+    var unusedServers: [Int] { (0..<serverCount).filter { !hub.usedServers.contains($0) } }
+
+    var errors: ServerErrors { hub.errors }
+}

@@ -1,0 +1,83 @@
+import Harness
+import ProtocolKit
+import Records
+import UserText
+
+/// HashiCorp Consul, with server agents only.
+struct Consul: Product {
+    static let name = "consul"
+    static let oldestVersion = [1, 7]
+    static let schemes = ["consul", "consuls", "http", "https"]
+    static let durabilities = [Durability.synced]
+    static let largestValueBytes = 512 << 10
+
+    /// For HTTP, for Raft and forwarded requests, and for gossip.
+    let ports = [PortUse.clients, .peers, .gossip]
+    let contact: Contact
+    private let raftMultiplier: Int
+    private let chosenProgram: String?
+
+    init(_ options: inout OptionReader) {
+        contact = Contact(&options)
+        raftMultiplier = options.integer(
+            "raft-multiplier", 1...10, default: 1,
+            "election timeout in seconds; Consul's default is 5, and it recommends 1 for production")
+        chosenProgram = ServerProgram.option(&options)
+    }
+
+    func program(for plan: PlannedTrial) throws -> String {
+        try ServerProgram.find(
+            "consul", chosen: chosenProgram, installation: "micromamba install -c conda-forge consul")
+    }
+
+    func settings(in layout: Layout) -> [String] {
+        ["raft_multiplier=\(raftMultiplier)", "http_max_conns_per_client=\(connectionLimit(layout))"]
+    }
+
+    private func connectionLimit(_ layout: Layout) -> Int { max(200, 4 * layout.connections) }
+
+    func launch(_ member: Int, in layout: Layout) -> Launch {
+        let own = layout.ports[member]
+        let others = layout.members.filter { $0 != member }.map { "\"\(layout.peerHost):\(layout.ports[$0][2])\"" }
+        let configuration = """
+            server = true
+            node_name = "node\(member)"
+            data_dir = "data"
+            bootstrap_expect = \(layout.members.count)
+            bind_addr = "\(Layout.host)"
+            client_addr = "\(Layout.host)"
+            advertise_addr = "\(layout.peerHost)"
+            ports { http = \(own[0]), server = \(own[1]), serf_lan = \(own[2]), serf_wan = -1, dns = -1, grpc = -1 }
+            retry_join = [\(others.joined(separator: ", "))]
+            retry_interval = "200ms"
+            disable_update_check = true
+            log_level = "warn"
+            performance { raft_multiplier = \(raftMultiplier) }
+            limits { http_max_conns_per_client = \(connectionLimit(layout)) }
+
+            """
+        return Launch(
+            commands: ["exec " + ShellText.text(of: [layout.program, "agent", "-config-file=consul.hcl"])],
+            files: ["consul.hcl": configuration])
+    }
+
+    func servers(in layout: Layout, for plan: PlannedTrial) -> ConsulServers {
+        ConsulServers(layout.endpoints(), plan, token: nil)
+    }
+
+    /// Takes the token and the certificates from the address, or from the variables of `consul`.
+    func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> ConsulServers {
+        let tls = try urls[0].tls(
+            secureSchemes: ["consuls", "https"],
+            variables: [
+                "cacert": "CONSUL_CACERT", "cert": "CONSUL_CLIENT_CERT", "key": "CONSUL_CLIENT_KEY",
+                "servername": "CONSUL_TLS_SERVER_NAME",
+            ], isForced: ["true", "1"].contains(variable("CONSUL_HTTP_SSL") ?? ""))
+        let token = urls[0].password ?? variable("CONSUL_HTTP_TOKEN")
+        guard token?.utf8.allSatisfy({ (0x21..<0x7F).contains($0) }) != false else {
+            throw DeploymentError("Consul's token has a space or a control character")
+        }
+        return ConsulServers(
+            try urls.map { try $0.endpoint(usualPort: tls == nil ? 8500 : 8501, tls: tls) }, request.plan, token: token)
+    }
+}

@@ -1,0 +1,97 @@
+import ByteCoding
+import Foundation
+import Harness
+import ProtocolKit
+import Records
+import UserText
+
+/// The agents of a Consul cluster.
+final class ConsulServers: ServerGroup {
+    /// The parts of the answer to `/v1/agent/self` that say who an agent is.
+    private struct Agent: Decodable {
+        struct Configuration: Decodable {
+            enum CodingKeys: String, CodingKey { case version = "Version" }
+            let version: String
+        }
+
+        struct Member: Decodable {
+            enum CodingKeys: String, CodingKey { case host = "Addr", tags = "Tags" }
+            let host: String
+            let tags: [String: String]
+        }
+
+        enum CodingKeys: String, CodingKey { case configuration = "Config", member = "Member" }
+        let configuration: Configuration
+        let member: Member
+    }
+
+    let endpoints: [Endpoint]
+    let notes = ServerNotes()
+    /// The header field with the token; empty without one.
+    let fields: Bytes
+    private let prefix: String
+    /// The path of the load's prefix.
+    let root: Bytes
+    private let isShared: Bool
+
+    init(_ endpoints: [Endpoint], _ plan: PlannedTrial, token: String?) {
+        (self.endpoints, prefix, isShared) = (endpoints, plan.workload.keyPrefix ?? "", !plan.connect.isEmpty)
+        fields = Bytes(token.map { "X-Consul-Token: \($0)\r\n" } ?? "")
+        // Consul redirects a path that isn't clean, and braces are the only other characters that need an escape.
+        let parts = prefix.split(separator: "/").filter { $0 != "." && $0 != ".." }
+        root = Bytes("/v1/kv/" + parts.joined(separator: "/").replacing("{", with: "%7B").replacing("}", with: "%7D"))
+    }
+
+    /// The part of a key after the load's prefix.
+    func name(ofKey key: Bytes) -> Bytes { key[min(key.count, prefix.utf8.count)..<key.count] }
+
+    func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>) {
+        let client = ConsulClient(seat, of: self, servers: [member], connections: 1)
+        client.request("GET", "/v1/status/leader", expecting: [200, 404], call) { answer in
+            guard answer.status == 200,
+                let leader = try? JSONDecoder().decode(String.self, from: Data(answer.body.array))
+            else { return call.fail(.malformed("it speaks HTTP, but doesn't serve Consul's API")) }
+            // A token for the load needn't have the right to read the agent.
+            client.request("GET", "/v1/agent/self", expecting: [200, 403], call) { answer in
+                let agent = try? JSONDecoder().decode(Agent.self, from: Data(answer.body.array))
+                call.answer(
+                    MemberStatus(
+                        version: agent.map { "consul \($0.configuration.version)" },
+                        identity: agent.map { "\($0.member.host):\($0.member.tags["port"] ?? "")" } ?? "",
+                        leader: leader.isEmpty ? nil : leader))
+            }
+        }
+    }
+
+    private func ask(
+        _ member: Int, _ control: Control, _ body: @escaping @Sendable (ConsulClient, Call<HTTPResponse>) -> Void
+    ) throws -> HTTPResponse {
+        try control.ask(member) { body(ConsulClient($0, of: self, servers: [member], connections: 1), $1) }
+    }
+
+    func prepare(_ control: Control) throws {
+        _ = try ask(0, control) { $0.key("PUT", "probe", "", body: "probe", $1, then: $1.answer) }
+        for member in endpoints.indices {
+            let probe = try ask(member, control) { $0.key("GET", "probe", "?consistent", $1, then: $1.answer) }
+            guard probe.status == 200 else {
+                throw DeploymentError(
+                    "\(endpoints[member].address) doesn't show a key that was written at \(endpoints[0].address); they "
+                        + "are agents of different clusters, or the token may not read")
+            }
+            guard !isShared else { continue }
+            // A session needs its agent in the catalogue, which the leader fills after the election.
+            let node = try ask(member, control) {
+                $0.request("GET", "/v1/catalog/node/node\(member)", $1, then: $1.answer)
+            }
+            guard node.body.count > 5 else { throw DeploymentError("node \(member) isn't in the catalogue yet") }
+        }
+    }
+
+    func removeData(_ control: Control) throws {
+        _ = try control.askAny(of: self) {
+            try ask($0, control) { $0.key("DELETE", "", "?recurse", $1, then: $1.answer) }
+        }
+    }
+
+    var removalCommand: String { ShellText.text(of: ["consul", "kv", "delete", "-recurse", prefix]) }
+}

@@ -1,0 +1,73 @@
+import Harness
+import ProtocolKit
+import Records
+import UserText
+
+/// etcd, by its API version 3.
+struct Etcd: Product {
+    static let name = "etcd"
+    static let oldestVersion = [3, 4]
+    static let schemes = ["etcd", "etcds", "http", "https"]
+    static let durabilities = [Durability.synced, .buffered]
+    /// A whole request may have 1.5 MiB, and a compare-and-set carries two values.
+    static let largestValueBytes = 760 << 10
+
+    let ports = [PortUse.clients, .peers]
+    let contact: Contact
+    private let electionMilliseconds: Int
+    private let chosenProgram: String?
+
+    init(_ options: inout OptionReader) {
+        contact = Contact(&options)
+        electionMilliseconds = options.integer(
+            "election-ms", 100...50_000, default: 1_000, "election timeout; heartbeats are ten times as frequent")
+        chosenProgram = ServerProgram.option(&options)
+    }
+
+    func program(for plan: PlannedTrial) throws -> String {
+        try Library.nghttp2.require()
+        return try ServerProgram.find("etcd", chosen: chosenProgram, installation: "apt-get install etcd-server")
+    }
+
+    func settings(in layout: Layout) -> [String] {
+        [
+            "--election-timeout=\(electionMilliseconds)", "--heartbeat-interval=\(electionMilliseconds / 10)",
+            // By default all history stays, and writes end when it has 2 GiB.
+            "--quota-backend-bytes=\(8 << 30)", "--auto-compaction-retention=1m",
+        ] + (layout.durability == .buffered ? ["--unsafe-no-fsync"] : [])
+    }
+
+    func launch(_ member: Int, in layout: Layout) -> Launch {
+        let client = "http://\(Layout.host):\(layout.ports[member][0])"
+        let peers = layout.ports.map { "http://\(layout.peerHost):\($0[1])" }
+        let cluster = peers.enumerated().map { "node\($0)=\($1)" }.joined(separator: ",")
+        let words = [
+            layout.program, "--name=node\(member)", "--data-dir=data", "--logger=zap", "--log-level=error",
+            "--listen-client-urls=\(client)", "--advertise-client-urls=\(client)",
+            "--listen-peer-urls=http://\(Layout.host):\(layout.ports[member][1])",
+            "--initial-advertise-peer-urls=\(peers[member])", "--initial-cluster=\(cluster)",
+            "--initial-cluster-token=\(layout.secret)",
+        ]
+        return Launch(commands: ["exec " + ShellText.text(of: words + settings(in: layout))])
+    }
+
+    func servers(in layout: Layout, for plan: PlannedTrial) -> EtcdServers {
+        EtcdServers(layout.endpoints(), plan, login: nil)
+    }
+
+    /// Takes the login and the certificates from the address, or from the variables of `etcdctl`.
+    func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> EtcdServers {
+        try Library.nghttp2.require()
+        let tls = try urls[0].tls(
+            secureSchemes: ["etcds", "https"],
+            variables: [
+                "cacert": "ETCDCTL_CACERT", "cert": "ETCDCTL_CERT", "key": "ETCDCTL_KEY",
+                "insecure": "ETCDCTL_INSECURE_SKIP_TLS_VERIFY",
+            ])
+        let usual = variable("ETCDCTL_USER")?.split(separator: ":", maxSplits: 1).map(String.init) ?? []
+        let password = urls[0].password ?? variable("ETCDCTL_PASSWORD") ?? usual.dropFirst().first
+        return EtcdServers(
+            try urls.map { try $0.endpoint(usualPort: 2379, tls: tls) }, request.plan,
+            login: (urls[0].user ?? usual.first).map { ($0, password ?? "") })
+    }
+}

@@ -1,0 +1,140 @@
+import ByteCoding
+import ProtocolKit
+
+/// A connection to a member of etcd. Methods and field numbers are those of `api/etcdserverpb/rpc.proto`.
+final class EtcdConnection: GRPCConnection {
+    /// A change of a watched key.
+    struct Event {
+        let isDeletion: Bool
+        let revision: UInt64
+        let value: Bytes
+    }
+
+    private let servers: EtcdServers
+    private var watchStream: GRPCStream?
+    private var watches: [UInt64: (work: Pending, onEvent: (Event) -> Void)] = [:]
+    private var lastWatch: UInt64 = 0
+
+    init(_ seat: Seat, server: Int, of servers: EtcdServers) {
+        self.servers = servers
+        super.init(seat, server: server, at: servers.endpoints[server])
+    }
+
+    override func didGreet() {
+        guard let (user, password) = servers.login else { return becomeReady() }
+        if let token = servers.token.value { return logIn(token) }
+        let request = ProtobufWriter {
+            $0.write(1, Bytes(user))
+            $0.write(2, Bytes(password))
+        }
+        let stream = GRPCStream(nil) { [self] status, response in
+            if status.message.contains("authentication is not enabled") { return becomeReady() }
+            guard status.code == 0, let token = response.flatMap(ProtobufMessage.init)?.bytes(2).text else {
+                return end(.notDone(.rejected, "it refuses the login: \(Self.failure(status).text)"))
+            }
+            servers.token.value = token
+            logIn(token)
+        }
+        start(stream, method: "/etcdserverpb.Auth/Authenticate", request.bytes)
+    }
+
+    private func logIn(_ token: String) {
+        addField("token", token)
+        becomeReady()
+    }
+
+    /// Makes a call with one response.
+    ///
+    /// - Parameter ifDenied: runs in place of a failure if the user lacks the right.
+    func call(
+        _ method: StaticString, _ request: ProtobufWriter, _ work: Pending, ifDenied: (() -> Void)? = nil,
+        then: @escaping (ProtobufMessage) -> Void
+    ) {
+        let stream = GRPCStream(work) { [self] status, response in
+            guard !work.isOver else { return }
+            if status.code == 0, let message = response.flatMap(ProtobufMessage.init) { return then(message) }
+            if status.code == 7, let ifDenied { return ifDenied() }
+            let failure = Self.failure(status)
+            guard status.code == 16 || failure.text.contains("revision of auth store is old") else {
+                return refuse(work, failure)
+            }
+            // The token has expired. The next connection logs in again.
+            servers.token.value = nil
+            refuse(work, .notDone(.unreachable, failure.text))
+            close()
+        }
+        start(stream, method: method, request.bytes)
+    }
+
+    /// Classes an error by `api/v3rpc/rpctypes/error.go`. Only errors that are raised before a proposal are not done.
+    static func failure(_ status: GRPCStream.Status) -> Failure {
+        let text = status.message
+        switch status.code {
+        case nil where status.httpStatus.isEmpty: return .unknown(.disconnected, "the server reset the call")
+        case nil, 0:
+            return .malformed("it doesn't speak etcd's gRPC: HTTP status \(status.httpStatus) without an answer")
+        case 3 where text.contains("user name is empty"):
+            return .notDone(
+                .rejected, "it wants a login; set ETCDCTL_USER to user:password, or put them in the address")
+        case 3, 7, 16: return .notDone(.rejected, text)
+        case 5: return .notDone(.sessionExpired, text)
+        case 8 where text.contains("too many requests"): return .notDone(.overloaded, text)
+        case 8 where text.contains("larger than max"): return .notDone(.rejected, text)
+        // "database space exceeded" has the same code, and the write that crosses the quota is applied.
+        case 8: return .unknown(.overloaded, text)
+        case 12: return .notDone(.rejected, "it doesn't serve etcd's API: \(text)")
+        default: return .unknown(status.code == 4 || text.contains("timed out") ? .timedOut : .noLeader, text)
+        }
+    }
+
+    // MARK: Watches
+
+    /// Watches a key from a revision on. The work fails if the watch ends.
+    ///
+    /// - Returns: the watch's ID.
+    @discardableResult
+    func watch(_ key: Bytes, from revision: UInt64, _ work: Pending, onEvent: @escaping (Event) -> Void) -> UInt64 {
+        lastWatch += 1
+        watches[lastWatch] = (work, onEvent)
+        sendToWatchStream(1) { [lastWatch] in
+            $0.write(1, key)
+            $0.write(3, revision)
+            $0.write(7, lastWatch)
+        }
+        return lastWatch
+    }
+
+    func cancelWatch(_ id: UInt64) {
+        if watches.removeValue(forKey: id) != nil { sendToWatchStream(2) { $0.write(1, id) } }
+    }
+
+    private func sendToWatchStream(_ field: UInt8, _ fields: (inout ProtobufWriter) -> Void) {
+        let request = ProtobufWriter { $0.write(field, message: fields) }.bytes
+        if let watchStream { return send(request, on: watchStream) }
+        let stream = GRPCStream(
+            nil, onMessage: { [self] in take(watchResponse: $0) },
+            onEnd: { [self] status, _ in end(Self.failure(status)) })
+        watchStream = stream
+        start(stream, method: "/etcdserverpb.Watch/Watch", request)
+    }
+
+    private func take(watchResponse bytes: Bytes) {
+        guard let response = ProtobufMessage(bytes) else { return end(.malformed("a watch's event can't be read")) }
+        let id = response.number(2)
+        guard response.number(4) == 0 else {
+            let failure = Failure.unknown(.rejected, "the server cancelled a watch: \(response.bytes(6))")
+            // A watch that is refused has the ID -1.
+            if id == .max { return end(failure) }
+            return watches.removeValue(forKey: id).map { refuse($0.work, failure) } ?? ()
+        }
+        for event in response.list(11).compactMap(ProtobufMessage.init) {
+            guard let (work, onEvent) = watches[id], !work.isOver, let pair = event.message(2) else { return }
+            onEvent(Event(isDeletion: event.number(1) == 1, revision: pair.number(3), value: pair.bytes(5)))
+        }
+    }
+
+    override func takeUnanswered() -> [Pending] {
+        defer { (watches, watchStream) = ([:], nil) }
+        return super.takeUnanswered() + watches.values.map(\.work)
+    }
+}

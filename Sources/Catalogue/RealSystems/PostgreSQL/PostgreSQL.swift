@@ -1,0 +1,94 @@
+import Glibc
+import Harness
+import ProtocolKit
+import Records
+import UserText
+
+/// PostgreSQL. Its members are independent servers.
+struct PostgreSQL: Product {
+    static let name = "postgresql"
+    static let oldestVersion = [10]
+    static let schemes = ["postgresql", "postgres"]
+    static let durabilities = [Durability.synced, .buffered]
+    static let largestValueBytes = 8 << 20
+    /// The user and group `nobody`, as which the server runs for root.
+    private static let nobody: UInt32 = 65_534
+
+    let ports = [PortUse.clients]
+    private let schema: PostgreSQLServers.Schema
+    private let chosenProgram: String?
+
+    init(_ options: inout OptionReader, schema: PostgreSQLServers.Schema) {
+        self.schema = schema
+        chosenProgram = ServerProgram.option(&options)
+    }
+
+    func hasLeader(among members: Int) -> Bool { false }
+
+    func program(for plan: PlannedTrial) throws -> String {
+        try Library.libPQ.require()
+        let versions = AtomicFile.names(in: "/usr/lib/postgresql").compactMap { Int($0) }.sorted(by: >)
+        return try ServerProgram.find(
+            "postgres", chosen: chosenProgram, folders: versions.map { "/usr/lib/postgresql/\($0)/bin" },
+            installation: "apt-get install postgresql")
+    }
+
+    func settings(in layout: Layout) -> [String] {
+        // A connection that a client has given up may linger beside its new one.
+        let connections = 2 * layout.connections + 20
+        return ["fsync=\(layout.durability == .synced ? "on" : "off")", "max_connections=\(connections)"]
+            + (schema == .accounts ? ["max_prepared_transactions=\(connections)"] : [])
+    }
+
+    func launch(_ member: Int, in layout: Layout) -> Launch {
+        // The server refuses to run as root, and `nobody` may not be allowed into the folders above its own. So it gets
+        // its folder as an open descriptor.
+        let (isRoot, folder) = (geteuid() == 0, "/proc/self/fd/8")
+        let user = isRoot ? ["setpriv", "--reuid=\(Self.nobody)", "--regid=\(Self.nobody)", "--clear-groups"] : []
+        let creation = [
+            "\(layout.program[..<(layout.program.lastIndex(of: "/") ?? layout.program.endIndex)])/initdb",
+            "--pgdata=\(folder)/data", "--username=coordbench", "--pwfile=\(folder)/password", "--auth=md5",
+            "--locale=C", "--encoding=UTF8", "--no-sync",
+        ]
+        let own = [
+            "listen_addresses=\(Layout.host)", "port=\(layout.ports[member][0])", "unix_socket_directories=",
+            "dynamic_shared_memory_type=mmap",
+        ]
+        let server = [layout.program, "-D", "\(folder)/data"] + (own + settings(in: layout)).flatMap { ["-c", $0] }
+        let command = """
+            exec 8<. && cd / || exit
+            [ -d \(folder)/data ] || \(ShellText.text(of: user + creation)) >/dev/null || exit
+            exec \(ShellText.text(of: user + server))
+            """
+        return Launch(
+            commands: [command], files: ["password": layout.secret + "\n"],
+            owner: isRoot ? (Self.nobody, Self.nobody) : nil, stopSignal: SIGQUIT)
+    }
+
+    func servers(in layout: Layout, for plan: PlannedTrial) -> PostgreSQLServers {
+        let parameters = layout.ports.map {
+            [
+                "host": Layout.host, "hostaddr": Layout.host, "port": "\($0[0])", "user": "coordbench",
+                "password": layout.secret, "dbname": "postgres", "sslmode": "disable", "gssencmode": "disable",
+                "options": " ",
+            ]
+        }
+        return PostgreSQLServers(layout.endpoints(), parameters, plan, schema: schema)
+    }
+
+    /// Hands the address to libpq, which also reads `PGPASSWORD`, `~/.pgpass` and its other variables.
+    func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> PostgreSQLServers {
+        try Library.libPQ.require()
+        let endpoints = try urls.map { try $0.endpoint(usualPort: 5432, tls: nil) }
+        let parameters = zip(urls, endpoints).map { url, endpoint in
+            let isNamed = !url.host.isEmpty && url.host.first != "/"
+            let own = [
+                // With the address, libpq needn't block to look the name up.
+                "host": url.host, "hostaddr": isNamed ? endpoint.address.host : nil, "port": url.port.map { "\($0)" },
+                "user": url.user, "password": url.password, "dbname": url.path,
+            ]
+            return url.options.merging(own.compactMapValues { $0?.isEmpty == false ? $0 : nil }) { option, _ in option }
+        }
+        return PostgreSQLServers(endpoints, parameters, request.plan, schema: schema)
+    }
+}

@@ -1,0 +1,205 @@
+import Commit
+import ProtocolKit
+
+/// A client of a bank whose accounts are spread over servers of PostgreSQL. The client is the coordinator of its
+/// transfers, and keeps its decisions in memory.
+///
+/// A transfer locks its accounts by server and then by number, so transfers never deadlock. It prepares on one server
+/// after the other, and then commits on all at once. Reads take no snapshot across servers.
+final class PostgreSQLBank {
+    private typealias Routes = [Route<PostgreSQLConnection>]
+
+    /// A transfer's changes on one server.
+    private struct Branch {
+        let server: Int
+        let statements: String
+        /// The quoted name of its prepared transaction.
+        let name: String
+        /// The connection on which it was to be prepared; nil until then.
+        var session: String?
+    }
+
+    private let hub: ClientHub
+    private let servers: PostgreSQLServers
+    private let pool: Pool<Routes>
+    /// For each server, the connection that ends branches whose own connection has failed.
+    private let resolvers: [Pool<Route<PostgreSQLConnection>>]
+    private var count: Int { servers.endpoints.count }
+
+    init(_ seat: Seat, of servers: PostgreSQLServers, inFlight: Int) {
+        (hub, self.servers) = (seat.hub, servers)
+        pool = Pool(limit: inFlight) {
+            servers.endpoints.indices.map { server in
+                let move = "UPDATE \(servers.table(on: server)) SET balance = balance + $2 WHERE id = $1"
+                return servers.route(
+                    seat, to: [server], setUp: "\(servers.timeLimit) PREPARE move (int, bigint) AS \(move)")
+            }
+        }
+        resolvers = servers.endpoints.indices.map { server in Pool(limit: 1) { servers.route(seat, to: [server]) } }
+    }
+
+    func perform(_ operation: BankOperation, _ call: Call<BankResult>) {
+        switch operation {
+        case .transfer(let id, let from, let to, let payees, let amount):
+            let changes = [(from, -amount * Int64(payees))] + (to..<to + UInt32(payees)).map { ($0, amount) }
+            transfer(branches(of: changes.sorted { $0.0 < $1.0 }, id: id), call)
+        case .audit:
+            onEach(call) {
+                "SELECT coalesce(sum(balance), 0) FROM \(self.servers.table(on: $0))"
+            } then: {
+                .values($0.flatMap { $0 })
+            }
+        case .balances(let first, let length):
+            // The locks wait for transfers whose outcome hasn't reached the server yet.
+            let rows = "WHERE id >= \(first) AND id < \(first + length) ORDER BY id FOR SHARE"
+            onEach(call) {
+                "SELECT balance FROM \(self.servers.table(on: $0)) \(rows)"
+            } then: { lists in
+                var rest = lists.map { $0[...] }
+                let values = (first..<first + length).compactMap { rest[Int($0) % lists.count].popFirst() }
+                return values.count == Int(length) ? .values(values) : .aborted(.noSuchAccount)
+            }
+        case .open(let first, let length, let balance):
+            onEach(call) { [self] server in
+                """
+                INSERT INTO \(servers.table(on: server)) SELECT id, \(balance)
+                FROM generate_series(\(first), \(first + length - 1)) AS id WHERE id % \(count) = \(server)
+                ON CONFLICT DO NOTHING
+                """
+            } then: { _ in
+                .committed
+            }
+        }
+    }
+
+    /// Runs a statement on one server after the other, and answers with what their rows amount to.
+    private func onEach(
+        _ call: Call<BankResult>, _ statement: @escaping (_ server: Int) -> String,
+        then result: @escaping ([[Int64]]) -> BankResult
+    ) {
+        pool.lend(to: call) { routes in
+            func next(_ lists: [[Int64]]) {
+                guard lists.count < routes.count else { return call.answer(result(lists)) }
+                routes[lists.count].use(call) { connection in
+                    connection.run(statement(lists.count), call) {
+                        next(lists + [$0.values.compactMap { Int64($0.text) }])
+                    }
+                }
+            }
+            next([])
+        }
+    }
+
+    private func branches(of changes: [(account: UInt32, amount: Int64)], id: UInt64) -> [Branch] {
+        (0..<count).compactMap { server in
+            let own = changes.filter { Int($0.account) % count == server }.map { "EXECUTE move(\($0), \($1));" }
+            return own.isEmpty
+                ? nil : Branch(server: server, statements: own.joined(), name: "'\(servers.tag)\(id):\(server)'")
+        }
+    }
+
+    private func transfer(_ branches: [Branch], _ call: Call<BankResult>) {
+        guard branches.count > 1 else {
+            return pool.lend(to: call) { routes in
+                routes[branches[0].server].use(call) { connection in
+                    connection.attempt(branches[0].statements, call) { result in
+                        guard case .failure(let refusal) = result else { return call.answer(.committed) }
+                        if refusal.isOverdraft { return call.answer(.aborted(.insufficientFunds)) }
+                        connection.refuse(call, PostgreSQLConnection.failure(refusal))
+                    }
+                }
+            }
+        }
+        // A second attempt would use the names of the first, which may not be rolled back yet.
+        call.restart = nil
+        pool.take(for: call) { self.prepare(0, of: branches, $0, call) }
+    }
+
+    // MARK: Two-phase commit
+
+    /// The call has no effect until the decision, so it can fail or expire before that.
+    private func prepare(_ place: Int, of all: [Branch], _ routes: Routes, _ call: Call<BankResult>) {
+        guard !call.isOver else { return end("ROLLBACK", all.prefix(place), routes) { _ in } }
+        guard place < all.count else {
+            call.mayHaveEffect = true
+            return end("COMMIT", all[...], routes) { failure in
+                if let failure { call.fail(.unknown(failure.error, failure.text)) } else { call.answer(.committed) }
+            }
+        }
+        var branch = all[place]
+        let step = hub.background { [self] failure in
+            if branch.session != nil, failure.isUnknown { resolve("ROLLBACK", branch) }
+            end("ROLLBACK", all.prefix(place), routes) { _ in call.fail(.notDone(failure.error, failure.text)) }
+        }
+        routes[branch.server].use(step) { [self] connection in
+            branch.session = connection.name
+            connection.attempt("BEGIN; \(branch.statements) PREPARE TRANSACTION \(branch.name)", step) {
+                [self] result in
+                if case .failure(let refusal) = result, !refusal.isOverdraft {
+                    return connection.refuse(step, PostgreSQLConnection.failure(refusal))
+                }
+                step.finish()
+                if case .success = result { return prepare(place + 1, of: all, routes, call) }
+                end("ROLLBACK", all.prefix(place), routes) { _ in call.answer(.aborted(.insufficientFunds)) }
+            }
+        }
+    }
+
+    /// Commits or rolls back prepared branches, and gives the connections back. `then` gets a failure if a branch is
+    /// left to be resolved.
+    private func end(
+        _ verb: String, _ branches: ArraySlice<Branch>, _ routes: Routes, then: @escaping (Failure?) -> Void
+    ) {
+        var left = branches.count + 1
+        var trouble: Failure?
+        func countDown() {
+            left -= 1
+            guard left == 0 else { return }
+            pool.give(routes)
+            then(trouble)
+        }
+        for branch in branches {
+            let step = hub.background { [self] failure in
+                trouble = failure
+                resolve(verb, branch)
+                countDown()
+            }
+            routes[branch.server].use(step) { connection in
+                connection.run("\(verb) PREPARED \(branch.name)", step) { _ in
+                    step.finish()
+                    countDown()
+                }
+            }
+        }
+        countDown()
+    }
+
+    /// Repeats a decision until the server has it. A session that may still prepare the branch is ended first.
+    private func resolve(_ verb: String, _ branch: Branch) {
+        let ending =
+            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '\(branch.session ?? " ")'"
+        hub.insist { [resolvers] work in
+            resolvers[branch.server].lend(to: work) { route in
+                route.use(work) { connection in
+                    connection.run(ending, work) { sessions in
+                        guard sessions.values.isEmpty else {
+                            return work.fail(.notDone(.overloaded, "its session lives"))
+                        }
+                        connection.attempt("\(verb) PREPARED \(branch.name)", work) { result in
+                            // 42704: the transaction has been ended already, or was never prepared.
+                            if case .failure(let refusal) = result, refusal.code != "42704" {
+                                return connection.refuse(work, PostgreSQLConnection.failure(refusal))
+                            }
+                            work.finish()
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+extension PostgreSQLConnection.Refusal {
+    /// Whether the check of a balance has failed.
+    fileprivate var isOverdraft: Bool { code == "23514" }
+}

@@ -1,0 +1,212 @@
+import ByteCoding
+import CClientLibraries
+import CLinux
+import Glibc
+import LoopbackRuntime
+
+private var pq: LibPQFunctions { _read { yield Library.libPQ.functions } }
+
+/// A connection to PostgreSQL with one query at a time, on libpq.
+final class PostgreSQLConnection: Connection {
+    struct Rows {
+        /// The first column of all rows of all statements.
+        var values: [Bytes] = []
+        /// The rows that the last statement has changed.
+        var changed: Int64 = 0
+    }
+
+    /// An error that the server has raised.
+    struct Refusal: Error {
+        /// The SQLSTATE; empty for an error of libpq.
+        let code: String
+        let text: String
+    }
+
+    /// The connection's `application_name`, which no other has.
+    let name: String
+    private let parameters: [String: String]
+    private let setUp: String?
+    private var handle: OpaquePointer?
+    private var watched: (socket: Int32, slot: Int)?
+    private var isConnected = false
+    private var isWriting = false
+    private var awaited: (work: Pending?, then: (Result<Rows, Refusal>) -> Void)?
+    private var outcome = Result<Rows, Refusal>.success(Rows())
+
+    /// - Parameter setUp: statements that run before the connection is ready.
+    init(_ seat: Seat, server: Int, parameters: [String: String], name: String, setUp: String?) {
+        (self.parameters, self.name, self.setUp) = (parameters, name, setUp)
+        super.init(seat, server: server)
+    }
+
+    // MARK: Connecting
+
+    override func open() throws(Failure) {
+        let pairs = parameters.merging(["application_name": name]) { $1 }
+        let (keys, values) = (pairs.keys.map { strdup($0) } + [nil], pairs.values.map { strdup($0) } + [nil])
+        defer { for text in keys + values { free(text) } }
+        handle = pq.PQconnectStartParams(keys.map { UnsafePointer($0) }, values.map { UnsafePointer($0) }, 0)
+        guard pq.PQstatus(handle) != CONNECTION_BAD else { throw .notDone(.unreachable, lastError) }
+        _ = pq.PQsetNoticeProcessor(handle, { _, _ in }, nil)
+        try watch(CLINUX_WRITABLE)
+    }
+
+    private func watch(_ interest: UInt32) throws(Failure) {
+        let socket = pq.PQsocket(handle)
+        do {
+            let slot = try seat.hub.loop.watch(socket, interest: interest) { _, _, _ in
+                do throws(Failure) {
+                    if self.isConnected { try self.exchange() } else { try self.goOnConnecting() }
+                } catch {
+                    self.end(error)
+                }
+            }
+            watched = (socket, slot)
+        } catch {
+            throw .notDone(.unreachable, "\(error)")
+        }
+    }
+
+    private func unwatch() {
+        if let (socket, slot) = watched.take() { seat.hub.loop.unwatch(socket, slot: slot) }
+    }
+
+    private func goOnConnecting() throws(Failure) {
+        // libpq may go on with another socket.
+        unwatch()
+        switch pq.PQconnectPoll(handle) {
+        case PGRES_POLLING_READING: try watch(CLINUX_READABLE)
+        case PGRES_POLLING_WRITING: try watch(CLINUX_WRITABLE)
+        case PGRES_POLLING_OK:
+            isConnected = true
+            _ = pq.PQsetnonblocking(handle, 1)
+            try watch(CLINUX_READABLE)
+            guard let setUp else { return becomeReady() }
+            attempt(setUp, nil) { [self] result in
+                if case .failure(let refusal) = result { end(Self.failure(refusal)) } else { becomeReady() }
+            }
+        default: throw .notDone(.unreachable, lastError)
+        }
+    }
+
+    private var lastError: String {
+        let text = Self.text(pq.PQerrorMessage(handle)).split(whereSeparator: \.isWhitespace).joined(
+            separator: " ")
+        return text.firstRange(of: " failed: ").map { String(text[$0.upperBound...]) } ?? text
+    }
+
+    private static func text(_ string: UnsafeMutablePointer<CChar>?) -> String {
+        string.map { String(cString: $0) } ?? ""
+    }
+
+    // MARK: Queries
+
+    /// Runs statements, and hands an error to `then` too. A failed transaction has been rolled back by then.
+    func attempt(_ statements: String, _ work: Pending?, then: @escaping (Result<Rows, Refusal>) -> Void) {
+        expect(work, then)
+        didSend(pq.PQsendQuery(handle, statements))
+    }
+
+    /// Runs statements. An error fails the work.
+    func run(_ statements: String, _ work: Pending, then: @escaping (Rows) -> Void) {
+        attempt(statements, work, then: failing(work, then))
+    }
+
+    /// Runs a prepared statement, with arguments and results in binary form. An error fails the work.
+    func execute(_ statement: StaticString, _ arguments: [Bytes], _ work: Pending, then: @escaping (Rows) -> Void) {
+        expect(work, failing(work, then))
+        var joined: [UInt8] = []
+        joined.reserveCapacity(arguments.reduce(1) { $0 + $1.count })
+        for argument in arguments { argument.withUnsafeBytes { joined += $0 } }
+        let name = UnsafeRawPointer(statement.utf8Start).assumingMemoryBound(to: CChar.self)
+        let status = joined.withUnsafeBytes { region in
+            var next = region.baseAddress?.assumingMemoryBound(to: CChar.self)
+            let starts = arguments.map { argument in
+                defer { next = next?.advanced(by: argument.count) }
+                return next
+            }
+            let lengths = arguments.map { Int32($0.count) }
+            return pq.PQsendQueryPrepared(handle, name, Int32(starts.count), starts, lengths, Self.binary, 1)
+        }
+        didSend(status)
+    }
+
+    private static let binary: [Int32] = [1, 1, 1]
+
+    private func failing(_ work: Pending, _ then: @escaping (Rows) -> Void) -> (Result<Rows, Refusal>) -> Void {
+        { [self] result in
+            switch result {
+            case .success(let rows): then(rows)
+            case .failure(let refusal): refuse(work, Self.failure(refusal))
+            }
+        }
+    }
+
+    private func expect(_ work: Pending?, _ then: @escaping (Result<Rows, Refusal>) -> Void) {
+        if let work { carry(work) }
+        (awaited, outcome) = ((work, then), .success(Rows()))
+    }
+
+    private func didSend(_ status: Int32) {
+        guard status == 1, case let left = pq.PQflush(handle), left >= 0 else {
+            return end(.unknown(.disconnected, lastError))
+        }
+        guard isWriting != (left == 1), let (socket, slot) = watched else { return }
+        isWriting = left == 1
+        seat.hub.loop.change(socket, slot: slot, interest: CLINUX_READABLE | (isWriting ? CLINUX_WRITABLE : 0))
+    }
+
+    private func exchange() throws(Failure) {
+        guard pq.PQconsumeInput(handle) == 1 else { throw .unknown(.disconnected, lastError) }
+        if isWriting { didSend(1) }
+        while isOpen, awaited != nil, pq.PQisBusy(handle) == 0 {
+            guard let result = pq.PQgetResult(handle) else { return try finishQuery() }
+            take(result)
+            pq.PQclear(result)
+        }
+    }
+
+    private func take(_ result: OpaquePointer) {
+        guard case .success(var rows) = outcome else { return }
+        guard [PGRES_TUPLES_OK, PGRES_COMMAND_OK].contains(pq.PQresultStatus(result)) else {
+            let field = { (letter: Unicode.Scalar) in
+                pq.PQresultErrorField(result, Int32(letter.value)).map { String(cString: $0) }
+            }
+            outcome = .failure(Refusal(code: field("C") ?? "", text: field("M") ?? lastError))
+            return
+        }
+        for row in 0..<pq.PQntuples(result) {
+            let (start, count) = (pq.PQgetvalue(result, row, 0), pq.PQgetlength(result, row, 0))
+            rows.values.append(Bytes(copying: UnsafeRawBufferPointer(start: start, count: Int(count))))
+        }
+        rows.changed = Int64(Self.text(pq.PQcmdTuples(result))) ?? 0
+        outcome = .success(rows)
+    }
+
+    private func finishQuery() throws(Failure) {
+        guard pq.PQstatus(handle) == CONNECTION_OK else { throw .unknown(.disconnected, lastError) }
+        guard let (work, then) = awaited.take(), work?.isOver != true else { return }
+        guard pq.PQtransactionStatus(handle) == PQTRANS_INERROR else { return then(outcome) }
+        attempt("ROLLBACK", work) { [outcome] _ in then(outcome) }
+    }
+
+    /// Classes an error by appendix A of the manual. An ordinary error rolls the transaction back. One that ends the
+    /// session or the server may come after the commit.
+    static func failure(_ refusal: Refusal) -> Failure {
+        let text = refusal.code.isEmpty ? refusal.text : "\(refusal.text) (\(refusal.code))"
+        switch refusal.code {
+        case "40001", "40P01": return .notDone(.overloaded, text)
+        case "57014", "55P03": return .notDone(.timedOut, text)
+        case _ where ["0A", "22", "23", "25", "26", "42", "54", "55"].contains(refusal.code.prefix(2)):
+            return .notDone(.rejected, text)
+        default: return .unknown(.rejected, text)
+        }
+    }
+
+    override func takeUnanswered() -> [Pending] { awaited.take()?.work.map { [$0] } ?? [] }
+
+    override func release() {
+        unwatch()
+        if let handle = handle.take() { pq.PQfinish(handle) }
+    }
+}

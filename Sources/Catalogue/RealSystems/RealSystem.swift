@@ -1,0 +1,76 @@
+import Harness
+import Locks
+import LoopbackRuntime
+import ProtocolKit
+import Records
+
+/// A service of a product that people run. The product starts and finds its servers, and the system adds the clients.
+protocol RealSystem: OutsideSystem, SystemOptions
+where SystemDriver == ClientDriver<ProvidedService.Operation, ProvidedService.Result> {
+    associatedtype Program: Product
+    typealias Client = (ProvidedService.Operation, Call<ProvidedService.Result>) -> Void
+
+    var product: Program { get }
+
+    func makeClients(_ seats: [Seat], of servers: Program.Servers, _ settings: DriverSettings) -> [Client]
+    /// Why a trial can't be run, beyond the reasons that all real systems share.
+    func ownObjection(to plan: PlannedTrial) -> String?
+}
+
+extension RealSystem {
+    static var schemes: [String] { Program.schemes }
+    static var durabilities: [Durability] { Program.durabilities }
+
+    init(options: VariantOptions) throws(OptionError) { try self.init(options, for: Self.descriptor) }
+
+    func hasLeader(among members: Int) -> Bool { product.hasLeader(among: members) }
+
+    func checkPrograms(for plan: PlannedTrial) throws { _ = try product.program(for: plan) }
+
+    func ownObjection(to plan: PlannedTrial) -> String? { nil }
+
+    func objection(to plan: PlannedTrial) -> String? {
+        for timed in plan.faults {
+            if case .clockJump? = try? timed.fault(leader: NodeID(0)) { return "its clock can't be moved" }
+        }
+        if plan.connect.isEmpty, ProvidedService.writesValues, plan.valueBytes.upperBound > Program.largestValueBytes {
+            return "its servers take values of at most \(Program.largestValueBytes) bytes"
+        }
+        return ownObjection(to: plan)
+    }
+
+    func deploy(_ request: DeploymentRequest) throws -> any Deployment {
+        try RealDeployment(starting: product, request)
+    }
+
+    func connect(_ request: DeploymentRequest) throws -> any Deployment {
+        try RealDeployment(connecting: product, request)
+    }
+
+    func makeDriver(_ settings: DriverSettings) -> ClientDriver<ProvidedService.Operation, ProvidedService.Result> {
+        guard let servers = settings.access as? Program.Servers else {
+            preconditionFailure("the system's own deployment has made the settings")
+        }
+        return ClientDriver(settings) { makeClients($0, of: servers, settings) }
+    }
+}
+
+extension RealSystem where ProvidedService == LockService {
+    static var operationKinds: [String] { ["acquire", "release"] }
+    static var defaultMix: String { "acquire=1,release=1" }
+}
+
+/// The member that a client asks first.
+enum Contact: String, CaseIterable, Sendable {
+    case all
+    case leader
+
+    init(_ options: inout OptionReader) {
+        self = options.choice(
+            "contact", default: .all, "whether clients are spread over all members, or begin with the leader")
+    }
+
+    func first(for client: Int, _ settings: DriverSettings) -> Int {
+        self == .all ? client : Int(settings.preferred.rawValue)
+    }
+}

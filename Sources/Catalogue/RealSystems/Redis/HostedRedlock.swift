@@ -1,0 +1,69 @@
+import ByteCoding
+import LockServices
+import Locks
+import Measurement
+import ProtocolKit
+
+/// Runs the client of `redis-lock` and `redlock` on clients of real servers, which may follow a failover.
+final class HostedRedlock {
+    private let hub: ClientHub
+    private let servers: [RedisClient]
+    private var client: RedlockClient
+    private var calls: [OperationID: Call<LockResult>] = [:]
+    private var lastCall: UInt64 = 0
+    /// When the client's one timer is due.
+    private var due: UInt64?
+
+    init(_ client: RedlockClient, on servers: [RedisClient], _ seat: Seat, seed: UInt64) {
+        (self.client, self.servers, hub) = (client, servers, seat.hub)
+        step(.start(seed: seed &+ UInt64(seat.number) &* 7_919))
+    }
+
+    func perform(_ operation: LockOperation, _ call: Call<LockResult>) {
+        lastCall += 1
+        calls[OperationID(lastCall)] = call
+        (call.restart, call.mayHaveEffect) = (nil, true)
+        step(.invoke(OperationID(lastCall), operation))
+    }
+
+    private func step(_ input: ClientInput<RedlockClient>) {
+        var effects = ClientEffects<RedlockClient>()
+        let now = MonotonicClock.now()
+        client.step(input, at: Now(monotonic: now, wall: MonotonicClock.wall()), effects: &effects)
+        for effect in effects.list {
+            switch effect {
+            case .request(let request, let id, let server): send(request, id, to: server)
+            case .complete(let id, .answered(let result)): calls.removeValue(forKey: id)?.answer(result)
+            case .complete(let id, .failed(let error)): calls.removeValue(forKey: id)?.fail(.notDone(error, error.name))
+            case .complete(let id, .indeterminate(let error)):
+                calls.removeValue(forKey: id)?.fail(.unknown(error, error.name))
+            case .setTimer(let timer, let time):
+                due = time
+                hub.after(time - min(time, now)) { [self] in
+                    guard due == time else { return }
+                    due = nil
+                    step(.timer(timer))
+                }
+            case .cancelTimer: due = nil
+            }
+        }
+    }
+
+    private func send(_ request: RedisLockRequest, _ id: RequestID, to server: NodeID) {
+        let key: Bytes
+        switch request {
+        case .set(let name, _, _), .release(let name, _), .extend(let name, _, _): key = name
+        default: preconditionFailure("the client sends nothing else")
+        }
+        let work = hub.background { [self] failure in
+            guard !failure.isUnknown else { return step(.disconnected(server)) }
+            step(.response(.refused(failure.isPassing ? .noLeader : .rejected(failure.text)), to: id, from: server))
+        }
+        servers[Int(server.rawValue)].send(key, work, { request.encode(into: &$0) }) { [self] answer in
+            work.finish()
+            step(
+                .response(
+                    RedisLockResponse(answer) ?? .failure("ERR an answer of the wrong type"), to: id, from: server))
+        }
+    }
+}

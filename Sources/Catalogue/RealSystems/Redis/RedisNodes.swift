@@ -1,0 +1,202 @@
+import Harness
+import LoopbackRuntime
+import ProtocolKit
+import RESP
+import Records
+import UserText
+
+/// The servers of Redis: one, a primary with replicas and Sentinels, a Redis Cluster, or independent ones.
+final class RedisNodes: ServerGroup {
+    struct Topology {
+        var mode: Redis.Mode
+        var map: RedisMap
+        /// The servers that know the map; empty if it never changes.
+        var guides: [RedisNode] = []
+        /// The name under which Sentinel knows the primary.
+        var name: String?
+    }
+
+    let endpoints: [Endpoint]
+    let notes = ServerNotes()
+    let topology: Guarded<Topology>
+    /// The driver deletes its keys one by one, since a search for the prefix would visit all keys of others.
+    let removesData = false
+    let removalCommand = ""
+    private let login: ServerLogin
+    private let plan: PlannedTrial
+    private let allowsEviction: Bool
+    private let evictionsBefore = Guarded<UInt64?>(nil)
+    /// The nodes that servers have named, since looking a name up blocks.
+    private let named = Guarded<[String: RedisNode]>([:])
+
+    /// - Parameter sentinels: those of a managed cluster, one for each member.
+    init(
+        _ endpoints: [Endpoint], _ plan: PlannedTrial, mode: Redis.Mode, name: String?, sentinels: [Endpoint] = [],
+        login: ServerLogin = ServerLogin(), allowsEviction: Bool = true
+    ) {
+        (self.endpoints, self.plan, self.login, self.allowsEviction) = (endpoints, plan, login, allowsEviction)
+        let map = RedisMap(primary: RedisNode(server: 0, endpoint: endpoints[0]))
+        topology = Guarded(
+            Topology(mode: mode, map: map, guides: sentinels.enumerated().map(RedisNode.init), name: name))
+    }
+
+    func node(_ server: Int) -> RedisNode { RedisNode(server: server, endpoint: endpoints[server]) }
+
+    /// The node that a server names. Without a host it is on that server's.
+    func node(host: String, port: Int64, namedBy source: Endpoint) -> RedisNode? {
+        guard let port = UInt16(exactly: port) else { return nil }
+        // The members of a managed cluster may announce the relay, which clients don't pass.
+        if plan.connect.isEmpty { return endpoints.firstIndex { $0.address.port == port }.map(node) }
+        let name = host.isEmpty ? source.host : host
+        if let known = named.value["\(name) \(port)"] { return known }
+        guard let address = try? SocketAddress.resolving(name, port: port)[0] else { return nil }
+        let node = RedisNode(
+            server: endpoints.firstIndex { $0.address == address } ?? 0,
+            endpoint: Endpoint(address: address, host: name, tls: source.tls))
+        named.value["\(name) \(port)"] = node
+        return node
+    }
+
+    func route(_ seat: Seat, to node: RedisNode, for purpose: RedisConnection.Purpose) -> Route<RedisConnection> {
+        Route(seat, servers: [node.server]) { [login] _ in RedisConnection(seat, to: node, login: login, for: purpose) }
+    }
+
+    func route(_ seat: Seat, toGuides guides: [RedisNode]) -> Route<RedisConnection> {
+        Route(seat, servers: guides.indices.map { ($0 + seat.number) % guides.count }) { [login] in
+            RedisConnection(seat, to: guides[$0], login: login, for: .guide)
+        }
+    }
+
+    func askForMap(
+        _ topology: Topology, _ guide: Route<RedisConnection>, _ work: Pending, then: @escaping (RedisMap) -> Void
+    ) {
+        let isCluster = topology.mode == .cluster
+        guide.use(work) { connection in
+            let question =
+                isCluster ? ["CLUSTER", "SLOTS"] : ["SENTINEL", "get-master-addr-by-name", topology.name ?? ""]
+            connection.ask(question, work) { [self] answer in
+                let find = { self.node(host: $0, port: $1, namedBy: connection.endpoint) }
+                let address = answer.elements.compactMap(\.text)
+                let primary = address.count == 2 ? find(address[0], Int64(address[1]) ?? -1) : nil
+                if let map = isCluster ? RedisMap(slots: answer, node: find) : primary.map(RedisMap.init) {
+                    return then(map)
+                }
+                let said = if case .error(let line) = answer { ": \(connection.shown(line))" } else { "" }
+                connection.refuse(
+                    work, .notDone(.noLeader, "it names no primary for \(question.joined(separator: " "))\(said)"))
+            }
+        }
+    }
+
+    // MARK: Control
+
+    func ask(_ words: [String], of node: RedisNode, _ control: Control) throws -> RESPValue {
+        try control.ask(node.server) { seat, call in
+            self.route(seat, to: node, for: .guide).use(call) { $0.ask(words, call, then: call.answer) }
+        }
+    }
+
+    /// The answer to `INFO` or `CLUSTER INFO`; empty if the user may not ask.
+    func facts(_ words: [String] = ["INFO"], of node: RedisNode, _ control: Control) throws -> [String: String] {
+        let answer = try ask(words, of: node, control)
+        return (try? ControlConnection.facts(answer)) ?? [:]
+    }
+
+    func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>) {
+        let topology = topology.value
+        route(seat, to: node(member), for: .guide).use(call) { connection in
+            connection.ask(["INFO", "server"], call) { [self] answer in
+                let facts = (try? ControlConnection.facts(answer)) ?? [:]
+                let name = facts["valkey_version"] == nil ? "redis" : "valkey"
+                var status = MemberStatus(
+                    version: facts["\(name)_version"].map { "\(name) \($0)" }, identity: "\(member)")
+                guard topology.mode == .sentinel, plan.connect.isEmpty else { return call.answer(status) }
+                askForMap(topology, route(seat, to: topology.guides[member], for: .guide), call) { map in
+                    status.leader = "\(map.primaries[0].server)"
+                    call.answer(status)
+                }
+            }
+        }
+    }
+
+    func prepare(_ control: Control) throws {
+        var found = topology.value
+        if !plan.connect.isEmpty { try recognise(&found, control) }
+        if found.mode == .cluster { found.guides = endpoints.indices.map(node) }
+        if !found.guides.isEmpty {
+            found.map = try control.ask(0) { [found] seat, call in
+                self.askForMap(found, self.route(seat, toGuides: found.guides), call, then: call.answer)
+            }
+        }
+        topology.value = found
+        guard !plan.connect.isEmpty else { return }
+        notes.add("mode \(found.mode.rawValue)")
+        for state in try states(control) { try state.check(plan, allowsEviction: allowsEviction) }
+        evictionsBefore.value = try states(control).compactMap(\.evictedKeys).reduce(0, &+)
+    }
+
+    /// Finds out what running servers are.
+    private func recognise(_ found: inout Topology, _ control: Control) throws {
+        let all = try endpoints.indices.map { try facts(of: node($0), control) }
+        let said = (all[0]["redis_mode"] ?? all[0]["server_mode"]).map { Redis.Mode(rawValue: $0) ?? .single }
+        let primaries = all.indices.filter { all[$0]["role"] != "slave" }
+        if found.mode == .independent {
+            let runs = all.compactMap { $0["run_id"] }
+            if said ?? .single == .single, primaries.count == all.count, Set(runs).count == runs.count { return }
+            throw DeploymentError(
+                "Redlock needs different servers that are no replicas, Sentinels or nodes of a cluster")
+        }
+        if found.mode == .auto { found.mode = said ?? .single }
+        guard said ?? found.mode == found.mode else {
+            throw DeploymentError("\(plan.connect[0]) runs in mode \(said?.rawValue ?? ""), not \(found.mode.rawValue)")
+        }
+        if found.mode == .sentinel {
+            found.guides = endpoints.indices.map(node)
+            found.name = try found.name ?? onlyPrimary(control)
+        } else if found.mode == .single {
+            guard primaries.count == 1 else {
+                throw DeploymentError(
+                    "\(primaries.count) of the \(all.count) servers take writes, and the load needs exactly one")
+            }
+            found.map = RedisMap(primary: node(primaries[0]))
+        }
+    }
+
+    private func onlyPrimary(_ control: Control) throws -> String {
+        let names = try ask(["SENTINEL", "MASTERS"], of: node(0), control).elements.compactMap {
+            $0.elements.dropFirst().first?.text
+        }
+        guard names.count == 1 else {
+            let list = Printable.line(names.joined(separator: ", "))
+            throw DeploymentError(
+                "the Sentinel watches \(names.count) primaries (\(list)); name one with the option primary")
+        }
+        return names[0]
+    }
+
+    /// What the servers that hold keys say about themselves.
+    private func states(_ control: Control) throws -> [ServerState] {
+        let found = topology.value
+        return try (found.mode == .independent ? endpoints.indices.map(node) : found.map.primaries).map {
+            ServerState(address: "\($0.endpoint.address)", facts: try facts(of: $0, control))
+        }
+    }
+
+    func removeData(_ control: Control) {}
+
+    func review(_ record: inout TrialRecord, _ control: Control) {
+        if let before = evictionsBefore.value, let after = try? states(control).compactMap(\.evictedKeys).reduce(0, &+),
+            after > before
+        {
+            record.warnings.append("Redis was full and evicted \(after - before) keys, which loses written values")
+        }
+        guard record.verdict.isViolated, !plan.faults.isEmpty else { return }
+        if [.sentinel, .cluster].contains(topology.value.mode) {
+            record.warnings.append(
+                "Redis replicates after it answers, and documents that a failover can lose acknowledged writes and locks"
+            )
+        } else if plan.durability == .memory {
+            record.warnings.append("a Redis server without a log forgets its keys when it restarts")
+        }
+    }
+}

@@ -1,0 +1,90 @@
+import Dispatch
+import Harness
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
+import UserText
+
+/// Asks servers from outside the load, and waits for the answer. It uses the drivers' own clients, on a loop of its own.
+final class Control: Sendable {
+    private let hub: ClientHub
+    /// The servers in messages.
+    private let names: [String]
+    let isCancelled: @Sendable () -> Bool
+
+    init(names: [String], isCancelled: @escaping @Sendable () -> Bool) throws {
+        let loop = try EventLoop(label: "coordbench.control")
+        hub = loop.queue.sync { ClientHub(loop, timeoutNanoseconds: .seconds(10)) }
+        (self.names, self.isCancelled) = (names, isCancelled)
+    }
+
+    deinit {
+        hub.loop.queue.sync {
+            hub.stop()
+            hub.loop.stop()
+        }
+    }
+
+    /// Asks one server. An error names it.
+    func ask<Value: Sendable>(
+        _ server: Int, within limit: UInt64 = .seconds(10), _ body: @escaping @Sendable (Seat, Call<Value>) -> Void
+    ) throws -> Value {
+        try explained(askEach([server], within: limit) { body($1, $2) }[0], of: server)
+    }
+
+    /// Tries the servers in turn until one succeeds.
+    func askAny<Value>(of servers: some ServerGroup, _ attempt: (_ server: Int) throws -> Value) throws -> Value {
+        for server in servers.endpoints.indices.dropLast() {
+            if let value = try? attempt(server) { return value }
+        }
+        return try attempt(servers.endpoints.count - 1)
+    }
+
+    func explained<Value>(_ outcome: Result<Value, Failure>, of server: Int) throws -> Value {
+        try outcome.mapError { DeploymentError("\(names[server]): \(Printable.line(String($0.text.prefix(400))))") }
+            .get()
+    }
+
+    /// Asks servers at the same time, each on new connections. A request to stop shortens the limit to a second.
+    func askEach<Value: Sendable>(
+        _ servers: [Int], within limit: UInt64, _ body: @escaping @Sendable (_ server: Int, Seat, Call<Value>) -> Void
+    ) -> [Result<Value, Failure>] {
+        let outcomes = Outcomes<Value>(count: servers.count)
+        hub.loop.perform { [hub] in
+            for (place, server) in servers.enumerated() {
+                let seat = Seat(hub, number: 0)
+                seat.givesUp = true
+                let call = Call<Value>(hub, started: MonotonicClock.now()) { outcome in
+                    hub.after(0) { seat.leave() }
+                    outcomes.give(outcome, at: place)
+                }
+                outcomes.calls.append(call)
+                body(server, seat, call)
+            }
+        }
+        var end = MonotonicClock.now() + limit
+        while outcomes.left.wait(timeout: .now() + .milliseconds(20)) == .timedOut {
+            let now = MonotonicClock.now()
+            if isCancelled() { end = min(end, now + .seconds(1)) }
+            if now >= end { hub.loop.perform { for call in outcomes.calls { call.expire() } } }
+        }
+        return hub.loop.ask { outcomes.all.compactMap { $0 } }
+    }
+}
+
+private final class Outcomes<Value: Sendable>: @unchecked Sendable {  // the arrays are confined to the loop
+    let left = DispatchGroup()
+    var calls: [Pending] = []
+    private(set) var all: [Result<Value, Failure>?]
+
+    init(count: Int) {
+        all = Array(repeating: nil, count: count)
+        for _ in 0..<count { left.enter() }
+    }
+
+    func give(_ outcome: Result<Value, Failure>, at place: Int) {
+        all[place] = outcome
+        if !all.contains(where: { $0 == nil }) { calls = [] }
+        left.leave()
+    }
+}

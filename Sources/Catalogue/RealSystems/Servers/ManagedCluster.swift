@@ -1,0 +1,207 @@
+import Dispatch
+import Glibc
+import Harness
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
+import Records
+import Synchronization
+import UserText
+
+/// The processes of a private cluster on loopback. It stops them and removes their files when it is released.
+final class ManagedCluster: Sendable {
+    private struct Member {
+        /// Its processes; empty while a fault keeps it down.
+        var groups: [ProcessGroup] = []
+        var launch: Launch?
+    }
+
+    /// The members, behind a lock because other threads ask for incidents and for the owners of sockets.
+    private final class Members: @unchecked Sendable {  // `all` is guarded by `lock`
+        private let lock = DispatchSemaphore(value: 1)
+        private var all: [Member]
+
+        init(count: Int) { all = Array(repeating: Member(), count: count) }
+
+        func with<Value>(_ body: (inout [Member]) throws -> Value) rethrows -> Value {
+            lock.wait()
+            defer { lock.signal() }
+            return try body(&all)
+        }
+
+        /// The processes of each member.
+        func processes(in table: ProcessTable = ProcessTable()) -> [[pid_t]] {
+            with { $0.map { $0.groups.filter { $0.status == nil }.flatMap { table.tree(of: $0.leader) } } }
+        }
+    }
+
+    private static let clusters = Atomic(0)
+
+    let layout: Layout
+    private let name: String
+    private let folder: String
+    private let members: Members
+    private let relay: PeerRelay?
+    private let ports: ReservedPorts
+
+    /// Starts the members, and doesn't wait for them.
+    init<Program: Product>(_ product: Program, _ request: DeploymentRequest) throws {
+        let plan = request.plan
+        let program = try product.program(for: plan)
+        ports = try ReservedPorts(members: plan.nodes, each: product.ports.count)
+        layout = Layout(
+            program: program, durability: plan.durability, connections: plan.clients * plan.inFlight, ports: ports.all,
+            isRelayed: plan.nodes > 1 && plan.faults.contains { (try? $0.fault(leader: NodeID(0)))?.isCut == true },
+            secret: String(UInt64.random(in: 1 << 60 ... .max), radix: 36))
+        name = Program.name
+        // The form of a trial's folder, so that a later run removes it if this process is killed.
+        let number = Self.clusters.add(1, ordering: .relaxed).newValue
+        let parent = request.folder[..<(request.folder.lastIndex(of: "/") ?? request.folder.startIndex)]
+        folder = ServerProgram.expanded("\(parent)/trial-servers\(number)-\(getpid())")
+        members = Members(count: plan.nodes)
+        relay = layout.isRelayed ? try PeerRelay(layout, uses: product.ports) { [members] in members.processes() } : nil
+        // From here on a throw runs `deinit`.
+        for member in layout.members {
+            try install(try product.launch(member, in: layout), of: member)
+            try start(member)
+        }
+    }
+
+    deinit {
+        let stopping = members.with { $0 }.flatMap { member in
+            member.groups.filter { group in
+                group.status == nil && member.launch?.stopSignal.map { Glibc.kill(group.leader, $0) } == 0
+            }
+        }
+        let patience = Patience(nanoseconds: .seconds(2))
+        while !patience.isOver, stopping.contains(where: { $0.status == nil }) { Pause.milliseconds(5) }
+        for member in layout.members { kill(member) }
+        relay?.stop()
+        FileTree.remove(folder)
+    }
+
+    private func install(_ launch: Launch, of member: Int) throws {
+        let own = "\(folder)/\(member)"
+        try AtomicFile.makeFolder(own)
+        chmod(own, 0o700)
+        for (name, text) in launch.files {
+            if let slash = name.lastIndex(of: "/") { try AtomicFile.makeFolder("\(own)/\(name[..<slash])") }
+            try AtomicFile.write(text, to: "\(own)/\(name)")
+        }
+        if let (user, group) = launch.owner {
+            for path in [own] + launch.files.keys.map({ "\(own)/\($0)" }) { chown(path, user, group) }
+        }
+        members.with { $0[member].launch = launch }
+    }
+
+    private func start(_ member: Int) throws {
+        try members.with { all in
+            guard all[member].groups.isEmpty else {
+                throw RuntimeError.unsupportedFault(fault: "restart \(member)", reason: "the node still runs")
+            }
+            let own = "\(folder)/\(member)"
+            // Variables such as ETCD_DATA_DIR or PGPORT are meant for the user's own servers.
+            let shell = ["env", "-i", "PATH=\(variable("PATH") ?? "/usr/bin:/bin")", "HOME=\(own)", "/bin/sh", "-c"]
+            all[member].groups = try (all[member].launch?.commands ?? []).map {
+                try ProcessGroup(
+                    "exec " + ShellText.text(of: shell + [$0]), in: own, output: output(of: member), environment: [:])
+            }
+        }
+    }
+
+    private func output(of member: Int) -> String { "\(folder)/\(member).log" }
+
+    private func send(_ signal: Int32, to member: Int) {
+        for process in members.processes()[member] { Glibc.kill(process, signal) }
+    }
+
+    private func kill(_ member: Int) {
+        let table = ProcessTable()
+        members.with { all in
+            for group in all[member].groups where group.status == nil {
+                for process in table.tree(of: group.leader) { Glibc.kill(process, SIGKILL) }
+            }
+            all[member].groups = []
+        }
+    }
+
+    func apply(_ fault: Fault) throws {
+        let all = layout.members
+        let numbers = { (nodes: [NodeID]) in nodes.map { Int($0.rawValue) } }
+        let directions = { (from: [Int], to: [Int]) in
+            Set(from.flatMap { sender in to.filter { $0 != sender }.map { PeerRelay.Direction(from: sender, to: $0) } })
+        }
+        if fault.isCut, let leak { throw RuntimeError.unsupportedFault(fault: "\(fault)", reason: leak) }
+        switch fault {
+        case .kill(let node): kill(Int(node.rawValue))
+        case .restart(let node): try start(Int(node.rawValue))
+        case .pause(let node): send(SIGSTOP, to: Int(node.rawValue))
+        case .resume(let node): send(SIGCONT, to: Int(node.rawValue))
+        case .partition(let nodes, _):
+            let (inside, outside) = (numbers(nodes), all.filter { !numbers(nodes).contains($0) })
+            let cuts = directions(inside, outside).union(directions(outside, inside))
+            relay?.changeCuts { $0 = cuts }
+        case .oneWay(let from, let to):
+            let cuts = directions(numbers(from), numbers(to))
+            relay?.changeCuts { $0.formUnion(cuts) }
+        case .heal: relay?.changeCuts { $0 = [] }
+        default: throw RuntimeError.unsupportedFault(fault: "\(fault)", reason: "\(name) takes no such fault")
+        }
+    }
+
+    /// Says how members bypass the relay; nil if they don't, or there is none.
+    var leak: String? {
+        guard relay != nil, let (first, second) = MemberSockets(of: members.processes()).directPair else { return nil }
+        return "nodes \(first) and \(second) are connected past the relay, so a cut doesn't hold"
+    }
+
+    func usage() -> [MemberUsage?] {
+        let table = ProcessTable()
+        return members.processes(in: table).map { processes in
+            processes.first.map { MemberUsage(start: "\($0)", counts: table.usage(of: processes)) }
+        }
+    }
+
+    /// The members that have ended without a fault.
+    func incidents() -> [NodeIncident] {
+        members.with { $0.map { $0.groups.lazy.compactMap(\.status).first } }.enumerated().compactMap {
+            member, status in
+            status.map { NodeIncident(node: member, end: "it ended \(ProcessGroup.words(of: $0))") }
+        }
+    }
+
+    /// A sentence about a member, and the end of its output.
+    func describe(_ member: Int, _ trouble: String) -> String {
+        let lines = ProcessGroup.lastLines(of: output(of: member))
+        return "\(name) node \(member) \(trouble)\n  its program: \(layout.program)\n  "
+            + (lines.isEmpty ? "it printed nothing" : "its last output:\n\(lines)")
+    }
+}
+
+/// Free ports that stay bound without listening. A server can listen on them, and other searches find them taken.
+private final class ReservedPorts: Sendable {
+    let all: [[UInt16]]
+    private let sockets: [Int32]
+
+    init(members: Int, each: Int) throws {
+        var held: [(port: UInt16, socket: Int32)] = []
+        while held.count < members * each {
+            let address = try Socket.freeAddress()
+            if let socket = Socket.hold(address) { held.append((address.port, socket)) }
+        }
+        sockets = held.map(\.socket)
+        all = (0..<members).map { held[$0 * each..<($0 + 1) * each].map(\.port) }
+    }
+
+    deinit { for socket in sockets { close(socket) } }
+}
+
+extension Fault {
+    /// Whether it cuts links between nodes.
+    var isCut: Bool {
+        switch self {
+        case .partition, .oneWay: true
+        default: false
+        }
+    }
+}

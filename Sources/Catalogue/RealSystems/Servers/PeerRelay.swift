@@ -1,0 +1,166 @@
+import ByteCoding
+import CLinux
+import Glibc
+import LoopbackRuntime
+
+/// Carries all traffic between the members of a managed cluster, so that it can be cut without root.
+///
+/// A cut holds a connection's bytes back, as TCP does while packets are lost, and drops datagrams. The relay knows no
+/// protocol: it finds a connection's sender by the process that owns the socket.
+final class PeerRelay: @unchecked Sendable {  // confined to the loop
+    struct Direction: Hashable {
+        let from: Int
+        let to: Int
+    }
+
+    /// Two connections, and the members at their far ends.
+    private final class Pipe {
+        let channels: [Channel]
+        let members: [Int]
+
+        init(channels: [Channel], members: [Int]) { (self.channels, self.members) = (channels, members) }
+    }
+
+    /// The bytes that wait for one side, above which the other isn't read.
+    private static let backlog = 1 << 20
+
+    private let loop: EventLoop
+    private let processes: @Sendable () -> [[pid_t]]
+    private var listeners: [Int32] = []
+    private var pipes: [ObjectIdentifier: Pipe] = [:]
+    private var cuts: Set<Direction> = []
+
+    /// - Parameter processes: returns the processes of each member.
+    init(_ layout: Layout, uses: [PortUse], processes: @escaping @Sendable () -> [[pid_t]]) throws {
+        loop = try EventLoop(label: "coordbench.relay")
+        self.processes = processes
+        do {
+            try loop.queue.sync {
+                for (place, use) in uses.enumerated() where use != .clients {
+                    let ports = layout.ports.map { $0[place] }
+                    for (member, port) in ports.enumerated() { try listen(port, of: member) }
+                    if use == .gossip { try relayDatagrams(ports) }
+                }
+            }
+        } catch {
+            stop()
+            throw error
+        }
+    }
+
+    /// Changes the directions in which nothing passes.
+    func changeCuts(_ change: @escaping @Sendable (inout Set<Direction>) -> Void) {
+        loop.ask { [self] in
+            change(&cuts)
+            for pipe in pipes.values { pump(pipe) }
+        }
+    }
+
+    func stop() {
+        loop.queue.sync {
+            for pipe in pipes.values { close(pipe) }
+            loop.stop()
+            for listener in listeners { Glibc.close(listener) }
+            listeners = []
+        }
+    }
+
+    // MARK: Connections
+
+    private func listen(_ port: UInt16, of member: Int) throws {
+        let listener = try Socket.listen(at: SocketAddress(host: Layout.relayHost, port: port), isOwn: true).fd
+        listeners.append(listener)
+        _ = try loop.watch(listener, interest: CLINUX_READABLE) { [self] _, _, _ in
+            var accepted: [Int32] = []
+            while let socket = Socket.accept(listener) { accepted.append(socket) }
+            let sockets = MemberSockets(of: processes())
+            for socket in accepted {
+                guard let sender = sockets.member(from: Self.peerPort(of: socket), to: port) else {
+                    Glibc.close(socket)
+                    continue
+                }
+                try? join(socket, of: sender, to: member, at: port)
+            }
+        }
+    }
+
+    private static func peerPort(of socket: Int32) -> UInt16 {
+        withAddress { _ = getpeername(socket, $0, $1) }
+    }
+
+    /// Lets a call fill in an address, and returns its port.
+    private static func withAddress(
+        _ call: (UnsafeMutablePointer<sockaddr>, UnsafeMutablePointer<socklen_t>) -> Void
+    ) -> UInt16 {
+        var (address, length) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
+        withUnsafeMutablePointer(to: &address) {
+            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { call($0, &length) }
+        }
+        return UInt16(bigEndian: address.sin_port)
+    }
+
+    private func join(_ socket: Int32, of sender: Int, to member: Int, at port: UInt16) throws {
+        let near = try Channel(fd: socket, loop: loop)
+        let far = try Channel(
+            fd: try Socket.connect(to: SocketAddress(host: Layout.host, port: port)), loop: loop, isConnecting: true)
+        let pipe = Pipe(channels: [near, far], members: [sender, member])
+        pipes[ObjectIdentifier(pipe)] = pipe
+        let pump = { self.pump(pipe) }
+        for channel in pipe.channels {
+            (channel.onConnected, channel.onReadable, channel.onWritten, channel.onClosed) = (pump, pump, pump, pump)
+        }
+    }
+
+    /// Moves bytes in each direction that isn't cut, and after them the end of the connection.
+    private func pump(_ pipe: Pipe) {
+        guard pipe.channels.contains(where: \.isOpen) else { return close(pipe) }
+        for (side, other) in [(0, 1), (1, 0)] {
+            let (source, target) = (pipe.channels[side], pipe.channels[other])
+            if !cuts.contains(Direction(from: pipe.members[side], to: pipe.members[other])) {
+                if target.isOpen { target.outbound.write(raw: source.inbound.readable) }
+                source.inbound.removeAll()
+                target.flush()
+                if !source.isOpen, !target.hasOutput { return close(pipe) }
+            }
+            source.setReading(source.inbound.count + target.outbound.count < Self.backlog)
+        }
+    }
+
+    private func close(_ pipe: Pipe) {
+        pipes[ObjectIdentifier(pipe)] = nil
+        for channel in pipe.channels {
+            channel.close()
+            (channel.onConnected, channel.onReadable, channel.onWritten, channel.onClosed) = ({}, {}, {}, {})
+        }
+    }
+
+    // MARK: Datagrams
+
+    /// A datagram goes on from its sender's port at the relay, so that the answer passes here too.
+    private func relayDatagrams(_ ports: [UInt16]) throws {
+        let sockets = try ports.map(bindDatagrams)
+        var bytes = [UInt8](repeating: 0, count: 64 << 10)
+        for (member, socket) in sockets.enumerated() {
+            _ = try loop.watch(socket, interest: CLINUX_READABLE) { [self] _, _, _ in
+                var count = 0
+                let source = Self.withAddress { count = recvfrom(socket, &bytes, 64 << 10, 0, $0, $1) }
+                guard count >= 0, let sender = ports.firstIndex(of: source),
+                    !cuts.contains(Direction(from: sender, to: member))
+                else { return }
+                _ = SocketAddress(host: Layout.host, port: ports[member]).withSockaddr {
+                    Int32(sendto(sockets[sender], bytes, count, 0, $0, $1))
+                }
+            }
+        }
+    }
+
+    private func bindDatagrams(_ port: UInt16) throws -> Int32 {
+        let address = SocketAddress(host: Layout.relayHost, port: port)
+        let socket = socket(AF_INET, Int32(SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        if socket >= 0 { listeners.append(socket) }
+        guard socket >= 0, address.withSockaddr({ bind(socket, $0, $1) }) == 0 else {
+            throw RuntimeError.cannotListen(address: "\(address)", reason: String(cString: strerror(errno)))
+        }
+        return socket
+    }
+}

@@ -1,0 +1,102 @@
+import Harness
+import LoopbackRuntime
+import ProtocolKit
+import Records
+import Synchronization
+
+/// A server program with a user's options: how its members are started, and how they are reached.
+protocol Product: Sendable {
+    associatedtype Servers: ServerGroup
+
+    /// The program's name in records.
+    static var name: String { get }
+    /// The oldest version that the drivers work with.
+    static var oldestVersion: [Int] { get }
+    static var schemes: [String] { get }
+    static var durabilities: [Durability] { get }
+    /// The longest value that a server takes with its default settings, in bytes.
+    static var largestValueBytes: Int { get }
+    /// What each member listens on.
+    var ports: [PortUse] { get }
+
+    func hasLeader(among members: Int) -> Bool
+    /// The path of the program.
+    func program(for plan: PlannedTrial) throws -> String
+    func launch(_ member: Int, in layout: Layout) throws -> Launch
+    /// The settings that ``launch(_:in:)`` makes and that bear on the figures.
+    func settings(in layout: Layout) -> [String]
+    /// The servers of a managed cluster, for one trial.
+    func servers(in layout: Layout, for plan: PlannedTrial) throws -> Servers
+    /// The servers under `--connect`, for one trial.
+    func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> Servers
+    /// Makes a cluster of members that all answer. It is repeated until it doesn't throw.
+    func form(_ servers: Servers, in layout: Layout, _ control: Control) throws
+    /// Brings a new cluster to its lasting speed.
+    func warmUp(_ servers: Servers, _ control: Control) throws
+}
+
+extension Product {
+    func hasLeader(among members: Int) -> Bool { true }
+    func form(_ servers: Servers, in layout: Layout, _ control: Control) throws {}
+    func warmUp(_ servers: Servers, _ control: Control) throws {}
+}
+
+/// A product's servers as one trial uses them. The deployment prepares them, and the driver then reads them.
+protocol ServerGroup: AnyObject, Sendable {
+    var endpoints: [Endpoint] { get }
+    var notes: ServerNotes { get }
+    /// Whether ``removeData(_:)`` does anything.
+    var removesData: Bool { get }
+
+    func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>)
+    /// Makes room for the load, and checks that all servers serve the same data.
+    func prepare(_ control: Control) throws
+    func removeData(_ control: Control) throws
+    /// How a user removes the data by hand.
+    var removalCommand: String { get }
+    /// Throws if the trial must not go on.
+    func check() throws
+    /// Adds what is known about the finished trial.
+    func review(_ record: inout TrialRecord, _ control: Control)
+}
+
+extension ServerGroup {
+    var removesData: Bool { true }
+    func check() throws {}
+    func review(_ record: inout TrialRecord, _ control: Control) {}
+
+    /// All servers, beginning with the one that a client asks first.
+    func order(from first: Int) -> [Int] { endpoints.indices.map { ($0 + first) % endpoints.count } }
+}
+
+/// What a member says about itself.
+struct MemberStatus: Sendable {
+    /// The program and its version, such as `etcd 3.4.23`; nil if the member doesn't say.
+    var version: String?
+    var identity = ""
+    /// The identity of the leader that it knows; nil if it knows none.
+    var leader: String?
+    /// The number of the latest election that it knows.
+    var epoch: UInt64 = 0
+
+    /// The member that leads. A deposed leader may not know it yet, so the latest election and the most followers decide.
+    static func leader(among statuses: [MemberStatus?]) -> Int? {
+        let known = statuses.compactMap { $0 }
+        func weight(_ member: Int) -> (UInt64, Int) {
+            (statuses[member]?.epoch ?? 0, known.count { $0.leader == statuses[member]?.identity })
+        }
+        return statuses.indices.filter { statuses[$0].map { $0.leader == $0.identity } == true }
+            .max { weight($0) < weight($1) }
+    }
+}
+
+/// Settings that servers or drivers find out during a trial, for its record.
+final class ServerNotes: Sendable {
+    private let texts = Mutex<[String]>([])
+
+    var all: [String] { texts.withLock { $0 } }
+
+    func add(_ text: String) {
+        texts.withLock { if !$0.contains(text), $0.count < 16 { $0.append(text) } }
+    }
+}

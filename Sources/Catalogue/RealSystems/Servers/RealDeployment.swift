@@ -1,0 +1,154 @@
+import Harness
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
+import Records
+import UserText
+
+/// A product's servers during one trial: a managed cluster, or those under `--connect`.
+final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable {  // other threads only call `incidents`
+    private static var startNanoseconds: UInt64 { .seconds(90) }
+
+    private let product: Program
+    private let request: DeploymentRequest
+    private let servers: Program.Servers
+    private let control: Control
+    /// The members' processes until the trial stops; nil for running servers.
+    private let cluster: Guarded<ManagedCluster?>
+    private var settings: [String] = []
+    private var version: String?
+    /// How members bypassed a cut, if they did.
+    private var leak: String?
+    private(set) var firstLeader = NodeID(0)
+
+    /// Starts a cluster, or takes that of the trial's last block.
+    init(starting product: Program, _ request: DeploymentRequest) throws {
+        let kept = request.kept?.take(Self.key(request.plan)) as? ManagedCluster
+        let cluster = try kept ?? ManagedCluster(product, request)
+        (self.product, self.request, self.cluster) = (product, request, Guarded(cluster))
+        servers = try product.servers(in: cluster.layout, for: request.plan)
+        control = try Control(names: cluster.layout.members.map { "node \($0)" }) { request.isCancelled }
+        settings = product.settings(in: cluster.layout)
+        if cluster.layout.isRelayed { settings.append("members reach each other through a relay") }
+        try waitUntilReady(cluster, isNew: kept == nil)
+        if kept == nil { try product.warmUp(servers, control) }
+    }
+
+    /// Checks running servers, each of which must answer.
+    init(connecting product: Program, _ request: DeploymentRequest) throws {
+        (self.product, self.request, cluster) = (product, request, Guarded(nil))
+        servers = try product.servers(at: try request.servers(), request)
+        control = try Control(names: request.plan.connect) { request.isCancelled }
+        let outcomes = statuses(of: Array(servers.endpoints.indices), within: .seconds(10))
+        try take(try outcomes.enumerated().map { try control.explained($1, of: $0) })
+        do {
+            try servers.prepare(control)
+        } catch {
+            try? servers.removeData(control)
+            throw error
+        }
+    }
+
+    private static func key(_ plan: PlannedTrial) -> String {
+        "\(plan.variant) \(plan.nodes) \(plan.durability) \(plan.clients * plan.inFlight)"
+    }
+
+    private func statuses(of members: [Int], within limit: UInt64) -> [Result<MemberStatus, Failure>] {
+        control.askEach(members, within: limit) { [servers] in servers.status(of: $0, $1, $2) }
+    }
+
+    private func take(_ statuses: [MemberStatus]) throws {
+        firstLeader = NodeID(UInt32(MemberStatus.leader(among: statuses) ?? 0))
+        version = statuses.lazy.compactMap(\.version).first.map { Printable.line(String($0.prefix(60))) }
+        let numbers = version?.split(separator: " ").last?.split { !$0.isNumber }.compactMap { Int($0) } ?? []
+        guard !numbers.isEmpty, numbers.lexicographicallyPrecedes(Program.oldestVersion) else { return }
+        let oldest = Program.oldestVersion.map(String.init).joined(separator: ".")
+        throw DeploymentError("\(version ?? "") is too old; the driver needs \(oldest) or newer")
+    }
+
+    private func waitUntilReady(_ cluster: ManagedCluster, isNew: Bool) throws {
+        let patience = Patience(nanoseconds: Self.startNanoseconds) { [request] in request.isCancelled }
+        var trouble = (member: 0, text: "")
+        while !patience.isOver {
+            if let incident = cluster.incidents().first {
+                throw DeploymentError(cluster.describe(incident.node, "isn't running: \(incident.end ?? "")"))
+            }
+            let outcomes = statuses(of: Array(cluster.layout.members), within: .seconds(3))
+            let answers = outcomes.compactMap { try? $0.get() }
+            for case (let member, .failure(let failure)) in outcomes.enumerated() { trouble = (member, failure.text) }
+            if answers.count == outcomes.count {
+                try take(answers)
+                do {
+                    if isNew { try product.form(servers, in: cluster.layout, control) }
+                    let isLed = answers.allSatisfy { $0.leader == answers[Int(firstLeader.rawValue)].identity }
+                    guard isLed || !product.hasLeader(among: answers.count) else {
+                        throw DeploymentError("the members agree on no leader")
+                    }
+                    return try servers.prepare(control)
+                } catch {
+                    trouble = (0, "\(error)")
+                }
+            }
+            Pause.milliseconds(50)
+        }
+        throw DeploymentError(cluster.describe(trouble.member, "wasn't ready within 90 s: \(trouble.text)"))
+    }
+
+    var addresses: [SocketAddress] { servers.endpoints.map(\.address) }
+
+    var access: (any Sendable)? { servers }
+
+    func leader(among members: [Int]) -> NodeID? {
+        var all = [MemberStatus?](repeating: nil, count: addresses.count)
+        for (member, outcome) in zip(members, statuses(of: members, within: .milliseconds(500))) {
+            all[member] = try? outcome.get()
+        }
+        return MemberStatus.leader(among: all).map { NodeID(UInt32($0)) }
+    }
+
+    func apply(_ fault: Fault) throws {
+        if case .heal = fault { leak = leak ?? cluster.value?.leak }
+        try cluster.value?.apply(fault)
+    }
+
+    func usage() -> [MemberUsage?] { cluster.value?.usage() ?? addresses.map { _ in nil } }
+
+    func incidents() -> [NodeIncident] { cluster.value?.incidents() ?? [] }
+
+    func check(after failure: (any Error)?) throws {
+        try servers.check()
+        if let failure { throw failure }
+    }
+
+    var removesData: Bool { servers.removesData }
+
+    func removeData() -> String? {
+        // A cluster that ends with the trial takes its data along.
+        guard cluster.value == nil || request.kept != nil else { return nil }
+        do {
+            try servers.removeData(control)
+            return nil
+        } catch {
+            guard cluster.value == nil else { return nil }
+            return "the load's data could not be removed (\(error)); this removes it: \(servers.removalCommand)"
+        }
+    }
+
+    func review(_ record: inout TrialRecord) {
+        record.subjectVersion = version
+        servers.review(&record, control)
+        record.serverSettings = settings + servers.notes.all
+        for place in record.faults.indices where leak != nil {
+            let isCut = (try? Fault(parsing: record.faults[place].fault) { _ in NodeID(0) })?.isCut == true
+            if isCut { record.faults[place].failure = leak }
+        }
+        guard let cluster = cluster.value else { return }
+        record.warnings += cluster.incidents().map { cluster.describe($0.node, "ended without a fault") }
+    }
+
+    func stop(withinNanoseconds limit: UInt64) {
+        guard let running = cluster.value else { return }
+        cluster.value = nil
+        if running.incidents().isEmpty { request.kept?.keep(running, as: Self.key(request.plan)) }
+    }
+}

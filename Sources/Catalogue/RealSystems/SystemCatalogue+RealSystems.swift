@@ -1,0 +1,23 @@
+import Harness
+
+extension SystemCatalogue {
+    /// Adds etcd, ZooKeeper, Consul, PostgreSQL and Redis.
+    ///
+    /// - Parameter singleServerLoad: the load for one running server of the Redis protocol.
+    package mutating func addRealSystems(singleServerLoad: LoadEntry) {
+        add(EtcdSystem.self)
+        add(ZooKeeperSystem.self)
+        add(ConsulSystem.self)
+        add(PostgreSQLSystem.self)
+        add(redis: RedisSystem.self, aliases: ["valkey"], plain: singleServerLoad)
+        add(EtcdWatchSystem.self, ignoring: [.keyCount, .keys])
+        add(ZooKeeperWatchSystem.self, ignoring: [.keyCount, .keys])
+        add(EtcdLockSystem.self)
+        add(ZooKeeperLockSystem.self)
+        add(ConsulLockSystem.self)
+        add(PostgreSQLLockSystem.self, ignoring: [.lease])
+        add(RedisServerLockSystem.self)
+        add(RedisServerRedlockSystem.self)
+        add(PostgreSQLBankSystem.self)
+    }
+}

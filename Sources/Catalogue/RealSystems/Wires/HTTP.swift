@@ -1,0 +1,149 @@
+import ByteCoding
+
+/// A response of HTTP/1.1 (RFC 9112), with the few header fields that the drivers need.
+///
+/// libcurl isn't used, because it sends a request again when a reused connection ends, and a write would then take
+/// effect twice.
+package struct HTTPResponse {
+    private static let longestHead = 64 << 10
+
+    var status = 0
+    /// The value of `X-Consul-Index`.
+    var index: UInt64?
+    /// Whether the server closes the connection after this response.
+    var isLast = false
+    var body = Bytes()
+    private var length: Int?
+    private var isChunked = false
+
+    /// Reads the response at the start of the input, and its length; nil if it is incomplete.
+    static func parse(_ input: UnsafeRawBufferPointer) throws(Failure) -> (response: HTTPResponse, bytes: Int)? {
+        guard zip(input, "HTTP/1.".utf8).allSatisfy({ $0 == $1 }) else { throw .malformed("no status line") }
+        var (response, place) = (HTTPResponse(), 0)
+        guard let first = try line(input, &place) else { return nil }
+        response.status = number(first.dropFirst(9).prefix(3), radix: 10).map { Int($0) } ?? 0
+        guard (200..<600).contains(response.status) else { throw .malformed("no status") }
+        while true {
+            guard let field = try line(input, &place) else { return nil }
+            if field.isEmpty { break }
+            guard place <= longestHead else { throw .malformed("the header is too long") }
+            try response.take(field)
+        }
+        if response.isChunked { return try response.takeChunks(input, &place) ? (response, place) : nil }
+        // Without a length the body would end with the connection. Only error pages come that way.
+        guard let length = response.length ?? (response.status >= 400 ? input.count - place : nil) else {
+            throw .malformed("the body has no length")
+        }
+        response.isLast = response.isLast || response.length == nil
+        guard input.count - place >= length else { return nil }
+        response.body = Bytes(copying: UnsafeRawBufferPointer(rebasing: input[place..<place + length]))
+        return (response, place + length)
+    }
+
+    private mutating func take(_ field: Slice<UnsafeRawBufferPointer>) throws(Failure) {
+        func value(of name: StaticString) -> Slice<UnsafeRawBufferPointer>? {
+            let name = UnsafeRawBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount)
+            guard field.starts(with: name, by: { $0 | 0x20 == $1 }) else { return nil }
+            return field.dropFirst(name.count).drop { $0 == 0x20 }
+        }
+        if let text = value(of: "content-length:") {
+            length = try Self.size(text, radix: 10)
+        } else if let text = value(of: "x-consul-index:") {
+            index = Self.number(text, radix: 10)
+        } else if value(of: "transfer-encoding:") != nil {
+            isChunked = true
+        } else if let text = value(of: "connection:") {
+            isLast = text.elementsEqual("close".utf8) { $0 | 0x20 == $1 }
+        }
+    }
+
+    /// Returns whether the body is complete.
+    private mutating func takeChunks(_ input: UnsafeRawBufferPointer, _ place: inout Int) throws(Failure) -> Bool {
+        var bytes: [UInt8] = []
+        while let head = try Self.line(input, &place) {
+            let size = try Self.size(head.prefix { $0 != UInt8(ascii: ";") }, radix: 16)
+            guard size > 0 else {
+                body = Bytes(bytes)
+                while let trailer = try Self.line(input, &place) {
+                    if trailer.isEmpty { return true }
+                }
+                return false
+            }
+            guard input.count - place >= size + 2 else { return false }
+            bytes += input[place..<place + size]
+            place += size + 2
+        }
+        return false
+    }
+
+    private static func line(
+        _ input: UnsafeRawBufferPointer, _ place: inout Int
+    ) throws(Failure) -> Slice<UnsafeRawBufferPointer>? {
+        guard let end = input[place...].firstIndex(of: 0x0A) else {
+            if input.count - place > longestHead { throw .malformed("a line is too long") }
+            return nil
+        }
+        defer { place = end + 1 }
+        return input[place..<(end > place && input[end - 1] == 0x0D ? end - 1 : end)]
+    }
+
+    private static func size(_ text: Slice<UnsafeRawBufferPointer>, radix: Int) throws(Failure) -> Int {
+        guard let size = number(text, radix: radix), size <= StreamConnection.longestAnswer else {
+            throw .malformed("a length is no number, or too large")
+        }
+        return Int(size)
+    }
+
+    private static func number(_ text: Slice<UnsafeRawBufferPointer>, radix: Int) -> UInt64? {
+        UInt64(String(decoding: text, as: UTF8.self), radix: radix)
+    }
+}
+
+/// A connection of HTTP/1.1 with one request at a time.
+final class HTTPConnection: StreamConnection {
+    private var awaited: (work: Pending, then: (HTTPResponse) -> Void)?
+    private lazy var hostField = Bytes(
+        " HTTP/1.1\r\nHost: \(endpoint.host.contains(":") ? "[\(endpoint.host)]" : endpoint.host):\(endpoint.address.port)\r\n"
+    )
+
+    override var protocolName: String { "HTTP/1.1" }
+
+    /// - Parameters:
+    ///   - target: writes the method, a space, and the path with its query.
+    ///   - fields: further header fields, each with its line end.
+    func request(
+        _ target: (inout ByteWriter) -> Void, fields: Bytes = Bytes(), body: Bytes? = nil, _ work: Pending,
+        then: @escaping (HTTPResponse) -> Void
+    ) {
+        carry(work)
+        awaited = (work, then)
+        write { [hostField] output in
+            target(&output)
+            output.write(raw: hostField)
+            output.write(raw: fields)
+            if let body {
+                output.write(literal: "Content-Length: ")
+                output.write(decimal: body.count)
+                output.writeLineEnd()
+            }
+            output.writeLineEnd()
+            if let body { output.write(raw: body) }
+        }
+    }
+
+    /// Gives the connection up if it awaits an answer for this work, which has ended in another way.
+    func abandon(_ work: Pending) {
+        if awaited?.work === work { close() }
+    }
+
+    override func receive(_ input: UnsafeRawBufferPointer) throws(Failure) -> Int {
+        guard let (response, bytes) = try HTTPResponse.parse(input) else { return 0 }
+        guard let (work, then) = awaited.take() else { throw .unknown(.disconnected, "it answered unasked") }
+        // A further answer would be taken for that of the next request.
+        if response.isLast || bytes < input.count { close() }
+        if !work.isOver { then(response) }
+        return bytes
+    }
+
+    override func takeUnanswered() -> [Pending] { awaited.take().map { [$0.work] } ?? [] }
+}

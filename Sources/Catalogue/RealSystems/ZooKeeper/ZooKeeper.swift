@@ -1,0 +1,105 @@
+import Harness
+import ProtocolKit
+import Records
+import UserText
+
+/// Apache ZooKeeper.
+struct ZooKeeper: Product {
+    static let name = "zookeeper"
+    static let oldestVersion = [3, 5]
+    static let schemes = ["zookeeper", "zookeepers", "zk"]
+    static let durabilities = [Durability.synced, .buffered]
+    /// A whole request must stay below `jute.maxbuffer`, which is 1 MiB.
+    static let largestValueBytes = 1_000_000
+    private static let installation = "apt-get install libzookeeper-java default-jre-headless"
+
+    /// For clients, for followers, and for elections.
+    let ports = [PortUse.clients, .peers, .peers]
+    let contact: Contact
+    private let tickMilliseconds: Int
+    private let warmUpSeconds: Int
+    private let chosenProgram: String?
+
+    init(_ options: inout OptionReader) {
+        contact = Contact(&options)
+        tickMilliseconds = options.integer(
+            "tick-ms", 50...60_000, default: 2_000,
+            "tickTime; a silent leader is given up after 5 ticks, and a session lasts 2 to 20")
+        let seconds = options.integer(
+            "jvm-warm-up", 0...600, default: 30,
+            "seconds of load on a new cluster, in which the JVM compiles its code")
+        warmUpSeconds = variable("COORDBENCH_QUICK") == "1" ? 0 : seconds
+        chosenProgram = ServerProgram.option(&options, "the folder of a ZooKeeper distribution")
+    }
+
+    /// The class path.
+    func program(for plan: PlannedTrial) throws -> String {
+        _ = try java()
+        guard let chosenProgram else {
+            let jars = ["zookeeper", "slf4j-simple"].map { "/usr/share/java/\($0).jar" }
+            if AtomicFile.exists(jars[0]) { return jars.joined(separator: ":") }
+            throw DeploymentError("zookeeper isn't installed; install it with: \(Self.installation)")
+        }
+        let folder = ServerProgram.expanded(chosenProgram)
+        guard AtomicFile.names(in: "\(folder)/lib").contains(where: { $0.hasPrefix("zookeeper") }) else {
+            throw DeploymentError("\(chosenProgram) is no distribution of ZooKeeper: it lacks lib/zookeeper-*.jar")
+        }
+        return "\(folder)/lib/*"
+    }
+
+    private func java() throws -> String {
+        try ServerProgram.find(
+            "java", chosen: nil, folders: variable("JAVA_HOME").map { ["\($0)/bin"] } ?? [],
+            installation: Self.installation)
+    }
+
+    private func configuration(_ layout: Layout) -> [String] {
+        [
+            "tickTime=\(tickMilliseconds)", "initLimit=\(max(10, 20_000 / tickMilliseconds))", "syncLimit=5",
+            "maxClientCnxns=0", "forceSync=\(layout.durability == .synced ? "yes" : "no")",
+        ]
+    }
+
+    func settings(in layout: Layout) -> [String] {
+        configuration(layout) + ["-Xmx1000m", "JVM warmed up for \(warmUpSeconds) s"]
+    }
+
+    func launch(_ member: Int, in layout: Layout) throws -> Launch {
+        // A server tells the others its own address, and one with a higher ID dials that back. So addresses are names,
+        // which each JVM resolves for itself: its own to the real port, and the others' to the relay.
+        let hosts = layout.members.map { "\($0 == member ? Layout.host : layout.peerHost) node\($0)" }
+        let peers = layout.members.map { "server.\($0 + 1)=node\($0):\(layout.ports[$0][1]):\(layout.ports[$0][2])" }
+        let own = [
+            "dataDir=./data", "clientPort=\(layout.ports[member][0])", "clientPortAddress=\(Layout.host)",
+            "admin.enableServer=false",
+        ]
+        let words = [
+            try java(), "-Xmx1000m", "-XX:-UsePerfData", "-Djdk.net.hosts.file=hosts",
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", layout.program,
+            "org.apache.zookeeper.server.quorum.QuorumPeerMain", "./zoo.cfg",
+        ]
+        let lines = [
+            "zoo.cfg": configuration(layout) + own + (peers.count > 1 ? peers : []), "data/myid": ["\(member + 1)"],
+            "hosts": hosts + ["127.0.0.1 localhost"],
+        ]
+        return Launch(
+            commands: ["exec " + ShellText.text(of: words)],
+            files: lines.mapValues { $0.joined(separator: "\n") + "\n" })
+    }
+
+    func servers(in layout: Layout, for plan: PlannedTrial) -> ZooKeeperServers {
+        ZooKeeperServers(layout.endpoints(), plan)
+    }
+
+    func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> ZooKeeperServers {
+        let tls = try urls[0].tls(secureSchemes: ["zookeepers"])
+        let password = urls[0].password ?? variable("ZOOKEEPER_PASSWORD") ?? ""
+        return ZooKeeperServers(
+            try urls.map { try $0.endpoint(usualPort: 2181, tls: tls) }, request.plan, chroot: urls[0].path,
+            login: urls[0].user.map { "\($0):\(password)" })
+    }
+
+    func warmUp(_ servers: ZooKeeperServers, _ control: Control) throws {
+        if warmUpSeconds > 0 { try servers.warmUp(nanoseconds: .seconds(UInt64(warmUpSeconds)), control) }
+    }
+}

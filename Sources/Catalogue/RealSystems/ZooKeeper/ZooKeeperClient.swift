@@ -1,0 +1,99 @@
+import ByteCoding
+import KeyValue
+import ProtocolKit
+
+/// A client of ZooKeeper's data. All its users share one connection, and each connection has a new session.
+struct ZooKeeperClient {
+    private let servers: ZooKeeperServers
+    private let route: Route<ZooKeeperConnection>
+
+    init(_ seat: Seat, of servers: ZooKeeperServers, first: Int) {
+        self.servers = servers
+        route = servers.route(seat, to: servers.order(from: first))
+    }
+
+    func perform(_ command: KeyValueCommand, syncs: Bool, _ call: Call<KeyValueResponse>) {
+        switch command {
+        case .get(let key):
+            read(servers.path(ofKey: key), syncs: syncs, call) { call.answer($0.map { .value($0.value) } ?? .absent) }
+        case .put(let key, let value): put(servers.path(ofKey: key), value, call) { _ in call.answer(.done) }
+        case .compareAndSet(let key, nil, let value):
+            route.use(call) { connection in
+                connection.create(servers.path(ofKey: key), holding: value, call) {
+                    answer($0, unless: .nodeExists, call)
+                }
+            }
+        case .compareAndSet(let key, let expected?, let value):
+            // No value is written twice and no node is deleted, so another version has another value.
+            let path = servers.path(ofKey: key)
+            read(path, syncs: syncs, call) { node in
+                guard let node, node.value == expected else { return call.answer(.integer(0)) }
+                route.use(call) { connection in
+                    connection.set(path, value, version: node.stat.version, call) {
+                        answer($0, unless: .badVersion, call)
+                    }
+                }
+            }
+        case .delete, .increment, .append: call.fail(.notDone(.rejected, "the driver has no such operation"))
+        }
+    }
+
+    private func answer<Value>(
+        _ result: Result<Value, ZooKeeperConnection.Refusal>, unless mismatch: ZooKeeperConnection.Refusal,
+        _ call: Call<KeyValueResponse>
+    ) {
+        switch result {
+        case .success: call.answer(.integer(1))
+        case .failure(mismatch): call.answer(.integer(0))
+        case .failure(let refusal): call.fail(.notDone(.rejected, "\(refusal)"))
+        }
+    }
+
+    private func read(
+        _ path: Bytes, syncs: Bool, _ work: Pending, then: @escaping ((value: Bytes, stat: JuteReader.Stat)?) -> Void
+    ) {
+        route.use(work) { connection in
+            if syncs { connection.sync(path, work) }
+            connection.get(path, work) { then(try? $0.get()) }
+        }
+    }
+
+    /// Sets a node, or creates it. `then` gets the transaction.
+    private func put(_ path: Bytes, _ value: Bytes, _ work: Pending, then: @escaping (UInt64) -> Void) {
+        route.use(work) { connection in
+            connection.set(path, value, work) { result in
+                if case .success(let stat) = result { return then(stat.changed) }
+                connection.create(path, holding: value, work) { result in
+                    switch result {
+                    case .success(let node): then(node.stat.changed)
+                    case .failure(.nodeExists): put(path, value, work, then: then)
+                    case .failure: connection.refuse(work, .notDone(.rejected, "the load's root node is gone"))
+                    }
+                }
+            }
+        }
+    }
+}
+
+extension ZooKeeperClient: WatchRequests {
+    func write(_ key: Int, _ value: Bytes, _ work: Pending, then: @escaping (UInt64) -> Void) {
+        put(servers.path("w\(key)"), value, work, then: then)
+    }
+
+    func watch(_ key: Int, _ work: Pending, onChange: @escaping (UInt64, Bytes, Bool) -> Void) {
+        let path = servers.path("w\(key)")
+        route.use(work) { connection in
+            // A watch fires once and carries no value, so each change costs a read.
+            func read(isFirst: Bool) {
+                connection.get(path, watching: true, work) { result in
+                    guard case .success(let node) = result else {
+                        return work.fail(.notDone(.rejected, "the server doesn't have the node yet"))
+                    }
+                    connection.awaitChange(of: path, work) { read(isFirst: false) }
+                    onChange(node.stat.changed, node.value, isFirst)
+                }
+            }
+            read(isFirst: true)
+        }
+    }
+}
