@@ -164,7 +164,7 @@ let package = Package(
             dependencies: [
                 "Analysis", "ByteCoding", "Gates", "Harness", "KeyValue", "LoopbackRuntime", "Measurement",
                 "ProtocolKit",
-                "RESP", "Records", "Simulation", "Systems", "UserText", "Verification", "Workload",
+                "RESP", "RealSystems", "Records", "Simulation", "Systems", "UserText", "Verification", "Workload",
             ]),
 
         // tests
@@ -282,10 +282,11 @@ let untimed: Set = [
     "Records", "Migration", "Analysis", "Gates", "Reporting", "Torture", "CoordbenchCommand", "coordbench",
 ]
 let speed = ["-cross-module-optimization", "-enforce-exclusivity=unchecked"]
+// The drivers of real systems spend their time in the kernel, and inlining their many closures would double their build.
+let compact = ["RealSystems": ["-Osize", "-enforce-exclusivity=unchecked"]]
 for target in swiftTargets {
-    target.swiftSettings = [
-        .unsafeFlags(untimed.contains(target.name) ? ["-Onone"] : speed, .when(configuration: .release))
-    ]
+    let flags = untimed.contains(target.name) ? ["-Onone"] : compact[target.name] ?? speed
+    target.swiftSettings = [.unsafeFlags(flags, .when(configuration: .release))]
 }
 
 // `Tests/run` optimises as a release does, but keeps assertions and the checks of exclusive access. So one build serves
@@ -296,7 +297,8 @@ if Context.environment["COORDBENCH_TEST_BUILD"] == "1" {
     for target in swiftTargets + package.targets.filter(\.isTest) {
         // Optimising these two takes longer than it saves.
         let isOptimised = !target.isTest && !untimed.union(["ThreadLocks", "FuzzTargets"]).contains(target.name)
-        let flags = SwiftSetting.unsafeFlags(whole + (isOptimised ? checked : []), .when(configuration: .debug))
+        let own = compact[target.name] == nil ? checked : ["-Osize", "-assert-config", "Debug"]
+        let flags = SwiftSetting.unsafeFlags(whole + (isOptimised ? own : []), .when(configuration: .debug))
         target.swiftSettings = (target.swiftSettings ?? []) + [flags]
     }
 }

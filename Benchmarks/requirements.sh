@@ -12,6 +12,11 @@ is_provided() {
     zlib1g-dev) [ -f /usr/include/zlib.h ] || pkg-config --exists zlib 2>/dev/null ;;
     pkg-config | redis-server | shellcheck | make | curl | git | debootstrap) command -v "$1" >/dev/null 2>&1 ;;
     redis-tools) command -v redis-cli >/dev/null 2>&1 && command -v redis-benchmark >/dev/null 2>&1 ;;
+    libnghttp2-dev | libpq-dev) pkg-config --exists "${1%-dev}" 2>/dev/null ;;
+    libssl-dev) pkg-config --atleast-version=3 libssl 2>/dev/null ;;
+    etcd-server) command -v etcd >/dev/null 2>&1 ;;
+    default-jre-headless) command -v java >/dev/null 2>&1 ;;
+    postgresql) command -v postgres >/dev/null 2>&1 || ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 ;;
     binutils) command -v strip >/dev/null 2>&1 ;;
     python3-venv) python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 10))' 2>/dev/null ;;
     *) [ "$(dpkg-query -W -f '${Status}' "$1" 2>/dev/null || true)" = "install ok installed" ] ;;
@@ -40,6 +45,69 @@ require_packages() {
         $as_root env DEBIAN_FRONTEND=noninteractive apt-get update -q >&2 &&
             $as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends $missing >&2
     } || fail "could not install$missing; install them by hand, then again"
+}
+
+# Installs what building needs.
+require_libraries() {
+    require_packages pkg-config libjemalloc-dev zlib1g-dev libnghttp2-dev libpq-dev libssl-dev
+}
+
+# Installs the servers' packages. Their services aren't started, neither now nor at the next boot.
+require_servers() {
+    wanted=
+    for package in "$@"; do
+        is_provided "$package" || wanted="$wanted $package"
+    done
+    [ -n "$wanted" ] || return 0
+    as_root=
+    [ "$(id -u)" -eq 0 ] || as_root=sudo
+    # A package starts its service unless this program forbids it.
+    policy=/usr/sbin/policy-rc.d
+    if [ -e "$policy" ] || ! command -v apt-get >/dev/null 2>&1; then
+        policy=
+    else
+        printf '#!/bin/sh\nexit 101\n' | $as_root install -m 755 /dev/stdin "$policy" || policy=
+    fi
+    status=0
+    # shellcheck disable=SC2086
+    (
+        trap '[ -z "$policy" ] || $as_root rm -f "$policy"' EXIT
+        trap 'exit 130' INT TERM
+        require_packages $wanted
+    ) || status=$?
+    [ "$status" -eq 0 ] || exit "$status"
+    for package in $wanted; do
+        case $package in
+        etcd-server) $as_root systemctl disable etcd ;;
+        redis-server | postgresql) $as_root systemctl disable "$package" ;;
+        esac >/dev/null 2>&1 || true
+    done
+}
+
+# Installs the real systems that Debian has.
+require_real_systems() {
+    require_servers redis-server etcd-server postgresql libzookeeper-java default-jre-headless
+}
+
+# Installs a server and runs a scenario: compare_with PACKAGE SCENARIO [--rounds N] [--seconds N] [--folder F]
+compare_with() {
+    server=$1 scenario=$2 rounds=3 seconds=5 folder=
+    shift 2
+    while [ $# -gt 0 ]; do
+        case "$1${2:+=}" in
+        --rounds=) rounds=$2 ;;
+        --seconds=) seconds=$2 ;;
+        --folder=) folder=$2/$scenario ;;
+        *)
+            echo "usage: $0 [--rounds N] [--seconds N] [--folder F]" >&2
+            exit 64
+            ;;
+        esac
+        shift 2
+    done
+    require_servers "$server"
+    exec "$(dirname "$0")/run" run "$scenario" --repetitions "$rounds" --duration "${seconds}s" --allow-invalid \
+        ${folder:+--output "$folder"}
 }
 
 # Installs Python packages into a folder of the build folder, once.

@@ -28,7 +28,8 @@ struct RunCommand: ParsableCommand {
             Without --rate the load is a closed loop, which measures capacity but not the latency that users would \
             see. With --rate it is an open loop, and latency is measured from each operation's scheduled start.
 
-            Several systems under one closed loop are measured in turns, in up to 8 blocks with new processes each. \
+            Several systems under one closed loop are measured in turns, in up to 8 blocks with new processes each \
+            (the servers of a real system stay up). \
             Only then does the report name a winner, and only if its 99 % interval shows a lead of more than 2 %.
 
             Ctrl-C ends the current trial and saves the results so far; --resume continues from there. \

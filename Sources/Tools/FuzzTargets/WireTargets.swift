@@ -1,6 +1,7 @@
 import ByteCoding
 import LoopbackRuntime
 import RESP
+import RealSystems
 
 extension FuzzTarget {
     /// The first bytes on any port, before the protocol is known.
@@ -19,6 +20,10 @@ extension FuzzTarget {
         value("wire/greeting", PeerHello.self),
         FuzzTarget("wire/commands", check: checkCommands),
         FuzzTarget("wire/values", check: checkValues),
+        FuzzTarget("wire/http") { AnswerReaders.http($0) },
+        FuzzTarget("wire/protobuf") { AnswerReaders.protobuf($0) },
+        FuzzTarget("wire/jute") { AnswerReaders.jute($0) },
+        FuzzTarget("wire/slots") { AnswerReaders.slots($0) },
     ]
 
     /// A target that decodes exactly one binary value.

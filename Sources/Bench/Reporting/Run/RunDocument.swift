@@ -15,7 +15,8 @@ enum RunDocument {
         let answers = Answers(results)
         return Document(
             title: title(of: records), facts: facts(of: results),
-            blocks: [.sentences(answers.summary)] + broken(records) + tables(answers) { $0.plan.search == nil }
+            blocks: [.sentences(answers.summary)] + SideBySide.blocks(of: records) + broken(records)
+                + tables(answers) { $0.plan.search == nil }
                 + FaultEffects.blocks(of: records, after: Answers.mostFaults)
                 + FaultSection.blocks(of: records) + LockFailureTable.blocks(of: results.run.lockFailures ?? [])
                 + SaturationCurves.blocks(of: records) + audits(results.run.audits)
@@ -31,7 +32,7 @@ enum RunDocument {
             blocks: [.sentences(answers.summary)] + tables(answers) { _ in true }
                 + FaultEffects.blocks(of: results.records, after: Answers.mostFaults)
                 + FaultSection.blocks(of: results.records)
-                + LockFailureTable.blocks(of: results.run.lockFailures ?? []))
+                + LockFailureTable.blocks(of: results.run.lockFailures ?? []) + SideBySide.blocks(of: results.records))
     }
 
     // MARK: Header
@@ -174,7 +175,7 @@ enum RunDocument {
             topic: "Fastest",
             text:
                 "A winner is named only among systems that were measured in turns under one load, in several blocks with new"
-                + " processes each. It leads every other system by more than 2 %, with 99 % confidence for all pairs together."
+                + " processes each; the servers of a real system stay up. It leads every other system by more than 2 %, with 99 % confidence for all pairs together."
                 + " What else sets the systems apart, or puts a row in doubt, stands in parentheses after its name."),
         Sentence(
             topic: "In parentheses",

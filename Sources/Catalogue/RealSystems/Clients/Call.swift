@@ -41,7 +41,6 @@ class Pending {
         guard failure.isPassing else { return end(with: failure) }
         (setback, connection, mayHaveEffect) = (failure, nil, false)
         giveBack.take()?()
-        // The pause also keeps a closed loop from counting errors as fast as the server can refuse.
         hub.after(Self.pause) { [self] in
             if let restart { restart() } else { end(with: failure) }
         }

@@ -32,13 +32,20 @@ final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver {
     }
 
     private func complete(_ client: Int, _ id: OperationID, _ outcome: Swift.Result<Result, Failure>) {
-        guard !isInvoking else { return hub.after(.milliseconds(1)) { self.complete(client, id, outcome) } }
-        let completion: Completion<Result> =
-            switch outcome {
-            case .success(let result): .answered(result)
-            case .failure(let failure): failure.isUnknown ? .indeterminate(failure.error) : .failed(failure.error)
-            }
-        onComplete(client, id, completion, MonotonicClock.now())
+        switch outcome {
+        case .success(let result):
+            guard isInvoking else { return onComplete(client, id, .answered(result), MonotonicClock.now()) }
+            report(client, id, .answered(result), after: 0)
+        case .failure(let failure):
+            // The pause keeps a closed loop from counting errors as fast as a server can refuse.
+            report(
+                client, id, failure.isUnknown ? .indeterminate(failure.error) : .failed(failure.error),
+                after: [.timedOut, .unreachable].contains(failure.error) ? 0 : Pending.pause)
+        }
+    }
+
+    private func report(_ client: Int, _ id: OperationID, _ completion: Completion<Result>, after pause: UInt64) {
+        hub.after(pause) { self.onComplete(client, id, completion, MonotonicClock.now()) }
     }
 
     func cut(_ client: Int, from servers: [Int]) { seats[client].cut(from: servers) }

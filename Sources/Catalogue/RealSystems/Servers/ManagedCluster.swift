@@ -17,9 +17,10 @@ final class ManagedCluster: Sendable {
     }
 
     /// The members, behind a lock because other threads ask for incidents and for the owners of sockets.
-    private final class Members: @unchecked Sendable {  // `all` is guarded by `lock`
+    private final class Members: @unchecked Sendable {  // `lock` guards `all`; only the relay uses `recent`
         private let lock = DispatchSemaphore(value: 1)
         private var all: [Member]
+        private var recent = (time: UInt64(0), table: ProcessTable())
 
         init(count: Int) { all = Array(repeating: Member(), count: count) }
 
@@ -27,6 +28,12 @@ final class ManagedCluster: Sendable {
             lock.wait()
             defer { lock.signal() }
             return try body(&all)
+        }
+
+        /// The same from a table that is at most a second old, since reading one takes milliseconds.
+        func recentProcesses() -> [[pid_t]] {
+            if MonotonicClock.now() > recent.time + .seconds(1) { recent = (MonotonicClock.now(), ProcessTable()) }
+            return processes(in: recent.table)
         }
 
         /// The processes of each member.
@@ -59,7 +66,9 @@ final class ManagedCluster: Sendable {
         let parent = request.folder[..<(request.folder.lastIndex(of: "/") ?? request.folder.startIndex)]
         folder = ServerProgram.expanded("\(parent)/trial-servers\(number)-\(getpid())")
         members = Members(count: plan.nodes)
-        relay = layout.isRelayed ? try PeerRelay(layout, uses: product.ports) { [members] in members.processes() } : nil
+        relay =
+            layout.isRelayed
+            ? try PeerRelay(layout, uses: product.ports) { [members] in members.recentProcesses() } : nil
         // From here on a throw runs `deinit`.
         for member in layout.members {
             try install(try product.launch(member, in: layout), of: member)

@@ -75,7 +75,9 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
             while let socket = Socket.accept(listener) { accepted.append(socket) }
             let sockets = MemberSockets(of: processes())
             for socket in accepted {
-                guard let sender = sockets.member(from: Self.peerPort(of: socket), to: port) else {
+                let source = Self.address { _ = getpeername(socket, $0, $1) }
+                let target = Self.address { _ = getsockname(socket, $0, $1) }
+                guard let sender = sockets.member(connectedFrom: source, to: target) else {
                     Glibc.close(socket)
                     continue
                 }
@@ -84,19 +86,15 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
         }
     }
 
-    private static func peerPort(of socket: Int32) -> UInt16 {
-        withAddress { _ = getpeername(socket, $0, $1) }
-    }
-
-    /// Lets a call fill in an address, and returns its port.
-    private static func withAddress(
+    /// Lets a call fill in an address.
+    private static func address(
         _ call: (UnsafeMutablePointer<sockaddr>, UnsafeMutablePointer<socklen_t>) -> Void
-    ) -> UInt16 {
+    ) -> sockaddr_in {
         var (address, length) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
         withUnsafeMutablePointer(to: &address) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { call($0, &length) }
         }
-        return UInt16(bigEndian: address.sin_port)
+        return address
     }
 
     private func join(_ socket: Int32, of sender: Int, to member: Int, at port: UInt16) throws {
@@ -143,8 +141,8 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
         for (member, socket) in sockets.enumerated() {
             _ = try loop.watch(socket, interest: CLINUX_READABLE) { [self] _, _, _ in
                 var count = 0
-                let source = Self.withAddress { count = recvfrom(socket, &bytes, 64 << 10, 0, $0, $1) }
-                guard count >= 0, let sender = ports.firstIndex(of: source),
+                let source = Self.address { count = recvfrom(socket, &bytes, 64 << 10, 0, $0, $1) }
+                guard count >= 0, let sender = ports.firstIndex(of: UInt16(bigEndian: source.sin_port)),
                     !cuts.contains(Direction(from: sender, to: member))
                 else { return }
                 _ = SocketAddress(host: Layout.host, port: ports[member]).withSockaddr {

@@ -4,7 +4,7 @@ import ByteCoding
 ///
 /// libcurl isn't used, because it sends a request again when a reused connection ends, and a write would then take
 /// effect twice.
-package struct HTTPResponse {
+struct HTTPResponse {
     private static let longestHead = 64 << 10
 
     var status = 0

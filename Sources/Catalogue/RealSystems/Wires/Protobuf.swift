@@ -38,34 +38,34 @@ struct ProtobufWriter {
 }
 
 /// A message in the encoding of Protocol Buffers, whose fields are found by their numbers.
-package struct ProtobufMessage {
+struct ProtobufMessage {
     private let bytes: Bytes
 
     /// Returns nil if the bytes are no message.
-    package init?(_ bytes: Bytes) {
+    init?(_ bytes: Bytes) {
         self.bytes = bytes
         guard walk({ _, _, _ in }) else { return nil }
     }
 
     /// A number or a truth value; 0 if the field is absent.
-    package func number(_ field: UInt64) -> UInt64 {
+    func number(_ field: UInt64) -> UInt64 {
         var found: UInt64 = 0
         walk { if $0 == field, $2 == nil { found = $1 } }
         return found
     }
 
     /// A string; empty if the field is absent.
-    package func bytes(_ field: UInt64) -> Bytes {
+    func bytes(_ field: UInt64) -> Bytes {
         var found = 0..<0
         walk { if $0 == field, let range = $2 { found = range } }
         return bytes[found]
     }
 
     /// An inner message; nil if it is absent or broken.
-    package func message(_ field: UInt64) -> ProtobufMessage? { list(field).last.flatMap(ProtobufMessage.init) }
+    func message(_ field: UInt64) -> ProtobufMessage? { list(field).last.flatMap(ProtobufMessage.init) }
 
     /// The strings or messages of a repeated field.
-    package func list(_ field: UInt64) -> [Bytes] {
+    func list(_ field: UInt64) -> [Bytes] {
         var found: [Bytes] = []
         walk { if $0 == field, let range = $2 { found.append(bytes[range]) } }
         return found

@@ -122,10 +122,9 @@ class StreamConnection: Connection {
         if let error = channel?.connectError, error != 0 {
             return end(.notDone(.unreachable, String(cString: strerror(error))))
         }
-        let doubt =
-            tls == nil ? "may need TLS, or not speak \(protocolName)" : "may not speak TLS, or want a certificate"
-        end(
-            .unknown(
-                .disconnected, isReady ? "the connection ended" : "it closed the connection at once, so it \(doubt)"))
+        guard !isReady else { return end(.unknown(.disconnected, "the connection ended")) }
+        let doubt = tls == nil ? "need TLS, or not speak \(protocolName)" : "not speak TLS, or want a certificate"
+        // Under load the protocol is known to be right, and a server without a quorum does this.
+        end(.unknown(.disconnected, "it closed the connection at once" + (seat.givesUp ? ", so it may \(doubt)" : "")))
     }
 }

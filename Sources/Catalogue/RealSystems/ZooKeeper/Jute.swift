@@ -22,9 +22,9 @@ struct JuteWriter {
 }
 
 /// Reads a record of ZooKeeper's protocol. Past the end it reads zeros, and ``isBroken`` is true.
-package struct JuteReader {
+struct JuteReader {
     /// The parts of a node's metadata that clients use.
-    package struct Stat {
+    struct Stat {
         /// The transactions that created the node and that changed it last.
         let created, changed: UInt64
         let version: Int32
@@ -32,9 +32,9 @@ package struct JuteReader {
 
     private let record: Bytes
     private var place = 0
-    package private(set) var isBroken = false
+    private(set) var isBroken = false
 
-    package init(_ record: Bytes) { self.record = record }
+    init(_ record: Bytes) { self.record = record }
 
     private mutating func take(_ count: Int) -> Bytes {
         isBroken = isBroken || count > record.count - place
@@ -43,14 +43,14 @@ package struct JuteReader {
         return record[place - count..<place]
     }
 
-    package mutating func read<Number: FixedWidthInteger>(_: Number.Type) -> Number {
+    mutating func read<Number: FixedWidthInteger>(_: Number.Type) -> Number {
         take(Number.bitWidth / 8).withUnsafeBytes { $0.reduce(0) { $0 &<< 8 | Number(truncatingIfNeeded: $1) } }
     }
 
     /// Reads a string; null is empty.
-    package mutating func bytes() -> Bytes { take(Int(max(0, read(Int32.self)))) }
+    mutating func bytes() -> Bytes { take(Int(max(0, read(Int32.self)))) }
 
-    package mutating func list() -> [Bytes] {
+    mutating func list() -> [Bytes] {
         var (all, left) = ([Bytes](), read(Int32.self))
         while left > 0, !isBroken {
             all.append(bytes())
@@ -59,7 +59,7 @@ package struct JuteReader {
         return all
     }
 
-    package mutating func stat() -> Stat {
+    mutating func stat() -> Stat {
         let (created, changed, _) = (read(UInt64.self), read(UInt64.self), take(16))
         return Stat(created: created, changed: changed, version: read(Int32.self))
     }

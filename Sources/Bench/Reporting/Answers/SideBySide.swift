@@ -1,0 +1,82 @@
+import Records
+
+/// One table for a family of a run with real systems: a row for each system, its speed, and what each fault did to it.
+enum SideBySide {
+    /// A table for each family that has a real system, a group of trials without faults, and further groups.
+    static func blocks(of records: [TrialRecord]) -> [Block] {
+        ResultRow.all(of: records.filter { $0.plan.search == nil && $0.plan.subject.hasConnections })
+            .orderedGroups { $0.plan.family }.compactMap { family, rows in
+                let isLock = family == .locks
+                return table(of: rows, isLock: isLock).map { table in
+                    .section(
+                        isLock ? "Which lock is fast and safe" : "Speed and faults side by side",
+                        [.table(table), .paragraph(isLock ? outages + lateHolders : outages)])
+                }
+            }
+    }
+
+    private static let outages =
+        "Under a fault, the time is the longest without service on the majority's side. It includes the clients' "
+        + "timeout, and mostly shows how long a system is set to wait for a silent leader."
+    private static let lateHolders =
+        " An overlap is a grant while a holder that had outlived its lease was still at work. Only a resource that "
+        + "checks fencing tokens is safe from such a holder."
+
+    private static func table(of rows: [ResultRow], isLock: Bool) -> Table? {
+        // A group that varies a setting has no single figure for a system.
+        let groups = rows.orderedGroups { $0.plan.group }.filter { Set($1.map(\.plan.variant)).count == $1.count }
+        guard let speed = groups.first, speed.members.allSatisfy(\.plan.faults.isEmpty), speed.members.count > 1,
+            speed.members.contains(where: { $0.records[0].serverSettings != nil })
+        else { return nil }
+        let others = groups.dropFirst().filter { $1.allSatisfy { !$0.plan.faults.isEmpty || $0.hasLateHolder } }
+        guard !others.isEmpty else { return nil }
+        let figures = [Figure.throughput, .p99]
+        let columns =
+            [Table.Column(title: "system"), Table.Column(title: "nodes", isNumber: true, priority: 5)]
+            + figures.map { Table.Column(title: $0.title, isNumber: true, priority: $0.priority * $0.priority - 1) }
+            + [Table.Column(title: "verdict", priority: 2)] + others.map { Table.Column(title: $0.key, priority: 1) }
+        let cells = speed.members.map { row -> [Table.Cell] in
+            let doubt = row.objections.isEmpty ? nil : "not valid: \(row.objections.joined(separator: ", "))"
+            let speeds = figures.map { figure in
+                Table.Cell(
+                    text: figure.reading(of: row)?.text ?? "–", tone: doubt == nil ? .plain : .doubt, footnote: doubt)
+            }
+            let outcomes = others.map { group in
+                group.members.first { $0.plan.variant == row.plan.variant }.map(outcome) ?? Table.Cell(text: "–")
+            }
+            return [Table.Cell(text: row.name), Table.Cell(text: "\(row.plan.nodes)")] + speeds + [row.verdictCell]
+                + outcomes
+        }
+        return Table(
+            caption: "Throughput, p99 and verdict are those of \"\(speed.key)\"", columns: columns, rows: cells)
+    }
+
+    private static func outcome(of row: ResultRow) -> Table.Cell {
+        var cell = row.verdictCell
+        if row.plan.faults.isEmpty {
+            let overlaps = Figure.overlaps.reading(of: row)
+            guard let overlaps, overlaps.high > 0 else {
+                cell.text += ", no overlap"
+                return cell
+            }
+            let isFenced = row.records.allSatisfy {
+                $0.verdicts.contains { $0.property == "fencing" && $0.verdict.isCorrect }
+            }
+            cell.text += isFenced ? ", overlap, tokens" : ", overlap, no tokens"
+            if !isFenced, cell.tone == .good { cell.tone = .doubt }
+        } else if row.records.contains(where: { $0.faults.contains { $0.failure != nil } }) {
+            cell = Table.Cell(text: "a fault missed", tone: .doubt)
+        } else if let outage = Figure.outage.reading(of: row) {
+            cell.text += ", \(outage.text)"
+        }
+        return cell
+    }
+}
+
+extension ResultRow {
+    /// Whether some users hold a lock for longer than its lease.
+    fileprivate var hasLateHolder: Bool {
+        let holds = [plan.workload.holdNanoseconds] + (plan.population ?? []).compactMap(\.holdNanoseconds)
+        return plan.family == .locks && holds.contains { $0 > plan.workload.leaseNanoseconds }
+    }
+}

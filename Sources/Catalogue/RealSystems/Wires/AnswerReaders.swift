@@ -1,0 +1,39 @@
+import ByteCoding
+import LoopbackRuntime
+import RESP
+
+/// The readers of what real systems send, for fuzzing. Each returns whether the bytes were valid.
+package enum AnswerReaders {
+    package static func http(_ input: UnsafeRawBufferPointer) -> Bool {
+        guard let (response, bytes) = try? HTTPResponse.parse(input) else { return false }
+        precondition(response.body.count <= bytes && bytes <= input.count, "a response lies within its input")
+        _ = ConsulClient.failure(response)
+        return true
+    }
+
+    package static func protobuf(_ input: UnsafeRawBufferPointer) -> Bool {
+        guard let message = ProtobufMessage(Bytes(copying: input)) else { return false }
+        for field in UInt64(1)...11 {
+            _ = (message.number(field), message.bytes(field), message.message(field)?.revision)
+        }
+        return true
+    }
+
+    package static func jute(_ input: UnsafeRawBufferPointer) -> Bool {
+        var reader = JuteReader(Bytes(copying: input))
+        _ = (reader.list(), reader.stat())
+        return !reader.isBroken
+    }
+
+    package static func slots(_ input: UnsafeRawBufferPointer) -> Bool {
+        let map = (try? RESPValue.parse(input)).flatMap { answer in
+            RedisMap(slots: answer.value) { host, port in
+                let address = SocketAddress(host: host, port: UInt16(truncatingIfNeeded: port))
+                return RedisNode(server: 0, endpoint: Endpoint(address: address, host: host))
+            }
+        }
+        guard let map else { return false }
+        precondition(map.primaries.indices.contains(map.place(of: Bytes(copying: input))), "each key has a primary")
+        return true
+    }
+}
