@@ -234,6 +234,7 @@ let package = Package(
                 "Systems", "UserText", "Verification", "Workload",
             ],
             exclude: ["Golden"]),
+        .testTarget(name: "RealSystemsTests", dependencies: ["ByteCoding", "ProtocolKit", "RealSystems", "Workload"]),
         .testTarget(
             name: "FuzzTargetsTests",
             dependencies: [
@@ -247,7 +248,8 @@ let package = Package(
                 "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Harness", "KeyValue",
                 "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics",
                 "Systems", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
-            ]),
+            ],
+            exclude: ["RealSystems/split_brain.py"]),
     ],
     swiftLanguageModes: [.v6]
 )

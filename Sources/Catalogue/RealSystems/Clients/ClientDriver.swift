@@ -1,3 +1,4 @@
+import KeyValue
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
@@ -21,6 +22,7 @@ final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver {
         serverCount = settings.addresses.count
     }
 
+    @_specialize(where Operation == KeyValueCommand, Result == KeyValueResponse)
     func invoke(_ client: Int, _ id: OperationID, _ operation: consuming Operation, at now: UInt64) {
         let (operation, perform) = (operation, clients[client])
         let call = Call<Result>(hub, started: now) { [unowned(unsafe) self] in complete(client, id, $0) }
@@ -31,6 +33,7 @@ final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver {
         isInvoking = false
     }
 
+    @_specialize(where Operation == KeyValueCommand, Result == KeyValueResponse)
     private func complete(_ client: Int, _ id: OperationID, _ outcome: Swift.Result<Result, Failure>) {
         switch outcome {
         case .success(let result):

@@ -74,7 +74,7 @@ final class Route<Link: Connection> {
         failedAttempts += 1
         for (work, _) in waiting { work.setback = failure }
         let isRoundOver = failedAttempts.isMultiple(of: servers.count)
-        let failed = givesUp && isRoundOver ? waiting : []
+        let failed = givesUp && (isRoundOver || failure.error == .sessionExpired) ? waiting : []
         waiting.removeFirst(failed.count)
         isPausing = true
         seat.hub.after(isRoundOver ? Pending.pause : 0) { self.connect() }

@@ -1,5 +1,6 @@
 import ByteCoding
 import LoopbackRuntime
+import ProtocolKit
 import RESP
 
 /// A connection to Redis or to a Sentinel. Answers come in the order of the commands.
@@ -13,12 +14,17 @@ final class RedisConnection: StreamConnection {
         case primary
     }
 
+    private struct Request: @unchecked Sendable {  // confined to the loop
+        let work: Pending?
+        let then: (RESPValue) -> Void
+    }
+
     /// A slot map may have a range for each slot.
     private static let limits = RESPLimits(arguments: 1 << 14)
 
     private let login: ServerLogin
     private let purpose: Purpose
-    private var awaited: ArraySlice<(work: Pending?, then: (RESPValue) -> Void)> = []
+    private var awaited = Fifo<Request>()
 
     init(_ seat: Seat, to node: RedisNode, login: ServerLogin, for purpose: Purpose) {
         (self.login, self.purpose) = (login, purpose)
@@ -63,12 +69,12 @@ final class RedisConnection: StreamConnection {
     /// Sends a command. `then` gets its answer, which may be an error.
     func send(_ work: Pending?, then: @escaping (RESPValue) -> Void, _ command: (inout ByteWriter) -> Void) {
         if let work { carry(work) }
-        awaited.append((work, then))
+        awaited.append(Request(work: work, then: then))
         write(command)
     }
 
     override func receive(_ input: UnsafeRawBufferPointer) throws(Failure) -> Int {
-        guard "+-:$*".utf8.contains(input[0]) else { throw .malformed("binary data") }
+        guard isReady || "+-:$*".utf8.contains(input[0]) else { throw .malformed("binary data") }
         let parsed: (value: RESPValue, consumed: Int)?
         do {
             parsed = try RESPValue.parse(input, limits: Self.limits)
@@ -76,13 +82,13 @@ final class RedisConnection: StreamConnection {
             throw .malformed("\(error)")
         }
         guard let (value, bytes) = parsed else { return 0 }
-        guard let (work, then) = awaited.popFirst() else { throw .unknown(.disconnected, "it answered unasked") }
-        if work?.isOver != true { then(value) }
+        guard let request = awaited.popFirst() else { throw .unknown(.disconnected, "it answered unasked") }
+        if request.work?.isOver != true { request.then(value) }
         return bytes
     }
 
     override func takeUnanswered() -> [Pending] {
-        defer { awaited = [] }
-        return awaited.compactMap(\.work)
+        defer { awaited = Fifo() }
+        return awaited.all.compactMap(\.work)
     }
 }

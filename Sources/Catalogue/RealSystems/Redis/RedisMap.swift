@@ -41,7 +41,20 @@ struct RedisMap: Sendable {
 
     /// The position of a key's primary.
     func place(of key: Bytes) -> Int {
-        slots.isEmpty ? 0 : Int(slots[Int(key.withUnsafeBytes(CRC16.hashOfKey)) % Self.slotCount])
+        slots.isEmpty ? 0 : Int(slots[Int(key.withUnsafeBytes(Self.checksum)) % Self.slotCount])
+    }
+
+    private static let checksums = (0...UInt8.max).map { withUnsafeBytes(of: $0, CRC16.hash) }
+
+    /// The same as `CRC16.hashOfKey`, a byte at a time.
+    private static func checksum(_ key: UnsafeRawBufferPointer) -> UInt16 {
+        let table = checksums
+        var sum: UInt16 = 0
+        for byte in key {
+            if byte == UInt8(ascii: "{") { return CRC16.hashOfKey(key) }
+            sum = sum << 8 ^ table[Int(UInt8(sum >> 8) ^ byte)]
+        }
+        return sum
     }
 }
 

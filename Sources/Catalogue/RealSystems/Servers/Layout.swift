@@ -7,6 +7,8 @@ enum PortUse: Sendable {
     case clients
     /// Other members connect, so a partition must cut it.
     case peers
+    /// Other members connect, and begin with their own address, which may be dialled back.
+    case announcing
     /// Other members connect, and send datagrams from their own port of this kind.
     case gossip
 }

@@ -5,8 +5,8 @@ import LoopbackRuntime
 
 /// Carries all traffic between the members of a managed cluster, so that it can be cut without root.
 ///
-/// A cut holds a connection's bytes back, as TCP does while packets are lost, and drops datagrams. The relay knows no
-/// protocol: it finds a connection's sender by the process that owns the socket.
+/// A cut holds a connection's bytes back, as TCP does while packets are lost, and drops datagrams. The relay finds a
+/// connection's sender by the process that owns the socket, so it parses no protocol.
 final class PeerRelay: @unchecked Sendable {  // confined to the loop
     struct Direction: Hashable {
         let from: Int
@@ -17,6 +17,8 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
     private final class Pipe {
         let channels: [Channel]
         let members: [Int]
+        /// Whether the sender's first bytes are still to come, and name its address.
+        var awaitsAddress = false
 
         init(channels: [Channel], members: [Int]) { (self.channels, self.members) = (channels, members) }
     }
@@ -38,7 +40,7 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
             try loop.queue.sync {
                 for (place, use) in uses.enumerated() where use != .clients {
                     let ports = layout.ports.map { $0[place] }
-                    for (member, port) in ports.enumerated() { try listen(port, of: member) }
+                    for (member, port) in ports.enumerated() { try listen(port, of: member, for: use) }
                     if use == .gossip { try relayDatagrams(ports) }
                 }
             }
@@ -67,7 +69,7 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
 
     // MARK: Connections
 
-    private func listen(_ port: UInt16, of member: Int) throws {
+    private func listen(_ port: UInt16, of member: Int, for use: PortUse) throws {
         let listener = try Socket.listen(at: SocketAddress(host: Layout.relayHost, port: port), isOwn: true).fd
         listeners.append(listener)
         _ = try loop.watch(listener, interest: CLINUX_READABLE) { [self] _, _, _ in
@@ -81,7 +83,8 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
                     Glibc.close(socket)
                     continue
                 }
-                try? join(socket, of: sender, to: member, at: port)
+                let pipe = try? join(socket, of: sender, to: member, at: port)
+                pipe?.awaitsAddress = use == .announcing
             }
         }
     }
@@ -97,7 +100,7 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
         return address
     }
 
-    private func join(_ socket: Int32, of sender: Int, to member: Int, at port: UInt16) throws {
+    private func join(_ socket: Int32, of sender: Int, to member: Int, at port: UInt16) throws -> Pipe {
         let near = try Channel(fd: socket, loop: loop)
         let far = try Channel(
             fd: try Socket.connect(to: SocketAddress(host: Layout.host, port: port)), loop: loop, isConnecting: true)
@@ -107,6 +110,7 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
         for channel in pipe.channels {
             (channel.onConnected, channel.onReadable, channel.onWritten, channel.onClosed) = (pump, pump, pump, pump)
         }
+        return pipe
     }
 
     /// Moves bytes in each direction that isn't cut, and after them the end of the connection.
@@ -115,13 +119,22 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
         for (side, other) in [(0, 1), (1, 0)] {
             let (source, target) = (pipe.channels[side], pipe.channels[other])
             if !cuts.contains(Direction(from: pipe.members[side], to: pipe.members[other])) {
-                if target.isOpen { target.outbound.write(raw: source.inbound.readable) }
+                if target.isOpen { forward(source.inbound.readable, of: side == 0 ? pipe : nil, to: target) }
                 source.inbound.removeAll()
                 target.flush()
                 if !source.isOpen, !target.hasOutput { return close(pipe) }
             }
             source.setReading(source.inbound.count + target.outbound.count < Self.backlog)
         }
+    }
+
+    /// - Parameter pipe: the pipe if the bytes are from the member that has connected. An address that it announces
+    ///   becomes the relay's, which is as long.
+    private func forward(_ bytes: UnsafeRawBufferPointer, of pipe: Pipe?, to target: Channel) {
+        guard let pipe, pipe.awaitsAddress, !bytes.isEmpty else { return target.outbound.write(raw: bytes) }
+        pipe.awaitsAddress = false
+        target.outbound.write(
+            raw: Bytes(Array(bytes).replacing(Layout.host.utf8, with: Layout.relayHost.utf8, maxReplacements: 1)))
     }
 
     private func close(_ pipe: Pipe) {

@@ -1,5 +1,6 @@
 import ByteCoding
 import CClientLibraries
+import Glibc
 
 private var http2: NGHTTP2Functions { _read { yield Library.nghttp2.functions } }
 
@@ -177,11 +178,14 @@ extension GRPCConnection {
         http2.nghttp2_session_callbacks_set_on_header_callback(callbacks) {
             _, frame, name, nameCount, value, valueCount, _, context in
             guard let frame, let stream = owner(context)?.streams[frame.pointee.hd.stream_id] else { return 0 }
-            let name = UnsafeBufferPointer(start: name, count: nameCount)
+            func isNamed(_ word: StaticString) -> Bool {
+                guard let name, nameCount == word.utf8CodeUnitCount else { return false }
+                return memcmp(name, word.utf8Start, nameCount) == 0
+            }
             var text: String { String(decoding: UnsafeBufferPointer(start: value, count: valueCount), as: UTF8.self) }
-            if name.elementsEqual("grpc-status".utf8) { stream.status.code = Int(text) }
-            if name.elementsEqual("grpc-message".utf8) { stream.status.message = text }
-            if name.elementsEqual(":status".utf8) { stream.status.httpStatus = text }
+            if isNamed("grpc-status") { stream.status.code = Int(text) }
+            if isNamed("grpc-message") { stream.status.message = text }
+            if isNamed(":status") { stream.status.httpStatus = text }
             return 0
         }
         http2.nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks) { _, _, id, bytes, count, context in

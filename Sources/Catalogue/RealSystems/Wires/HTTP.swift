@@ -1,4 +1,5 @@
 import ByteCoding
+import Glibc
 
 /// A response of HTTP/1.1 (RFC 9112), with the few header fields that the drivers need.
 ///
@@ -79,10 +80,11 @@ struct HTTPResponse {
     private static func line(
         _ input: UnsafeRawBufferPointer, _ place: inout Int
     ) throws(Failure) -> Slice<UnsafeRawBufferPointer>? {
-        guard let end = input[place...].firstIndex(of: 0x0A) else {
+        guard let start = input.baseAddress, let found = memchr(start + place, 0x0A, input.count - place) else {
             if input.count - place > longestHead { throw .malformed("a line is too long") }
             return nil
         }
+        let end = UnsafeRawPointer(found) - start
         defer { place = end + 1 }
         return input[place..<(end > place && input[end - 1] == 0x0D ? end - 1 : end)]
     }

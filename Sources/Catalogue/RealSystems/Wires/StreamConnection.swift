@@ -20,6 +20,7 @@ class StreamConnection: Connection {
     private var channel: Channel?
     private var tls: TLSSession?
     private var hasBegun = false
+    private var hasAnswered = false
 
     init(_ seat: Seat, server: Int, at endpoint: Endpoint) {
         self.endpoint = endpoint
@@ -104,6 +105,7 @@ class StreamConnection: Connection {
                 throw error.error == .malformedAnswer ? .malformed(mismatch(error.text, rest)) : error
             }
             guard count > 0 else { break }
+            hasAnswered = true
             rest = UnsafeRawBufferPointer(rebasing: rest[count...])
         }
         if rest.count > Self.longestAnswer { throw .malformed("an answer is longer than 64 MiB") }
@@ -122,7 +124,7 @@ class StreamConnection: Connection {
         if let error = channel?.connectError, error != 0 {
             return end(.notDone(.unreachable, String(cString: strerror(error))))
         }
-        guard !isReady else { return end(.unknown(.disconnected, "the connection ended")) }
+        guard !hasAnswered else { return end(.unknown(.disconnected, "the connection ended")) }
         let doubt = tls == nil ? "need TLS, or not speak \(protocolName)" : "not speak TLS, or want a certificate"
         // Under load the protocol is known to be right, and a server without a quorum does this.
         end(.unknown(.disconnected, "it closed the connection at once" + (seat.givesUp ? ", so it may \(doubt)" : "")))

@@ -14,7 +14,7 @@ struct ZooKeeper: Product {
     private static let installation = "apt-get install libzookeeper-java default-jre-headless"
 
     /// For clients, for followers, and for elections.
-    let ports = [PortUse.clients, .peers, .peers]
+    let ports = [PortUse.clients, .peers, .announcing]
     let contact: Contact
     private let tickMilliseconds: Int
     private let warmUpSeconds: Int
@@ -65,8 +65,8 @@ struct ZooKeeper: Product {
     }
 
     func launch(_ member: Int, in layout: Layout) throws -> Launch {
-        // A server tells the others its own address, and one with a higher ID dials that back. So addresses are names,
-        // which each JVM resolves for itself: its own to the real port, and the others' to the relay.
+        // Servers exchange their lists of members, so all need the same. It has names, which each JVM resolves for
+        // itself: its own to the real port, and the others' to the relay.
         let hosts = layout.members.map { "\($0 == member ? Layout.host : layout.peerHost) node\($0)" }
         let peers = layout.members.map { "server.\($0 + 1)=node\($0):\(layout.ports[$0][1]):\(layout.ports[$0][2])" }
         let own = [

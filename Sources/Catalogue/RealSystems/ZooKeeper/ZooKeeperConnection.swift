@@ -28,7 +28,7 @@ final class ZooKeeperConnection: StreamConnection {
         case noNode = -101, badVersion = -103, nodeExists = -110, notEmpty = -111
     }
 
-    private struct Request {
+    private struct Request: @unchecked Sendable {  // confined to the loop
         let number: Int32
         let work: Pending
         let then: (inout JuteReader, Refusal?) -> (() -> Void)
@@ -44,7 +44,7 @@ final class ZooKeeperConnection: StreamConnection {
     /// Whether the client sends no pings, as if it were paused.
     var isSilent = false
     private var lastNumber: Int32 = 0
-    private var requests: ArraySlice<Request> = []
+    private var requests = Fifo<Request>()
     private var watches: [Bytes: (work: Pending, then: () -> Void)] = [:]
 
     /// - Parameter session: the session to resume; by default a new one.
@@ -174,8 +174,8 @@ final class ZooKeeperConnection: StreamConnection {
     }
 
     override func takeUnanswered() -> [Pending] {
-        defer { (requests, watches) = ([], [:]) }
-        return requests.map(\.work) + watches.values.map(\.work)
+        defer { (requests, watches) = (Fifo(), [:]) }
+        return requests.all.map(\.work) + watches.values.map(\.work)
     }
 }
 
