@@ -117,7 +117,7 @@ struct PlanTests {
         #expect(passwords.takePassword(from: "redis://:secret@localhost:7000") == "localhost:7000")
         #expect(passwords.takePassword(from: "localhost:1") == "localhost:1")
         for (address, hint) in [
-            ("redis://:secret@localhost", "set REDISCLI_AUTH"), ("rediss://:secret@localhost", "a tunnel"),
+            ("redis://:secret@localhost", "set REDISCLI_AUTH"), ("rediss://:secret@localhost", "set REDISCLI_AUTH"),
             ("redis://localhost/two", "number of a database"), ("localhost", "host:port is needed"),
             ("localhost:0", "host:port is needed"), ("http://localhost:1", "write redis://"),
         ] {

@@ -65,7 +65,7 @@ struct UsageTests {
         arguments: [
             (["lisst"], "no command 'lisst'; did you mean 'list'?"),
             (["list", "rafft"], "no system 'rafft'; did you mean 'raft'?"),
-            (["run", "etcd"], "etcd replicates by Raft, which is here as 'raft'"),
+            (["run", "tikv"], "tikv replicates by Raft, which is here as 'raft'"),
             (["run", "redis"], "redis runs elsewhere: say where with connect: host:port, or --connect"),
             (["run", "mcs", "--durability", "synced"], "durability has no effect on mcs; leave it out"),
             (
