@@ -27,6 +27,8 @@ extension RealSystem {
 
     func checkPrograms(for plan: PlannedTrial) throws { _ = try product.program(for: plan) }
 
+    var startNote: String? { product.startNote }
+
     func ownObjection(to plan: PlannedTrial) -> String? { nil }
 
     func objection(to plan: PlannedTrial) -> String? {

@@ -127,6 +127,7 @@ struct RunCommand: ParsableCommand {
         }
         Terminal.warn(plan.notes)
         for limit in try plan.judgingLimits(catalogue: .offered) { Terminal.note("note: \(limit)") }
+        for note in try SystemCatalogue.offered.startNotes(of: plan.trials) { Terminal.note("note: \(note)") }
         if dryRun { return try Terminal.write(format == .json ? JSONText.of(plan) : plan.text) }
         try DebugBuild.refuse(unless: allowDebug)
         try plan.trials.forEach(SystemCatalogue.offered.checkPrograms)

@@ -1,4 +1,5 @@
 import Records
+import ProtocolKit
 import Testing
 import Verification
 
@@ -32,8 +33,8 @@ struct SideBySideTests {
             trials("etcd-lock", isReal: true, late: [("mutual-exclusion", .correct), ("fencing", .correct)])
                 + trials("bare", isReal: false, late: [("mutual-exclusion", .violated(Counterexample(summary: "two")))])
         )
-        #expect(shown.contains { $0.hasPrefix("etcd-lock 3.4.23") && $0.contains("correct, overlap, tokens") })
-        #expect(shown.contains { $0.hasPrefix("bare") && $0.contains("violated, overlap, no tokens") })
+        #expect(shown.contains { $0.hasPrefix("etcd-lock 3.4.23") && $0.contains("correct, fenced overlap") })
+        #expect(shown.contains { $0.hasPrefix("bare") && $0.contains("violated, unfenced overlap") })
     }
 
     @Test("a run without a real system has no such table")

@@ -78,4 +78,11 @@ struct AnswerTests {
         "a lost connection, a timeout and an expired session of ZooKeeper are unknown",
         arguments: [-4, -7, -112] as [Int32])
     func zooKeeper(_ code: Int32) { #expect(ZooKeeperConnection.failure(code).isUnknown) }
+
+    @Test(
+        "an error in the Redis protocol is unknown if a proxy may have made it",
+        arguments: [
+            ("READONLY You can't write", false), ("OOM command not allowed", false), ("ERR Connection timed out", true),
+        ])
+    func redis(_ text: String, _ isUnknown: Bool) { #expect(RedisClient.failure(text).isUnknown == isUnknown) }
 }

@@ -35,5 +35,8 @@ struct WatchJudgeTests {
     func order(_ seen: [Int], _ expected: [String]) throws { #expect(try words(seen) == expected) }
 
     @Test("it finds a value that isn't that of its revision")
-    func value() throws { #expect(try words([-1, 2, 3]) { min($0, 2) } == ["violated", "correct"]) }
+    func value() throws {
+        #expect(try words([-1, 99]) { min($0, 2) }[0] == "violated")
+        #expect(try words([-1, 2, 3]) { min($0, 2) } == ["violated", "correct"])
+    }
 }

@@ -19,8 +19,16 @@ struct PairedAnalysis {
         let judged = FamilyJudgement(options: options, isPaired: true, cells: cells).judged()
         result = ComparisonOutcome(
             a: labels[.a] ?? "A", b: labels[.b] ?? "B", isPaired: true, options: options, cells: judged,
-            notes: Self.notes(records, cells.reduce(0) { $0 + $1.soundness.sharedDisturbances }, options),
+            notes: Self.notes(records, cells.reduce(0) { $0 + $1.soundness.sharedDisturbances }, options)
+                + Self.versions(records),
             isViolated: records.contains { $0.verdict.isViolated })
+    }
+
+    /// Names the version of each side that is a real system.
+    private static func versions(_ records: [TrialRecord]) -> [String] {
+        records.filter { $0.serverSettings != nil }.compactMap { record in
+            record.subjectVersion.flatMap { version in record.plan.pairing.map { "\($0.label) ran \(version)" } }
+        }.uniqued()
     }
 
     private static func cell(_ blocks: [Int: [Arm: TrialRecord]], _ options: ComparisonOptions) -> SortedCell {

@@ -37,6 +37,9 @@ public protocol OutsideSystem: Sendable {
     /// Why a trial can't be run, in words that follow the system's name; nil if it can.
     func objection(to plan: PlannedTrial) -> String?
 
+    /// What a user should know before its servers are started, such as a long wait; nil if nothing.
+    var startNote: String? { get }
+
     /// Throws if the programs that ``deploy(_:)`` starts for this trial are missing.
     func checkPrograms(for plan: PlannedTrial) throws
 
@@ -65,6 +68,8 @@ extension OutsideSystem {
     public var usualMembers: Int { Self.descriptor.defaultNodes }
     /// None.
     public func objection(to plan: PlannedTrial) -> String? { nil }
+    /// None.
+    public var startNote: String? { nil }
     /// Does nothing.
     public func checkPrograms(for plan: PlannedTrial) throws {}
 
@@ -134,10 +139,16 @@ extension SystemCatalogue {
     }
 
     /// Throws if a program is missing that a trial has to start.
-    package func checkPrograms(of trial: PlannedTrial) throws {
-        guard trial.subject.startsNodes, let outside = try entry(named: trial.systemName).client?.outside else {
-            return
-        }
-        try outside.system(try Variant(parsing: trial.variant).options).checkPrograms(for: trial)
+    package func checkPrograms(of trial: PlannedTrial) throws { try started(by: trial)?.checkPrograms(for: trial) }
+
+    /// What a user should know before the trials' servers are started.
+    package func startNotes(of trials: [PlannedTrial]) throws -> [String] {
+        try trials.compactMap { try started(by: $0)?.startNote }.uniqued()
+    }
+
+    /// The outside system whose servers a trial starts, if any.
+    private func started(by trial: PlannedTrial) throws -> (any OutsideSystem)? {
+        guard trial.subject.startsNodes else { return nil }
+        return try entry(named: trial.systemName).client?.outside?.system(try Variant(parsing: trial.variant).options)
     }
 }

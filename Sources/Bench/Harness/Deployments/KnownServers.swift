@@ -79,9 +79,13 @@ package struct KnownServers: Sendable {
         return allowsEviction ? [] : states.values.compactMap(\.doubt).sorted()
     }
 
-    /// The options with which the driver of Redis reaches the whole system behind an address; none for one server.
-    func options(for address: String, keyPrefix: String?) -> VariantOptions {
-        guard let state = states[address], let mode = state.mode(keyPrefix: keyPrefix) else { return VariantOptions() }
+    /// The options with which the driver of Redis finds the primaries behind addresses; none if the first is the one.
+    func options(for addresses: [String], keyPrefix: String?) -> VariantOptions {
+        let state = states[addresses[0]]
+        let isReplica = addresses.count > 1 && state?.facts["role"] == "slave"
+        guard let mode = state?.mode(keyPrefix: keyPrefix) ?? (isReplica ? "single" : nil) else {
+            return VariantOptions()
+        }
         return VariantOptions([("mode", mode)])
     }
 

@@ -6,7 +6,7 @@ package struct ServerState: Sendable {
     /// The address as the plan has it.
     let address: String
     /// The answer to `INFO`; empty without one.
-    var facts: [String: String] = [:]
+    package var facts: [String: String] = [:]
     /// Whether the user may not run `INFO`.
     var hidesFacts = false
     /// Whether it is a node of a Redis Cluster that spreads keys over several nodes.
@@ -54,6 +54,7 @@ package struct ServerState: Sendable {
         if isSharded, !isFollowed, trial.connect.count > 1 || mode(keyPrefix: trial.workload.keyPrefix) != nil {
             throw .redisCluster(address: address)
         }
+        if !isFollowed, mode(keyPrefix: nil) == "sentinel" { throw .sentinel(address: address) }
         if let most = number("maxclients"), let present = number("connected_clients"),
             present + Double(trial.clients) > most
         {

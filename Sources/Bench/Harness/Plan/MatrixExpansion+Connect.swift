@@ -29,7 +29,8 @@ extension MatrixExpansion {
                 name.value = Variant(system: identity.system)
             }
             if ServerIdentity.managed.contains(name.value.system), name.value.options.values.isEmpty {
-                name.value.options = servers.options(for: address.value, keyPrefix: matrix.keyPrefix?.value)
+                name.value.options = servers.options(
+                    for: matrix.connect.map(\.value), keyPrefix: matrix.keyPrefix?.value)
             }
             systems.append(name)
         }

@@ -153,7 +153,10 @@ struct MatrixExpansion {
         for fault in faults {
             func refuse(_ reason: String) -> ScenarioError { ScenarioError(reason, at: fault.place) }
             guard trial.subject.startsNodes else {
-                throw refuse("\(trial.variant) has no nodes to inject a fault into")
+                throw refuse(
+                    "\(trial.variant) has no nodes to inject a fault into"
+                        + (trial.subject.sharesServers
+                            ? "; faults need servers that coordbench starts, so leave connect out" : ""))
             }
             do throws(FaultTextError) {
                 try resolver.rehearse(fault.value.text).check(against: entry.cluster?.simulated.crashPoints ?? [])

@@ -13,6 +13,7 @@ package enum TrialError: Error, Sendable, CustomStringConvertible {
     /// A server takes no more clients, or none from here.
     case refusesConnection(address: String, reason: String)
     case redisCluster(address: String)
+    case sentinel(address: String)
     /// The load would make a server delete keys that aren't the load's.
     case wouldEvict(address: String, reason: String)
     /// Two addresses lead to one server.
@@ -32,11 +33,14 @@ package enum TrialError: Error, Sendable, CustomStringConvertible {
             "\(address) refuses the login: \(reason); correct the user, the password (--connect or REDISCLI_AUTH) or the "
                 + "database"
         case .otherProtocol(let address, let evidence):
-            "the server at \(address) speaks another protocol than Redis's: \(evidence)"
+            "the server at \(address) speaks another protocol than Redis's: \(evidence); for another system, write "
+                + "its scheme, such as etcd://"
         case .refusesConnection(let address, let reason): "\(address) refuses the load's connections: \(reason)"
         case .redisCluster(let address):
             "\(address) is a node of a Redis Cluster; measure the cluster as 'redis[mode=cluster]' or "
                 + "'redis-server-lock', or one node by one address and a hash tag: --key-prefix '{bench}'"
+        case .sentinel(let address):
+            "\(address) is a Sentinel; measure its primary as 'redis[mode=sentinel]' or 'redis-server-lock'"
         case .wouldEvict(let address, let reason):
             "the load would make \(address) evict its users' keys: \(reason); lower --key-count or --value-size, or go on "
                 + "with --allow-eviction"

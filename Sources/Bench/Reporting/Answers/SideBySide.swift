@@ -1,4 +1,5 @@
 import Records
+import Verification
 
 /// One table for a family of a run with real systems: a row for each system, its speed, and what each fault did to it.
 enum SideBySide {
@@ -7,10 +8,13 @@ enum SideBySide {
         ResultRow.all(of: records.filter { $0.plan.search == nil && $0.plan.subject.hasConnections })
             .orderedGroups { $0.plan.family }.compactMap { family, rows in
                 let isLock = family == .locks
-                return table(of: rows, isLock: isLock).map { table in
+                let notes =
+                    (rows.contains { !$0.plan.faults.isEmpty } ? [outages] : [])
+                    + (rows.contains(where: \.hasLateHolder) ? [lateHolders] : [])
+                return table(of: rows).map { table in
                     .section(
                         isLock ? "Which lock is fast and safe" : "Speed and faults side by side",
-                        [.table(table), .paragraph(isLock ? outages + lateHolders : outages)])
+                        [.table(table), .paragraph(notes.joined(separator: " "))])
                 }
             }
     }
@@ -19,10 +23,10 @@ enum SideBySide {
         "Under a fault, the time is the longest without service on the majority's side. It includes the clients' "
         + "timeout, and mostly shows how long a system is set to wait for a silent leader."
     private static let lateHolders =
-        " An overlap is a grant while a holder that had outlived its lease was still at work. Only a resource that "
-        + "checks fencing tokens is safe from such a holder."
+        "An overlap is a grant while a holder that had outlived its lease was still at work. A fenced lock gives "
+        + "tokens with which a resource can refuse that holder's writes."
 
-    private static func table(of rows: [ResultRow], isLock: Bool) -> Table? {
+    private static func table(of rows: [ResultRow]) -> Table? {
         // A group that varies a setting has no single figure for a system.
         let groups = rows.orderedGroups { $0.plan.group }.filter { Set($1.map(\.plan.variant)).count == $1.count }
         guard let speed = groups.first, speed.members.allSatisfy(\.plan.faults.isEmpty), speed.members.count > 1,
@@ -44,15 +48,22 @@ enum SideBySide {
             let outcomes = others.map { group in
                 group.members.first { $0.plan.variant == row.plan.variant }.map(outcome) ?? Table.Cell(text: "–")
             }
-            return [Table.Cell(text: row.name), Table.Cell(text: "\(row.plan.nodes)")] + speeds + [row.verdictCell]
+            return [Table.Cell(text: row.name), Table.Cell(text: "\(row.plan.nodes)")] + speeds + [verdict(of: row)]
                 + outcomes
         }
         return Table(
             caption: "Throughput, p99 and verdict are those of \"\(speed.key)\"", columns: columns, rows: cells)
     }
 
+    /// A row's verdict. It names a store's model if that is weaker than linearizable, and has no room for more.
+    private static func verdict(of row: ResultRow) -> Table.Cell {
+        let model = row.records[0].verdicts.first.flatMap { ConsistencyModel(rawValue: $0.property) } ?? .linearizable
+        let isWeak = row.verdict.isCorrect && model != .linearizable
+        return Table.Cell(text: row.verdict.word + (isWeak ? " (\(model.rawValue))" : ""), tone: row.verdictCell.tone)
+    }
+
     private static func outcome(of row: ResultRow) -> Table.Cell {
-        var cell = row.verdictCell
+        var cell = verdict(of: row)
         if row.plan.faults.isEmpty {
             let overlaps = Figure.overlaps.reading(of: row)
             guard let overlaps, overlaps.high > 0 else {
@@ -62,7 +73,7 @@ enum SideBySide {
             let isFenced = row.records.allSatisfy {
                 $0.verdicts.contains { $0.property == "fencing" && $0.verdict.isCorrect }
             }
-            cell.text += isFenced ? ", overlap, tokens" : ", overlap, no tokens"
+            cell.text += isFenced ? ", fenced overlap" : ", unfenced overlap"
             if !isFenced, cell.tone == .good { cell.tone = .doubt }
         } else if row.records.contains(where: { $0.faults.contains { $0.failure != nil } }) {
             cell = Table.Cell(text: "a fault missed", tone: .doubt)

@@ -32,7 +32,9 @@ struct Topic: Sendable {
 
 extension Topic {
     static let replication = Topic(name: "Replication", takes: { $0.family == .consensus }) { contests in
-        let replicates = Condition("replicate") { $0.plan.nodes > 1 }
+        let replicates = Condition("replicate") {
+            $0.plan.nodes > 1 && $0.records[0].promise?.hasSuffix("no replicas") != true
+        }
         // A single server is the upper bound of the others, so they are also ranked without it.
         let claims = contests.map { contest -> [Claim] in
             let count = contest.rows(meeting: replicates).count

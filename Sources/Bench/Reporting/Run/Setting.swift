@@ -32,8 +32,16 @@ struct Setting: Sendable {
         self.number = number
     }
 
-    /// All settings, the system first, in the order of the command line.
-    static let all: [Setting] = [system] + cluster + arrivals + work + course
+    /// All settings, the system first. The load comes in the order in which a sentence names it.
+    static let all: [Setting] = {
+        let first: [TrialSetting] = [
+            .systems, .nodes, .isolation, .durability, .connect, .clients, .population, .inFlight, .arrival, .rate,
+            .shape,
+        ]
+        return (first + TrialSetting.allCases).uniqued().flatMap {
+            ($0 == .clients ? [threads] : []) + [words(for: $0)].compactMap { $0 }
+        }
+    }()
 
     /// The system with its options.
     static let system = Setting("system", cell: \.variant)
@@ -54,100 +62,120 @@ struct Setting: Sendable {
         return setting
     }()
 
-    private static let cluster = [
-        Setting(
-            "nodes", cell: { $0.subject.takes(.nodes) ? "\($0.nodes)" : nil },
-            phrase: { $0.subject.takes(.nodes) ? count($0.nodes, "node") : nil },
-            number: { $0.subject.takes(.nodes) ? Double($0.nodes) : nil }),
-        Setting(
-            "isolation", cell: { $0.subject.startsNodes ? $0.isolation.rawValue : nil },
-            phrase: { $0.subject.startsNodes && $0.isolation == .shared ? "all nodes in one process" : nil }),
-        durability,
-        Setting(
-            "servers", cell: { $0.subject.sharesServers ? $0.connect.joined(separator: " ") : nil },
-            phrase: { $0.subject.sharesServers ? "at \($0.connect.joined(separator: " "))" : nil }),
-    ]
+    private static let threads = Setting(
+        "threads", cell: { $0.subject.hasThreads ? "\($0.clients)" : nil },
+        phrase: { $0.subject.hasThreads ? count($0.clients, "thread") : nil },
+        number: { $0.subject.hasThreads ? Double($0.clients) : nil })
 
-    private static let arrivals = [
-        Setting(
-            "threads", cell: { $0.subject.hasThreads ? "\($0.clients)" : nil },
-            phrase: { $0.subject.hasThreads ? count($0.clients, "thread") : nil },
-            number: { $0.subject.hasThreads ? Double($0.clients) : nil }),
-        Setting(
-            "clients", cell: { $0.subject.hasConnections ? "\($0.clients)" : nil },
-            phrase: { $0.subject.hasConnections ? count($0.clients, "client") : nil },
-            number: { $0.subject.hasConnections ? Double($0.clients) : nil }),
-        Setting(
-            "groups of clients", cell: { $0.population?.map { "\($0)" }.joined(separator: " + ") }),
-        Setting(
-            "in flight", cell: { $0.subject.hasConnections ? "\($0.inFlight)" : nil },
-            phrase: { plan in
-                guard plan.subject.hasConnections else { return nil }
-                return plan.inFlight == 1
-                    ? "one operation at a time each" : "\(plan.inFlight) operations at a time each"
-            },
-            number: { $0.subject.hasConnections ? Double($0.inFlight) : nil }),
-        Setting(
-            "arrival", cell: { !$0.subject.hasUsers ? nil : $0.arrivalName },
-            phrase: { plan in
-                switch plan.arrival {
-                case .closed: plan.subject.hasConnections ? "closed loop" : nil
-                case .constant: "at regular intervals"
-                case .poisson: "at random times"
-                case .burst(let size, _): "\(size) at once"
-                case .trace(let trace): "arrivals of \(trace.path)"
-                }
-            }),
-        Setting(
-            "offered", cell: { $0.offeredPerSecond.map(HumanUnits.rate) },
-            phrase: { $0.offeredPerSecond.map { "\(HumanUnits.rate($0)) offered" } }, number: \.offeredPerSecond),
-        Setting(
-            "shape", cell: { $0.shape == .steady ? nil : "\($0.shape)" }),
-        Setting(
-            "think", cell: { $0.thinkText == "0" ? nil : $0.thinkText },
-            phrase: { $0.thinkText == "0" ? nil : "pause \($0.thinkText)" }),
-    ]
-
-    private static let work = [
-        Setting(
-            "operations", cell: { $0.population == nil ? $0.mixWords : nil }),
-        Setting(
-            "keys", cell: { "\($0.workload.keys)" },
-            phrase: { $0.workload.keys == .uniform ? nil : "key distribution \($0.workload.keys)" }),
-        Setting(
-            "key count", cell: { HumanUnits.count($0.workload.keyCount) },
-            phrase: { $0.subject.hasThreads ? nil : count($0.workload.keyCount, "key") },
-            number: { Double($0.workload.keyCount) }),
-        Setting(
-            "value bytes", cell: { "\($0.workload.valueSize)" },
-            phrase: {
-                $0.subject.hasConnections && $0.family == .consensus ? "values of \($0.workload.valueSize) bytes" : nil
-            }),
-        time("hold", \.workload.holdNanoseconds) {
-            $0.subject.hasUsers && ($0.family == .locks || $0.workload.holdNanoseconds > 0)
-        },
-        time("lease", \.workload.leaseNanoseconds) { plan in
-            plan.family == .locks && plan.workload.leaseNanoseconds != TrialDefaults.leaseNanoseconds
-        },
-        time("timeout", \.timeoutNanoseconds) {
-            $0.timeoutNanoseconds != TrialDefaults.timeoutNanoseconds
-        },
-    ]
-
-    private static let course = [
-        Setting(
-            "window", cell: { DurationText.write($0.windowNanoseconds) },
-            phrase: {
-                "\($0.requests == nil ? "" : "at most ")\(Quantity.describe(nanoseconds: $0.windowNanoseconds)) long"
-            }),
-        Setting(
-            "requests", cell: { $0.requests.map { HumanUnits.count($0) } },
-            phrase: { $0.requests.map { "at most \(HumanUnits.count($0)) operations" } }),
-        Setting(
-            "faults", cell: { $0.faults.isEmpty ? nil : $0.faults.map(\.words).joined(separator: ", ") }),
-        Setting(
-            "judged", cell: { $0.isJudged ? nil : "no" }, phrase: { $0.isJudged ? nil : "not judged" }),
-    ]
+    /// How a report shows a setting; nil if it has no column and no phrase.
+    private static func words(for setting: TrialSetting) -> Setting? {
+        switch setting {
+        case .systems: system
+        case .nodes:
+            Setting(
+                "nodes", cell: { $0.subject.takes(.nodes) ? "\($0.nodes)" : nil },
+                phrase: { $0.subject.takes(.nodes) ? count($0.nodes, "node") : nil },
+                number: { $0.subject.takes(.nodes) ? Double($0.nodes) : nil })
+        case .isolation:
+            Setting(
+                "isolation", cell: { $0.subject.startsNodes ? $0.isolation.rawValue : nil },
+                phrase: { $0.subject.startsNodes && $0.isolation == .shared ? "all nodes in one process" : nil })
+        case .durability: durability
+        case .connect:
+            Setting(
+                "servers", cell: { $0.subject.sharesServers ? $0.connect.joined(separator: " ") : nil },
+                phrase: { $0.subject.sharesServers ? "at \($0.connect.joined(separator: " "))" : nil })
+        case .clients:
+            Setting(
+                "clients", cell: { $0.subject.hasConnections ? "\($0.clients)" : nil },
+                phrase: { $0.subject.hasConnections ? count($0.clients, "client") : nil },
+                number: { $0.subject.hasConnections ? Double($0.clients) : nil })
+        case .population:
+            Setting(
+                "groups of clients", cell: { $0.population?.map { "\($0)" }.joined(separator: " + ") })
+        case .inFlight:
+            Setting(
+                "in flight", cell: { $0.subject.hasConnections ? "\($0.inFlight)" : nil },
+                phrase: { plan in
+                    guard plan.subject.hasConnections else { return nil }
+                    return plan.inFlight == 1
+                        ? "one operation at a time each" : "\(plan.inFlight) operations at a time each"
+                },
+                number: { $0.subject.hasConnections ? Double($0.inFlight) : nil })
+        case .arrival:
+            Setting(
+                "arrival", cell: { !$0.subject.hasUsers ? nil : $0.arrivalName },
+                phrase: { plan in
+                    switch plan.arrival {
+                    case .closed: plan.subject.hasConnections ? "closed loop" : nil
+                    case .constant: "at regular intervals"
+                    case .poisson: "at random times"
+                    case .burst(let size, _): "\(size) at once"
+                    case .trace(let trace): "arrivals of \(trace.path)"
+                    }
+                })
+        case .rate:
+            Setting(
+                "offered", cell: { $0.offeredPerSecond.map(HumanUnits.rate) },
+                phrase: { $0.offeredPerSecond.map { "\(HumanUnits.rate($0)) offered" } }, number: \.offeredPerSecond)
+        case .shape:
+            Setting(
+                "shape", cell: { $0.shape == .steady ? nil : "\($0.shape)" })
+        case .think:
+            Setting(
+                "think", cell: { $0.thinkText == "0" ? nil : $0.thinkText },
+                phrase: { $0.thinkText == "0" ? nil : "pause \($0.thinkText)" })
+        case .mix:
+            Setting(
+                "operations", cell: { $0.population == nil ? $0.mixWords : nil })
+        case .keys:
+            Setting(
+                "keys", cell: { "\($0.workload.keys)" },
+                phrase: { $0.workload.keys == .uniform ? nil : "key distribution \($0.workload.keys)" })
+        case .keyCount:
+            Setting(
+                "key count", cell: { HumanUnits.count($0.workload.keyCount) },
+                phrase: { $0.subject.hasThreads ? nil : count($0.workload.keyCount, "key") },
+                number: { Double($0.workload.keyCount) })
+        case .valueSize:
+            Setting(
+                "value bytes", cell: { "\($0.workload.valueSize)" },
+                phrase: {
+                    $0.subject.hasConnections && $0.family == .consensus
+                        ? "values of \($0.workload.valueSize) bytes" : nil
+                })
+        case .hold:
+            time("hold", \.workload.holdNanoseconds) {
+                let isOverridden = $0.population?.allSatisfy { $0.holdNanoseconds != nil } == true
+                return $0.subject.hasUsers && !isOverridden && ($0.family == .locks || $0.workload.holdNanoseconds > 0)
+            }
+        case .lease:
+            time("lease", \.workload.leaseNanoseconds) { plan in
+                plan.family == .locks && plan.workload.leaseNanoseconds != TrialDefaults.leaseNanoseconds
+            }
+        case .timeout:
+            time("timeout", \.timeoutNanoseconds) {
+                $0.timeoutNanoseconds != TrialDefaults.timeoutNanoseconds
+            }
+        case .duration:
+            Setting(
+                "window", cell: { DurationText.write($0.windowNanoseconds) },
+                phrase: {
+                    "\($0.requests == nil ? "" : "at most ")\(Quantity.describe(nanoseconds: $0.windowNanoseconds)) long"
+                })
+        case .requests:
+            Setting(
+                "requests", cell: { $0.requests.map { HumanUnits.count($0) } },
+                phrase: { $0.requests.map { "at most \(HumanUnits.count($0)) operations" } })
+        case .faults:
+            Setting(
+                "faults", cell: { $0.faults.isEmpty ? nil : $0.faults.map(\.words).joined(separator: ", ") })
+        case .judge:
+            Setting(
+                "judged", cell: { $0.isJudged ? nil : "no" }, phrase: { $0.isJudged ? nil : "not judged" })
+        case .keyPrefix, .warmUp, .findMax, .findMaxTolerance, .seed, .repetitions, .group: nil
+        }
+    }
 
     private static func time(
         _ name: String, _ value: @escaping @Sendable (PlannedTrial) -> UInt64,

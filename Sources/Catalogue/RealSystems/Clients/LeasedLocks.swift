@@ -29,12 +29,15 @@ final class LeasedLocks<Requests: LockSessionRequests> {
         let id: Requests.SessionID
         let life: UInt64
         /// The time until which the session certainly lives.
-        var sureUntil: UInt64
+        private(set) var sureUntil: UInt64
         var isRefreshPlanned = false
 
         init(_ id: Requests.SessionID, life: UInt64, since sent: UInt64) {
             (self.id, self.life, sureUntil) = (id, life, sent + life)
         }
+
+        /// The answer to a refresh may come after that to a later one.
+        func noteRefresh(sent: UInt64) { sureUntil = max(sureUntil, sent + life) }
     }
 
     private let requests: Requests
@@ -84,7 +87,7 @@ final class LeasedLocks<Requests: LockSessionRequests> {
                     return call.fail(
                         .malformed("a session of \(seconds) s was asked for, and one of \(granted) s given"))
                 }
-                notes.add("sessions of \(granted) s")
+                notes.sessionNanoseconds = .seconds(granted)
                 let opened = Session(id, life: .seconds(granted), since: now)
                 self.session = opened
                 body(opened)
@@ -92,10 +95,12 @@ final class LeasedLocks<Requests: LockSessionRequests> {
         }
         guard session.sureUntil < now + lease else { return body(session) }
         requests.refresh(session.id, call) { [self] isAlive in
-            session.sureUntil = now + session.life
-            if isAlive { return body(session) }
-            self.session = nil
-            withSession(lease: lease, call, body)
+            guard isAlive else {
+                self.session = nil
+                return withSession(lease: lease, call, body)
+            }
+            session.noteRefresh(sent: now)
+            body(session)
         }
     }
 
@@ -113,8 +118,11 @@ final class LeasedLocks<Requests: LockSessionRequests> {
         let work = hub.background { _ in hub.after(Pending.pause, goOn) }
         requests.refresh(session.id, work) { isAlive in
             work.finish()
-            guard isAlive else { return call.fail(.notDone(.sessionExpired, "the session has expired")) }
-            session.sureUntil = now + session.life
+            guard isAlive else {
+                session.isRefreshPlanned = false
+                return call.fail(.notDone(.sessionExpired, "the session has expired"))
+            }
+            session.noteRefresh(sent: now)
             goOn()
         }
     }

@@ -56,9 +56,14 @@ struct Consul: Product {
             limits { http_max_conns_per_client = \(connectionLimit(layout)) }
 
             """
+        // From version 1.14 on, each server also listens on port 8503. Older ones refuse the setting that prevents it.
+        let program = ShellText.text(of: [layout.program])
+        let command = """
+            \(program) validate -quiet consul.hcl newer.hcl >/dev/null 2>&1 || echo 'ports {}' >newer.hcl
+            exec \(program) agent -config-file=consul.hcl -config-file=newer.hcl
+            """
         return Launch(
-            commands: ["exec " + ShellText.text(of: [layout.program, "agent", "-config-file=consul.hcl"])],
-            files: ["consul.hcl": configuration])
+            commands: [command], files: ["consul.hcl": configuration, "newer.hcl": "ports { grpc_tls = -1 }\n"])
     }
 
     func servers(in layout: Layout, for plan: PlannedTrial) -> ConsulServers {

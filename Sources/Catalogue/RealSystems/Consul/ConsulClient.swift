@@ -70,7 +70,11 @@ struct ConsulClient {
         let text = "HTTP \(response.status): \(words.joined(separator: " "))"
         switch response.status {
         case 429: return .notDone(.overloaded, text)
-        case 403: return .notDone(.rejected, "\(text); check CONSUL_HTTP_TOKEN, or the token in the address")
+        case 403:
+            return .notDone(
+                .rejected,
+                "\(text); the token (CONSUL_HTTP_TOKEN) must be able to write under --key-prefix, and sessions for locks"
+            )
         case 400, 401, 404, 405, 413: return .notDone(.rejected, text)
         case 500 where text.hasSuffix("No cluster leader"): return .notDone(.noLeader, text)
         case 500 where text.contains("invalid session"): return .notDone(.sessionExpired, text)
@@ -93,7 +97,7 @@ struct ConsulClient {
         switch command {
         case .get(let key):
             self.key("GET", servers.name(ofKey: key), reads, call) {
-                call.answer($0.status == 200 ? .value($0.body) : .absent)
+                call.answer(servers.notes.response(toRead: $0.status == 200 ? $0.body : nil))
             }
         case .put(let key, let value): put(servers.name(ofKey: key), Bytes(), value, call) { _ in call.answer(.done) }
         case .compareAndSet(let key, let expected, let value):

@@ -76,7 +76,8 @@ final class EtcdConnection: GRPCConnection {
         case 3 where text.contains("user name is empty"):
             return .notDone(
                 .rejected, "it wants a login; set ETCDCTL_USER to user:password, or put them in the address")
-        case 3, 7, 16: return .notDone(.rejected, text)
+        case 7: return .notDone(.rejected, "\(text); choose a --key-prefix that the user may read and write")
+        case 3, 16: return .notDone(.rejected, text)
         case 5: return .notDone(.sessionExpired, text)
         case 8 where text.contains("too many requests"): return .notDone(.overloaded, text)
         case 8 where text.contains("larger than max"): return .notDone(.rejected, text)

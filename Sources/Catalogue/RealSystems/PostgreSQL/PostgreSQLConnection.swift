@@ -42,7 +42,8 @@ final class PostgreSQLConnection: Connection {
     // MARK: Connecting
 
     override func open() throws(Failure) {
-        let pairs = parameters.merging(["application_name": name]) { $1 }
+        // Each connection is to one host, and the primary among several has been found already.
+        let pairs = parameters.merging(["application_name": name, "target_session_attrs": "any"]) { $1 }
         let (keys, values) = (pairs.keys.map { strdup($0) } + [nil], pairs.values.map { strdup($0) } + [nil])
         defer { for text in keys + values { free(text) } }
         handle = pq.PQconnectStartParams(keys.map { UnsafePointer($0) }, values.map { UnsafePointer($0) }, 0)
@@ -196,6 +197,8 @@ final class PostgreSQLConnection: Connection {
         let text = refusal.code.isEmpty ? refusal.text : "\(refusal.text) (\(refusal.code))"
         switch refusal.code {
         case "40001", "40P01": return .notDone(.overloaded, text)
+        case "42501":
+            return .notDone(.rejected, "\(text); ?options=-csearch_path%3DNAME chooses a schema in which it may create")
         case "57014", "55P03": return .notDone(.timedOut, text)
         case _ where ["0A", "22", "23", "25", "26", "42", "54", "55"].contains(refusal.code.prefix(2)):
             return .notDone(.rejected, text)

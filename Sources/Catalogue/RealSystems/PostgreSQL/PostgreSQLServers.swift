@@ -96,15 +96,18 @@ final class PostgreSQLServers: ServerGroup {
         let shown = ["fsync", "synchronous_commit", "default_transaction_isolation"]
         let free = [
             """
-            current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
-            - (SELECT count(*) FROM pg_stat_activity WHERE datname IS NOT NULL)
+            least(
+                current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+                    - (SELECT count(*) FROM pg_stat_activity WHERE datname IS NOT NULL),
+                (SELECT rolconnlimit FROM pg_roles WHERE rolname = session_user AND rolconnlimit >= 0 AND NOT rolsuper))
             """,
             "current_setting('max_prepared_transactions')::int - (SELECT count(*) FROM pg_prepared_xacts)",
         ]
         let values = try run((free.map { "SELECT \($0);" } + shown.map { "SHOW \($0);" }).joined(), on: server, control)
         for (name, value) in zip(shown, values.dropFirst(2)) { notes.add("\(name)=\(Printable.line(value))") }
         let users = plan.clients * plan.inFlight
-        let limits = ["max_connections"] + (schema == .accounts ? ["max_prepared_transactions"] : [])
+        let limits =
+            ["max_connections (or the role's limit)"] + (schema == .accounts ? ["max_prepared_transactions"] : [])
         for (name, value) in zip(limits, values) where Int(value) ?? 0 < users {
             throw DeploymentError(
                 "\(plan.connect[server]) has \(Int(value) ?? 0) of \(name) free, and the load needs \(users); raise "

@@ -96,17 +96,23 @@ final class RedisClient {
         return (route(to: node), words[0] == "ASK")
     }
 
-    /// Redis answers a command with an error only before it changes anything.
     private func fail(_ work: Pending, _ line: Bytes, on connection: RedisConnection) {
-        let text = connection.shown(line)
+        let failure = Self.failure(connection.shown(line))
+        if failure.isPassing { refresh() }
+        connection.refuse(work, failure)
+    }
+
+    /// Classes an error. Redis raises these before it changes anything. Any other may come from a proxy that has passed
+    /// the command on.
+    static func failure(_ text: String) -> Failure {
         let passing = [
             "MOVED", "ASK", "READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "NOREPLICAS", "BUSY",
         ]
-        guard passing.contains(String(text.prefix { $0 != " " })) else {
-            return connection.refuse(work, .notDone(.rejected, text))
-        }
-        refresh()
-        connection.refuse(work, .notDone(.noLeader, text))
+        let lasting = ["OOM", "NOPERM", "NOAUTH", "WRONGTYPE", "MISCONF", "CROSSSLOT"]
+        let kind = String(text.prefix { $0 != " " })
+        if passing.contains(kind) { return .notDone(.noLeader, text) }
+        return Failure(
+            error: .rejected, text: text, isUnknown: !lasting.contains(kind) && !text.hasPrefix("ERR unknown command"))
     }
 
     func perform(_ command: KeyValueCommand, _ call: Call<KeyValueResponse>) {

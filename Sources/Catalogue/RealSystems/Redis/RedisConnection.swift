@@ -9,6 +9,8 @@ final class RedisConnection: StreamConnection {
     enum Purpose {
         /// Questions about the topology, which need no database.
         case guide
+        /// Questions to what may be a Sentinel, which gets the login only if it asks for one.
+        case sentinel
         case data
         /// Data on a server that Sentinel has named, and that may have been demoted since.
         case primary
@@ -35,8 +37,10 @@ final class RedisConnection: StreamConnection {
 
     override func begin() {
         // The password goes to no server of another kind.
-        ask(["PING"], nil) { [self] _ in
-            for command in login.commands where purpose != .guide || command[0] == "AUTH" {
+        ask(["PING"], nil) { [self] answer in
+            // A Sentinel has users of its own, and often none.
+            if purpose == .sentinel, case .simple = answer { return becomeReady() }
+            for command in login.commands where [.data, .primary].contains(purpose) || command[0] == "AUTH" {
                 ask(command, nil) { [self] answer in
                     guard case .error(let line) = answer, !line.text.contains("without any password") else { return }
                     end(.notDone(.rejected, "it refuses the login: \(shown(line))"))

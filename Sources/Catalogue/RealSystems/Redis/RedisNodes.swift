@@ -25,6 +25,7 @@ final class RedisNodes: ServerGroup {
     private let login: ServerLogin
     private let plan: PlannedTrial
     private let allowsEviction: Bool
+    private let hasReplicas = Guarded(false)
     private let evictionsBefore = Guarded<UInt64?>(nil)
     /// The nodes that servers have named, since looking a name up blocks.
     private let named = Guarded<[String: RedisNode]>([:])
@@ -61,9 +62,15 @@ final class RedisNodes: ServerGroup {
         Route(seat, servers: [node.server]) { [login] _ in RedisConnection(seat, to: node, login: login, for: purpose) }
     }
 
+    /// How a node is asked about the topology.
+    private func purpose(ofAsking node: RedisNode) -> RedisConnection.Purpose {
+        let isNamed = endpoints.contains { $0.address == node.endpoint.address }
+        return isNamed && [.auto, .sentinel].contains(topology.value.mode) ? .sentinel : .guide
+    }
+
     func route(_ seat: Seat, toGuides guides: [RedisNode]) -> Route<RedisConnection> {
-        Route(seat, servers: guides.indices.map { ($0 + seat.number) % guides.count }) { [login] in
-            RedisConnection(seat, to: guides[$0], login: login, for: .guide)
+        Route(seat, servers: guides.indices.map { ($0 + seat.number) % guides.count }) { [self] in
+            RedisConnection(seat, to: guides[$0], login: login, for: purpose(ofAsking: guides[$0]))
         }
     }
 
@@ -91,9 +98,12 @@ final class RedisNodes: ServerGroup {
     // MARK: Control
 
     func ask(_ words: [String], of node: RedisNode, _ control: Control) throws -> RESPValue {
-        try control.ask(node.server) { seat, call in
-            self.route(seat, to: node, for: .guide).use(call) { $0.ask(words, call, then: call.answer) }
-        }
+        let outcome: Result<RESPValue, Failure> = control.askEach([node.server], within: .seconds(10)) {
+            [self] _, seat, call in
+            route(seat, to: node, for: purpose(ofAsking: node)).use(call) { $0.ask(words, call, then: call.answer) }
+        }[0]
+        // A node that another has named isn't among the trial's addresses.
+        return try outcome.mapError { DeploymentError("\(node.endpoint.address): \(Printable.line($0.text))") }.get()
     }
 
     /// The answer to `INFO` or `CLUSTER INFO`; empty if the user may not ask.
@@ -104,7 +114,7 @@ final class RedisNodes: ServerGroup {
 
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>) {
         let topology = topology.value
-        route(seat, to: node(member), for: .guide).use(call) { connection in
+        route(seat, to: node(member), for: purpose(ofAsking: node(member))).use(call) { connection in
             connection.ask(["INFO", "server"], call) { [self] answer in
                 let facts = (try? ControlConnection.facts(answer)) ?? [:]
                 let name = facts["valkey_version"] == nil ? "redis" : "valkey"
@@ -129,10 +139,12 @@ final class RedisNodes: ServerGroup {
             }
         }
         topology.value = found
+        let states = try states(control)
+        hasReplicas.value = states.contains { $0.facts["connected_slaves"] != "0" }
         guard !plan.connect.isEmpty else { return }
         notes.add("mode \(found.mode.rawValue)")
-        for state in try states(control) { try state.check(plan, allowsEviction: allowsEviction) }
-        evictionsBefore.value = try states(control).compactMap(\.evictedKeys).reduce(0, &+)
+        for state in states { try state.check(plan, allowsEviction: allowsEviction) }
+        evictionsBefore.value = states.compactMap(\.evictedKeys).reduce(0, &+)
     }
 
     /// Finds out what running servers are.
@@ -185,6 +197,10 @@ final class RedisNodes: ServerGroup {
     func removeData(_ control: Control) {}
 
     func review(_ record: inout TrialRecord, _ control: Control) {
+        // A ranking names the parts of a promise that others lack, and leaves these out of the systems that replicate.
+        if [.sentinel, .cluster].contains(topology.value.mode) {
+            record.promise? += hasReplicas.value ? ", asynchronous replicas" : ", no replicas"
+        }
         if let before = evictionsBefore.value, let after = try? states(control).compactMap(\.evictedKeys).reduce(0, &+),
             after > before
         {

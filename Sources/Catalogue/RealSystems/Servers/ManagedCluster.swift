@@ -182,7 +182,11 @@ final class ManagedCluster: Sendable {
     /// A sentence about a member, and the end of its output.
     func describe(_ member: Int, _ trouble: String) -> String {
         let lines = ProcessGroup.lastLines(of: output(of: member))
+        // A program that refuses a flag names it first, and then prints its usage.
+        let start = ((try? AtomicFile.read(output(of: member))) ?? []).prefix(200).prefix { $0 != 0x0A }
+        let first = Printable.line(String(decoding: start, as: UTF8.self))
         return "\(name) node \(member) \(trouble)\n  its program: \(layout.program)\n  "
+            + (first.isEmpty || lines.contains(first) ? "" : "its first output: \(first)\n  ")
             + (lines.isEmpty ? "it printed nothing" : "its last output:\n\(lines)")
     }
 }

@@ -2,7 +2,6 @@ import Harness
 import LoopbackRuntime
 import ProtocolKit
 import Records
-import Synchronization
 
 /// A server program with a user's options: how its members are started, and how they are reached.
 protocol Product: Sendable {
@@ -18,6 +17,8 @@ protocol Product: Sendable {
     static var largestValueBytes: Int { get }
     /// What each member listens on.
     var ports: [PortUse] { get }
+    /// What a user should know before a cluster is started.
+    var startNote: String? { get }
 
     func hasLeader(among members: Int) -> Bool
     /// The path of the program.
@@ -36,6 +37,8 @@ protocol Product: Sendable {
 }
 
 extension Product {
+    var startNote: String? { nil }
+
     func hasLeader(among members: Int) -> Bool { true }
     func form(_ servers: Servers, in layout: Layout, _ control: Control) throws {}
     func warmUp(_ servers: Servers, _ control: Control) throws {}
@@ -87,16 +90,5 @@ struct MemberStatus: Sendable {
         }
         return statuses.indices.filter { statuses[$0].map { $0.leader == $0.identity } == true }
             .max { weight($0) < weight($1) }
-    }
-}
-
-/// Settings that servers or drivers find out during a trial, for its record.
-final class ServerNotes: Sendable {
-    private let texts = Mutex<[String]>([])
-
-    var all: [String] { texts.withLock { $0 } }
-
-    func add(_ text: String) {
-        texts.withLock { if !$0.contains(text), $0.count < 16 { $0.append(text) } }
     }
 }

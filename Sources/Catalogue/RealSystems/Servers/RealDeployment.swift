@@ -4,6 +4,7 @@ import Measurement
 import ProtocolKit
 import Records
 import UserText
+import Verification
 
 /// A product's servers during one trial: a managed cluster, or those under `--connect`.
 final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable {  // other threads only call `incidents`
@@ -126,6 +127,9 @@ final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable { 
         // A cluster that ends with the trial takes its data along.
         guard cluster.value == nil || request.kept != nil else { return nil }
         do {
+            guard (try? servers.removeData(control)) == nil else { return nil }
+            // A server with a limit of connections may not have noticed yet that the load's have ended.
+            Pause.milliseconds(500)
             try servers.removeData(control)
             return nil
         } catch {
@@ -138,12 +142,39 @@ final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable { 
         record.subjectVersion = version
         servers.review(&record, control)
         record.serverSettings = settings + servers.notes.all
+        reviewSessions(&record)
+        reviewWeakReads(&record)
         for place in record.faults.indices where leak != nil {
             let isCut = (try? Fault(parsing: record.faults[place].fault) { _ in NodeID(0) })?.isCut == true
             if isCut { record.faults[place].failure = leak }
         }
         guard let cluster = cluster.value else { return }
         record.warnings += cluster.incidents().map { cluster.describe($0.node, "ended without a fault") }
+    }
+
+    private func reviewSessions(_ record: inout TrialRecord) {
+        guard let session = servers.notes.sessionNanoseconds else { return }
+        let (lease, length) = (record.plan.workload.leaseNanoseconds, Quantity.describe(nanoseconds: session))
+        record.serverSettings?.append("sessions of \(length)")
+        guard session < lease || session > lease + lease / 2 else { return }
+        record.warnings.append(
+            "\(record.plan.variant): its servers made the lease of \(Quantity.describe(nanoseconds: lease)) a session of \(length)"
+        )
+    }
+
+    private func reviewWeakReads(_ record: inout TrialRecord) {
+        guard let place = record.verdicts.firstIndex(where: { $0.property == ConsistencyModel.eventual.name }) else {
+            return
+        }
+        // A server that stores nothing never returns a wrong value.
+        if record.verdict.isCorrect, !servers.notes.hasFoundValue {
+            record.verdicts[place].verdict = .unknown(reason: "no read found a value")
+        }
+        guard !record.plan.faults.isEmpty else { return }
+        let isStale = record.consistency?.levels.first?.verdict.isViolated == true
+        record.warnings.append(
+            "\(record.plan.variant)" + (isStale ? " wasn't linearizable, which these reads don't promise. It" : "")
+                + " answers reads without a quorum, so writes may have stopped for longer than its outage shows")
     }
 
     func stop(withinNanoseconds limit: UInt64) {

@@ -17,13 +17,16 @@ enum ServerProgram {
     ///   - folders: where to look after `PATH`.
     ///   - installation: the command that installs it.
     static func find(_ name: String, chosen: String?, folders: [String] = [], installation: String) throws -> String {
+        let path = (variable("PATH") ?? "").split(separator: ":").map(String.init)
         guard let chosen else {
-            let path = (variable("PATH") ?? "").split(separator: ":").map(String.init)
             if let found = (path + folders).lazy.compactMap({ executable("\($0)/\(name)") }).first { return found }
             throw DeploymentError("\(name) isn't installed; install it with: \(installation)")
         }
         let place = expanded(chosen)
-        guard let found = [place, "\(place)/\(name)", "\(place)/bin/\(name)"].lazy.compactMap(executable).first else {
+        let places =
+            [place, "\(place)/\(name)", "\(place)/bin/\(name)"]
+            + (chosen.contains("/") ? [] : path.map { "\($0)/\(chosen)" })
+        guard let found = places.lazy.compactMap(executable).first else {
             throw DeploymentError("there is no program \(name) at \(chosen)")
         }
         return found

@@ -15,11 +15,11 @@ protocol WatchRequests {
 final class WatchClients {
     private final class Key {
         var report = WatchReport()
-        /// The latest revision that each watcher has seen.
+        /// The latest write that each watcher has seen.
         var seen: [UInt64]
         var isWatched = false
         /// The write that waits for watchers, and how many haven't seen it.
-        var awaited: (call: Call<WatchReport>, revision: UInt64, missing: Int)?
+        var awaited: (call: Call<WatchReport>, sequence: UInt64, missing: Int)?
 
         init(watchers: Int) { seen = Array(repeating: 0, count: watchers) }
     }
@@ -51,7 +51,7 @@ final class WatchClients {
         writer.write(write.key, write.value, call) { [self] revision in
             call.connection = nil
             key.report.acknowledged.append(.init(revision: revision, sequence: write.sequence))
-            key.awaited = (call, revision, key.seen.count { $0 < revision })
+            key.awaited = (call, write.sequence, key.seen.count { $0 != write.sequence })
             if !key.isWatched {
                 key.isWatched = true
                 for watcher in watchers.indices { watch(key, write.key, by: watcher, call.hub) }
@@ -67,10 +67,10 @@ final class WatchClients {
         watchers[watcher].watch(number, work) { [self] revision, value, isFirst in
             let change = WatchReport.Change(revision: revision, sequence: WatchedWrite.sequence(of: value))
             key.report.deliveries.append(.init(watcher: watcher, change: change, isFirst: isFirst))
-            if let awaited = key.awaited, key.seen[watcher] < awaited.revision, revision >= awaited.revision {
+            if let awaited = key.awaited, key.seen[watcher] != awaited.sequence, change.sequence == awaited.sequence {
                 key.awaited?.missing -= 1
             }
-            key.seen[watcher] = max(key.seen[watcher], revision)
+            if key.seen[watcher] != key.awaited?.sequence { key.seen[watcher] = change.sequence }
             answerIfSeen(key)
         }
     }

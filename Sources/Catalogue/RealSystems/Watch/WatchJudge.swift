@@ -49,7 +49,9 @@ struct WatchJudge: HistoryJudge {
             .violated(Counterexample(summary: "watcher \(delivery.watcher) of key \(latest.key) \(text)"))
         }
         let isWritten = (1...latest.sequence).contains(change.sequence)
-        if !isWritten || acknowledged.contains(where: { $0.revision == change.revision && $0 != change }) {
+        if !isWritten
+            || acknowledged.contains(where: { ($0.revision == change.revision) != ($0.sequence == change.sequence) })
+        {
             order = order.combined(
                 with: violation("saw a value at revision \(change.revision) that wasn't written there"))
         }

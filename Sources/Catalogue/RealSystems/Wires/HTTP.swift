@@ -109,6 +109,7 @@ final class HTTPConnection: StreamConnection {
     )
 
     override var protocolName: String { "HTTP/1.1" }
+    override var reasonsToClose: String? { "have reached its limit of connections" }
 
     /// - Parameters:
     ///   - target: writes the method, a space, and the path with its query.

@@ -31,6 +31,8 @@ class StreamConnection: Connection {
     var protocolName: String { "its protocol" }
     /// The protocol's name for ALPN, if it needs one.
     var application: String? { nil }
+    /// Why a server of this protocol may close a new connection, in words that follow "it may".
+    var reasonsToClose: String? { nil }
     /// Sends the handshake. A protocol without one is ready at once.
     func begin() { becomeReady() }
     /// Handles what is complete at the start of the input, and returns its length; 0 if more is needed.
@@ -126,7 +128,10 @@ class StreamConnection: Connection {
         }
         guard !hasAnswered else { return end(.unknown(.disconnected, "the connection ended")) }
         let doubt = tls == nil ? "need TLS, or not speak \(protocolName)" : "not speak TLS, or want a certificate"
-        // Under load the protocol is known to be right, and a server without a quorum does this.
-        end(.unknown(.disconnected, "it closed the connection at once" + (seat.givesUp ? ", so it may \(doubt)" : "")))
+        // Under load the protocol is known to be right.
+        let reasons = [seat.givesUp ? doubt : nil, reasonsToClose].compactMap { $0 }.joined(separator: ", or ")
+        end(
+            .unknown(
+                .disconnected, "it closed the connection at once" + (reasons.isEmpty ? "" : ", so it may \(reasons)")))
     }
 }

@@ -26,10 +26,17 @@ struct ZooKeeper: Product {
             "tick-ms", 50...60_000, default: 2_000,
             "tickTime; a silent leader is given up after 5 ticks, and a session lasts 2 to 20")
         let seconds = options.integer(
-            "jvm-warm-up", 0...600, default: 30,
+            "jvm-warm-up-s", 0...600, default: 30,
             "seconds of load on a new cluster, in which the JVM compiles its code")
         warmUpSeconds = variable("COORDBENCH_QUICK") == "1" ? 0 : seconds
         chosenProgram = ServerProgram.option(&options, "the folder of a ZooKeeper distribution")
+    }
+
+    var startNote: String? {
+        warmUpSeconds < 5
+            ? nil
+            : "each ZooKeeper cluster first gets \(warmUpSeconds) s of load for its JVM (jvm-warm-up-s), which the "
+                + "estimated times leave out"
     }
 
     /// The class path.

@@ -16,7 +16,12 @@ struct ZooKeeperClient {
         switch command {
         case .get(let key):
             read(servers.path(ofKey: key), syncs: syncs, call) { call.answer($0.map { .value($0.value) } ?? .absent) }
-        case .put(let key, let value): put(servers.path(ofKey: key), value, call) { _ in call.answer(.done) }
+        case .put(let key, let value):
+            let path = servers.path(ofKey: key)
+            put(path, value, call) {
+                servers.writes.noteWrite(path, value, transaction: $0)
+                call.answer(.done)
+            }
         case .compareAndSet(let key, nil, let value):
             route.use(call) { connection in
                 connection.create(servers.path(ofKey: key), holding: value, call) {
@@ -54,7 +59,11 @@ struct ZooKeeperClient {
     ) {
         route.use(work) { connection in
             if syncs { connection.sync(path, work) }
-            connection.get(path, work) { then(try? $0.get()) }
+            connection.get(path, work) { [seen = connection.lastSeen] result in
+                let node = try? result.get()
+                servers.writes.noteRead(path, node.map { ($0.value, $0.stat.changed) }, seen: seen)
+                then(node)
+            }
         }
     }
 

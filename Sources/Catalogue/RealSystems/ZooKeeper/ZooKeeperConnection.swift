@@ -56,6 +56,13 @@ final class ZooKeeperConnection: StreamConnection {
 
     override var protocolName: String { "ZooKeeper's protocol" }
 
+    override var reasonsToClose: String? {
+        "have no quorum, or have maxClientCnxns connections from here (60 by default)"
+    }
+
+    /// The latest transaction that the client has seen.
+    var lastSeen: UInt64 { memory.lastSeen }
+
     override func begin() {
         send {
             $0.write(Int32(0))
@@ -167,8 +174,9 @@ final class ZooKeeperConnection: StreamConnection {
         switch code {
         case -102: .notDone(.rejected, "no permission (NoAuth); put a digest login in the address: user:password@host")
         case -8, -108, -114, -119, -124, -125, -127: .notDone(.rejected, "it refuses the request with error \(code)")
-        // The session has ended, so the client can't know when it lost its ephemeral nodes.
-        case -112, -118: .unknown(.disconnected, "the session has expired or moved")
+        // A server closes the connection of a session that it lets expire. If it answers instead, an overlap of holds is
+        // in doubt, and a timeout says that to the judge.
+        case -112, -118: .unknown(.timedOut, "the session has expired or moved")
         default: .unknown(.disconnected, "it answered with error \(code)")
         }
     }

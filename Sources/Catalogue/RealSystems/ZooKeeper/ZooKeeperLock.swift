@@ -14,7 +14,6 @@ final class ZooKeeperLock {
     private let memory = ZooKeeperMemory()
     private let order: [Int]
     private let route: Route<ZooKeeperConnection>
-    private var grantedTimeout: Int32 = 0
     /// The connection on which the user has asked for a lock, and its node once it is known.
     private var claim: (connection: ZooKeeperConnection, node: Bytes)?
 
@@ -39,8 +38,7 @@ final class ZooKeeperLock {
     }
 
     private func enqueue(_ lock: Bytes, on connection: ZooKeeperConnection, _ call: Call<LockResult>) {
-        if grantedTimeout != connection.timeout { servers.notes.add("sessions of \(connection.timeout) ms") }
-        grantedTimeout = connection.timeout
+        servers.notes.sessionNanoseconds = .milliseconds(UInt64(connection.timeout))
         claim = (connection, Bytes())
         connection.create(Bytes(lock.array + "/n-".utf8), isInQueue: true, call) { [self] result in
             if case .success(let node) = result {

@@ -9,6 +9,7 @@ import UserText
 final class ZooKeeperServers: ServerGroup {
     let endpoints: [Endpoint]
     let notes = ServerNotes()
+    let writes = AcknowledgedWrites()
     /// `user:password` for the digest scheme.
     let login: String?
     private let root: String
@@ -101,6 +102,10 @@ final class ZooKeeperServers: ServerGroup {
                 countDown()
             }
         }
+    }
+
+    func review(_ record: inout TrialRecord, _ control: Control) {
+        if record.plan.isJudged, let property = writes.property { record.verdicts.append(property) }
     }
 
     var removalCommand: String { ShellText.text(of: ["zkCli.sh", "deleteall", root]) }

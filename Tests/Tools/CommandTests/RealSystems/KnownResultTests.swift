@@ -31,7 +31,7 @@ struct KnownResultTests {
 
     @Test(
         "local reads aren't linearizable in a partition",
-        arguments: ["etcd[reads=serializable]", "zookeeper[jvm-warm-up=0]"])
+        arguments: ["etcd[reads=serializable]", "zookeeper[jvm-warm-up-s=0]"])
     func localReads(_ system: String) async throws { try await expectStaleReads(system) }
 
     @Test("etcd's default reads stay linearizable in a partition")

@@ -82,6 +82,12 @@ struct ManagedClusterTests {
         try await RealRun(line).result.expect(status: status, error: message)
     }
 
+    @Test("two programs can be compared by their paths")
+    func programs() async throws {
+        let result = try await Command.run(["compare", "etcd", "etcd[program=/opt/etcd]", "--dry-run"])
+        #expect(result.status == 0, "\(result.testDescription)")
+    }
+
     @Test("a missing server gets the command that installs it, and can be left out")
     func missing() async throws {
         let bare = ["PATH": "/nowhere"]

@@ -106,7 +106,7 @@ struct RunningServerTests {
                 try await own.shell("\(psql) \"SELECT tablename FROM pg_tables WHERE schemaname = 'public'\"") == "mine"
             )
             try await expectRefusal(address.replacing("sesame", with: "other"), "password authentication failed", own)
-            try await expectRefusal("\(address) --clients 200", "of max_connections free, and the load needs 200", own)
+            try await expectRefusal("\(address) --clients 200", "free, and the load needs 200", own)
             try await expectRefusal("postgresql-2pc \(address) \(address)", "0 of max_prepared_transactions free", own)
 
             let lies = """
