@@ -265,7 +265,7 @@ for target in package.targets where target.type != .plugin {
 // contains code of its indirect dependencies, and would keep their old code. So all of them are made direct.
 // One pass is enough, because each target is listed after its dependencies.
 var below: [String: Set<String>] = [:]
-for target in package.targets where target.type != .test {
+for target in package.targets {
     var direct: Set<String> = []
     for case .byNameItem(let name, _) in target.dependencies { direct.insert(name) }
     let all = direct.union(direct.flatMap { below[$0] ?? [] })
