@@ -119,7 +119,7 @@ struct PlanTests {
         for (address, hint) in [
             ("redis://:secret@localhost", "set REDISCLI_AUTH"), ("rediss://:secret@localhost", "set REDISCLI_AUTH"),
             ("redis://localhost/two", "number of a database"), ("localhost", "host:port is needed"),
-            ("localhost:0", "host:port is needed"), ("http://localhost:1", "write redis://"),
+            ("localhost:0", "host:port is needed"), ("etcd://localhost:0", "host:port is needed"),
         ] {
             let error = #expect(throws: ScenarioError.self) { try Scenario(flags: [(.connect, [address])]) }
             #expect(error?.reason.contains("secret") == false)

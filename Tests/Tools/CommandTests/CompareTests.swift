@@ -135,7 +135,7 @@ struct CompareTests {
             (["compare", "raft", "raft", "--time", "5"], 64, "for example 5m"),
             (["compare", "raft", "raft", "--repetitions", "5"], 64, "use --blocks"),
             (["compare", "raft", "--connect", "127.0.0.1:1"], 69, "no server answers at 127.0.0.1:1"),
-            (["compare", "redis", "raft", "--connect", "127.0.0.1:1"], 64, "name one of coordbench's systems first"),
+            (["compare", "resp", "raft", "--connect", "127.0.0.1:1"], 64, "name one of coordbench's systems first"),
             (["compare", "raft", "raft", "--blocks", "2"], 64, "at least 9 are needed, which take about"),
             (["compare", "raft", "raft", "--find-max", "p99 < 5ms"], 64, "compare at a rate that both sustain"),
             (["compare", "raft", "raft", "results/none"], 64, "Name two systems"),

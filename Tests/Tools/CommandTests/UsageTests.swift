@@ -57,7 +57,7 @@ struct UsageTests {
         #expect(result.status == 0, "\(result.testDescription)")
         let parts = result.output.components(separatedBy: "In simulations only")
         #expect(parts.count == 2 && parts[0].contains("kill 0 at votes-in") && parts[1].contains("bit flip 0"))
-        #expect(try await Command.run(["list", "redis"]).output.hasPrefix("resp: "))
+        #expect(try await Command.run(["list", "keydb"]).output.hasPrefix("resp: "))
     }
 
     @Test(
@@ -66,7 +66,7 @@ struct UsageTests {
             (["lisst"], "no command 'lisst'; did you mean 'list'?"),
             (["list", "rafft"], "no system 'rafft'; did you mean 'raft'?"),
             (["run", "tikv"], "tikv replicates by Raft, which is here as 'raft'"),
-            (["run", "redis"], "redis runs elsewhere: say where with connect: host:port, or --connect"),
+            (["run", "resp"], "resp runs elsewhere: say where with connect: host:port, or --connect"),
             (["run", "mcs", "--durability", "synced"], "durability has no effect on mcs; leave it out"),
             (
                 ["run", "--resume", "results", "raft"],

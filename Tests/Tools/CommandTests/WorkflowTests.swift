@@ -76,7 +76,8 @@ struct WorkflowTests {
             }
             guard status == 5 else { return }
             let verdicts = try await Command.run(["report", "gate/server", "--format", "csv"], in: project).output
-            #expect(verdicts.contains(",correct,") && !verdicts.contains(",unknown,"), "\(verdicts)")
+            let rows = verdicts.split(whereSeparator: \.isNewline).dropFirst()
+            #expect(!rows.isEmpty && rows.allSatisfy { $0.contains(",correct,") }, "\(verdicts)")
         }
     }
 }

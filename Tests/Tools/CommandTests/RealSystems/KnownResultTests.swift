@@ -6,7 +6,7 @@ import Verification
 struct KnownResultTests {
     /// A reader and a writer are cut off with a follower, while two other clients go on.
     private static let partition =
-        "--population '1 mix get' --population '3 mix put' --think 10ms --key-count 2 --timeout 1s --warm-up 0s "
+        "--population '1 mix get think 10ms' --population '3 mix put think 10ms' --key-count 2 --timeout 1s --warm-up 0s "
         + "--fault '1s partition follower,c0,c1|rest'"
 
     /// Runs a system in a partition until the majority has written, and checks that the cut has held.
@@ -19,7 +19,8 @@ struct KnownResultTests {
         let record = try await RealRun.until("\(system) \(Self.partition)", from: 4) {
             $0.faults[0].failure == nil && writes("majority", $0) > 5 && $0.verdict.isCorrect && shows($0)
         }.records[0]
-        #expect(writes("minority", record) == 0)
+        // The cut is healed when the window ends, which answers the write that is then in flight.
+        #expect(writes("minority", record) <= 1)
         return record
     }
 
@@ -50,7 +51,7 @@ struct KnownResultTests {
     @Test(
         "a failover by Sentinel loses acknowledged writes, and grants a lock twice",
         arguments: [
-            ("redis", "--population '1 mix put' --population '1 mix get' --think 5ms", "linearizable"),
+            ("redis", "--population '1 mix put think 5ms' --population '1 mix get think 5ms'", "linearizable"),
             ("redis-server-lock", "--clients 2 --hold 20ms --lease 500ms", "mutual-exclusion"),
         ])
     func sentinel(_ system: String, _ load: String, _ property: String) async throws {

@@ -72,7 +72,7 @@ struct ManagedClusterTests {
             ("zookeeper[program=/bin]", 69, "is no distribution of ZooKeeper"),
             ("etcd --durability memory", 64, "with durability synced or buffered"),
             ("consul --value-size 600k", 64, "take values of at most 524288 bytes"),
-            ("etcd --fault '1s clock jump 0 +1s'", 64, "its clock can't be moved"),
+            ("etcd --fault '1s clock jump 0 1s'", 64, "its clock can't be moved"),
             ("redis[mode=cluster] --nodes 2", 64, "a cluster needs at least 3 primaries"),
             ("raft --connect etcd://127.0.0.1:1", 64, "raft can't be reached at etcd://"),
             ("--connect http://127.0.0.1:1", 64, "doesn't say which system this is"),

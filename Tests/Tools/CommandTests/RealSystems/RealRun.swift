@@ -1,4 +1,5 @@
 import Foundation
+import Glibc
 import Harness
 import LoopbackRuntime
 import Records
@@ -49,14 +50,18 @@ struct RealRun {
 /// Servers that a test starts as a user would, in a temporary folder.
 final class OwnServers {
     let folder: URL
-    private var groups: [ProcessGroup] = []
+    private var processes: [Process] = []
 
     private init(in folder: URL) { self.folder = folder }
 
     static func with(_ body: (OwnServers) async throws -> Void) async throws {
         try await TemporaryFolder.with { folder in
             let servers = OwnServers(in: folder)
-            defer { servers.groups = [] }
+            defer {
+                // Each leads a process group.
+                for process in servers.processes { kill(-process.processIdentifier, SIGKILL) }
+                for process in servers.processes { process.waitUntilExit() }
+            }
             try await body(servers)
         }
     }
@@ -65,10 +70,13 @@ final class OwnServers {
 
     /// Starts a command, and waits until another succeeds.
     func start(_ command: String, until ready: String) async throws {
-        let group = try ProcessGroup(command, in: folder.path, output: "\(folder.path)/log", environment: [:])
-        groups.append(group)
+        let process = Process()
+        process.executableURL = URL(fileURLWithPath: "/bin/sh")
+        (process.arguments, process.currentDirectoryURL) = (["-c", "exec >>log 2>&1 </dev/null\n\(command)"], folder)
+        try process.run()
+        processes.append(process)
         while try await Command.run([], in: folder, shell: ready).status != 0 {
-            try #require(group.status == nil, "\(ProcessGroup.lastLines(of: "\(folder.path)/log"))")
+            try #require(process.isRunning, "\(ProcessGroup.lastLines(of: "\(folder.path)/log"))")
             try await Task.sleep(for: .milliseconds(300))
         }
     }

@@ -107,7 +107,9 @@ struct RunningServerTests {
             )
             try await expectRefusal(address.replacing("sesame", with: "other"), "password authentication failed", own)
             try await expectRefusal("\(address) --clients 200", "free, and the load needs 200", own)
-            try await expectRefusal("postgresql-2pc \(address) \(address)", "0 of max_prepared_transactions free", own)
+            try await expectRefusal(
+                "postgresql-2pc \(address) \(address.replacing("127.0.0.1", with: "localhost"))",
+                "0 of max_prepared_transactions free", own)
 
             let lies = """
                 CREATE FUNCTION pg_advisory_lock(int, int) RETURNS void LANGUAGE sql AS 'SELECT';
