@@ -4,6 +4,7 @@ import ProtocolKit
 import RESP
 import Records
 import UserText
+import Verification
 
 /// The servers of Redis: one, a primary with replicas and Sentinels, a Redis Cluster, or independent ones.
 final class RedisNodes: ServerGroup {
@@ -207,12 +208,17 @@ final class RedisNodes: ServerGroup {
             record.warnings.append("Redis was full and evicted \(after - before) keys, which loses written values")
         }
         guard record.verdict.isViolated, !plan.faults.isEmpty else { return }
-        if [.sentinel, .cluster].contains(topology.value.mode) {
-            record.warnings.append(
-                "Redis replicates after it answers, and documents that a failover can lose acknowledged writes and locks"
-            )
-        } else if plan.durability == .memory {
-            record.warnings.append("a Redis server without a log forgets its keys when it restarts")
+        let isReplicated = [.sentinel, .cluster].contains(topology.value.mode) && hasReplicas.value
+        guard isReplicated || plan.durability == .memory else { return }
+        let caveat =
+            isReplicated
+            ? "Redis replicates after it answers, and documents that a failover can lose acknowledged writes and locks"
+            : "a Redis server without a log forgets its keys when it restarts"
+        record.warnings.append(caveat)
+        for place in record.verdicts.indices {
+            guard var example = record.verdicts[place].verdict.counterexample else { continue }
+            example.summary += "; \(caveat)"
+            record.verdicts[place].verdict = .violated(example)
         }
     }
 }

@@ -1,7 +1,9 @@
 import ByteCoding
 import CLinux
+import Dispatch
 import Glibc
 import LoopbackRuntime
+import Measurement
 
 /// Carries all traffic between the members of a managed cluster, so that it can be cut without root.
 ///
@@ -15,7 +17,10 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
 
     /// Two connections, and the members at their far ends.
     private final class Pipe {
-        let channels: [Channel]
+        /// The sender's, and once the other member has taken it, that one's.
+        var channels: [Channel]
+        /// The connection that the other member hasn't taken yet.
+        var attempt: Channel?
         let members: [Int]
         /// Whether the sender's first bytes are still to come, and name its address.
         var awaitsAddress = false
@@ -25,6 +30,10 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
 
     /// The bytes that wait for one side, above which the other isn't read.
     private static let backlog = 1 << 20
+
+    /// How long a member that doesn't listen is waited for. Its peer would try again after a refusal, but takes a
+    /// connection that the relay has accepted and closed for a failure: a follower of ZooKeeper gives up its new leader.
+    private static let connectNanoseconds: UInt64 = 1_000_000_000
 
     private let loop: EventLoop
     private let processes: @Sendable () -> [[pid_t]]
@@ -101,20 +110,38 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
     }
 
     private func join(_ socket: Int32, of sender: Int, to member: Int, at port: UInt16) throws -> Pipe {
-        let near = try Channel(fd: socket, loop: loop)
-        let far = try Channel(
-            fd: try Socket.connect(to: SocketAddress(host: Layout.host, port: port)), loop: loop, isConnecting: true)
-        let pipe = Pipe(channels: [near, far], members: [sender, member])
+        let pipe = Pipe(channels: [try Channel(fd: socket, loop: loop)], members: [sender, member])
         pipes[ObjectIdentifier(pipe)] = pipe
-        let pump = { self.pump(pipe) }
-        for channel in pipe.channels {
-            (channel.onConnected, channel.onReadable, channel.onWritten, channel.onClosed) = (pump, pump, pump, pump)
-        }
+        connect(pipe, to: port, until: MonotonicClock.now() + Self.connectNanoseconds)
         return pipe
+    }
+
+    private func connect(_ pipe: Pipe, to port: UInt16, until end: UInt64) {
+        guard MonotonicClock.now() < end else { return close(pipe) }
+        let again = { [loop] in
+            nonisolated(unsafe) let pipe = pipe
+            DispatchQueue.global().asyncAfter(deadline: .now() + .milliseconds(20)) {
+                loop.perform { self.connect(pipe, to: port, until: end) }
+            }
+        }
+        guard let socket = try? Socket.connect(to: SocketAddress(host: Layout.host, port: port)),
+            let far = try? Channel(fd: socket, loop: loop, isConnecting: true)
+        else { return again() }
+        pipe.attempt = far
+        far.onClosed = again
+        far.onConnected = { [unowned far] in
+            let pump = { self.pump(pipe) }
+            pipe.channels.append(far)
+            for channel in pipe.channels {
+                (channel.onReadable, channel.onWritten, channel.onClosed) = (pump, pump, pump)
+            }
+            pump()
+        }
     }
 
     /// Moves bytes in each direction that isn't cut, and after them the end of the connection.
     private func pump(_ pipe: Pipe) {
+        guard pipe.channels.count == 2 else { return }
         guard pipe.channels.contains(where: \.isOpen) else { return close(pipe) }
         for (side, other) in [(0, 1), (1, 0)] {
             let (source, target) = (pipe.channels[side], pipe.channels[other])
@@ -139,7 +166,7 @@ final class PeerRelay: @unchecked Sendable {  // confined to the loop
 
     private func close(_ pipe: Pipe) {
         pipes[ObjectIdentifier(pipe)] = nil
-        for channel in pipe.channels {
+        for channel in pipe.channels + [pipe.attempt].compactMap(\.self) {
             channel.close()
             (channel.onConnected, channel.onReadable, channel.onWritten, channel.onClosed) = ({}, {}, {}, {})
         }

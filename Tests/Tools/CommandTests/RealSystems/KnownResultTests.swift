@@ -35,6 +35,15 @@ struct KnownResultTests {
         arguments: ["etcd[reads=serializable]", "zookeeper[jvm-warm-up-s=0]"])
     func localReads(_ system: String) async throws { try await expectStaleReads(system) }
 
+    @Test("the followers of ZooKeeper elect a new leader through the relay")
+    func election() async throws {
+        let line =
+            "zookeeper[jvm-warm-up-s=0,tick-ms=300] --clients 2 --mix put --think 10ms --key-count 2 --timeout 1s"
+        _ = try await RealRun.until("\(line) --warm-up 0s --fault '500ms partition leader|rest'", from: 5) {
+            $0.faults[0].failure == nil && $0.availability.last?.kinds.contains { $0.answered > 20 } == true
+        }
+    }
+
     @Test("etcd's default reads stay linearizable in a partition")
     func etcd() async throws {
         #expect(try await partitioned("etcd").verdicts.map(\.property) == ["linearizable"])
