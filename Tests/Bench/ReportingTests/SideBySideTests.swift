@@ -16,7 +16,7 @@ struct SideBySideTests {
         (late.plan.group, late.plan.workload.holdNanoseconds) = ("late", 2 * record.plan.workload.leaseNanoseconds)
         late.verdicts = properties.map { JudgedProperty(property: $0, verdict: $1, basis: "") }
         late.setExtra("lock_overlaps", 3)
-        return [record, late]
+        return [late, record]
     }
 
     private func rows(_ records: [TrialRecord]) -> [String] {

@@ -24,15 +24,17 @@ enum SideBySide {
         + "timeout, and mostly shows how long a system is set to wait for a silent leader."
     private static let lateHolders =
         "An overlap is a grant while a holder that had outlived its lease was still at work. A fenced lock gives "
-        + "tokens with which a resource can refuse that holder's writes."
+        + "tokens with which a resource can refuse that holder's writes. Without an overlap, the others "
+        + "waited for the holder."
 
     private static func table(of rows: [ResultRow]) -> Table? {
         // A group that varies a setting has no single figure for a system.
         let groups = rows.orderedGroups { $0.plan.group }.filter { Set($1.map(\.plan.variant)).count == $1.count }
-        guard let speed = groups.first, speed.members.allSatisfy(\.plan.faults.isEmpty), speed.members.count > 1,
+        let isStruck = { (row: ResultRow) in !row.plan.faults.isEmpty || row.hasLateHolder }
+        guard let speed = groups.first(where: { !$0.members.contains(where: isStruck) }), speed.members.count > 1,
             speed.members.contains(where: { $0.records[0].serverSettings != nil })
         else { return nil }
-        let others = groups.dropFirst().filter { $1.allSatisfy { !$0.plan.faults.isEmpty || $0.hasLateHolder } }
+        let others = groups.filter { $1.allSatisfy(isStruck) }
         guard !others.isEmpty else { return nil }
         let figures = [Figure.throughput, .p99]
         let columns =
@@ -40,10 +42,11 @@ enum SideBySide {
             + figures.map { Table.Column(title: $0.title, isNumber: true, priority: $0.priority * $0.priority - 1) }
             + [Table.Column(title: "verdict", priority: 2)] + others.map { Table.Column(title: $0.key, priority: 1) }
         let cells = speed.members.map { row -> [Table.Cell] in
-            let doubt = row.objections.isEmpty ? nil : "not valid: \(row.objections.joined(separator: ", "))"
-            let speeds = figures.map { figure in
+            let mark = row.objections.isEmpty ? "" : " (not valid)"
+            let speeds = figures.enumerated().map { place, figure in
                 Table.Cell(
-                    text: figure.reading(of: row)?.text ?? "–", tone: doubt == nil ? .plain : .doubt, footnote: doubt)
+                    text: (figure.reading(of: row)?.text ?? "–") + (place == 0 ? mark : ""),
+                    tone: mark.isEmpty ? .plain : .doubt)
             }
             let outcomes = others.map { group in
                 group.members.first { $0.plan.variant == row.plan.variant }.map(outcome) ?? Table.Cell(text: "–")
