@@ -57,7 +57,7 @@ final class PostgreSQLBank {
             } then: { lists in
                 var rest = lists.map { $0[...] }
                 let values = (first..<first + length).compactMap { rest[Int($0) % lists.count].popFirst() }
-                return values.count == Int(length) ? .values(values) : .aborted(.noSuchAccount)
+                return values.count == Int(length) ? .values(values) : nil
             }
         case .open(let first, let length, let balance):
             onEach(call) { [self] server in
@@ -73,13 +73,17 @@ final class PostgreSQLBank {
     }
 
     /// Runs a statement on one server after the other, and answers with what their rows amount to.
+    ///
+    /// - Parameter result: returns nil to try again, since another client may still be opening the accounts.
     private func onEach(
         _ call: Call<BankResult>, _ statement: @escaping (_ server: Int) -> String,
-        then result: @escaping ([[Int64]]) -> BankResult
+        then result: @escaping ([[Int64]]) -> BankResult?
     ) {
         pool.lend(to: call) { routes in
             func next(_ lists: [[Int64]]) {
-                guard lists.count < routes.count else { return call.answer(result(lists)) }
+                guard lists.count < routes.count else {
+                    return result(lists).map(call.answer) ?? call.fail(.notDone(.overloaded, "accounts are missing"))
+                }
                 routes[lists.count].use(call) { connection in
                     connection.run(statement(lists.count), call) {
                         next(lists + [$0.values.compactMap { Int64($0.text) }])
