@@ -31,9 +31,16 @@ struct ExamplePackageTests {
                 [Self.folder, scratch.path, Command.package.path], shell: Self.build)
             try #require(built.status == 0, "\(built.testDescription)")
             func run(_ arguments: String, expecting statuses: Int32...) async throws {
-                let result = try await Command.run(
-                    arguments.split(separator: " ").map(String.init), in: scratch,
-                    environment: ["COORDBENCH_QUICK": "1"], shell: "exec ./own-system \"$@\"")
+                func once() async throws -> Command.Result {
+                    try await Command.run(
+                        arguments.split(separator: " ").map(String.init), in: scratch,
+                        environment: ["COORDBENCH_QUICK": "1"], shell: "exec ./own-system \"$@\"")
+                }
+                var result = try await once()
+                // On a busy machine two threads may never meet within a quick trial.
+                for _ in 0..<10 where result.output.contains("no acquisition was contended") {
+                    result = try await once()
+                }
                 #expect(statuses.contains(result.status), "\(arguments): \(result.testDescription)")
                 #expect(!arguments.hasPrefix("run") || result.output.contains("2 correct"), "\(result.output)")
             }

@@ -17,6 +17,15 @@ struct StallTests {
 
     /// Runs a load and returns its record with the actual length of the stall.
     private func load(_ arrival: [String]) async throws -> (record: TrialRecord, stallNanoseconds: Double) {
+        // A starved load may end before it reaches the stall.
+        for _ in 0..<4 {
+            if case (let record, let stalled?) = try await attempt(arrival) { return (record, Double(stalled)) }
+        }
+        let (record, stalled) = try await attempt(arrival)
+        return (record, Double(try #require(stalled)))
+    }
+
+    private func attempt(_ arrival: [String]) async throws -> (TrialRecord, stallNanoseconds: UInt64?) {
         // The warm-up has 250 operations, the window 2,000. Counted, not timed: a busy machine begins late.
         let server = try StallingServer(afterOperations: 600, nanoseconds: Self.stallNanoseconds)
         defer { server.stop() }
@@ -28,7 +37,7 @@ struct StallTests {
                 ] + arrival, in: folder)
             #expect(result.status == 5, "\(result.testDescription)")
             let results = try ResultsFolder.load(from: folder.appendingPathComponent("results/latest").path)
-            return (try #require(results.records.first), Double(try #require(server.stalledNanoseconds)))
+            return (try #require(results.records.first), server.stalledNanoseconds)
         }
     }
 

@@ -66,6 +66,8 @@ private struct DiskRun: SystemRegistry {
             if number > 1 {
                 for node in 0..<nodes { try cluster.kill(node) }
                 for node in 0..<nodes { try cluster.restart(node) }
+                // Until its links are up, a sloppy quorum reads from nodes that never had the key.
+                _ = try cluster.waitUntilReady(timeoutNanoseconds: .seconds(60))
             }
             readings.append(try commands.reading(number).map { ($0, try asker.ask($0)) })
         }
