@@ -37,6 +37,18 @@ struct SideBySideTests {
         #expect(shown.contains { $0.hasPrefix("bare") && $0.contains("violated, unfenced overlap") })
     }
 
+    @Test("a fault that missed doesn't hide a violation")
+    func missedFault() throws {
+        var struck = trials(
+            "etcd-lock", isReal: true, late: [("mutual-exclusion", .violated(Counterexample(summary: "two")))])
+        var fault = FaultRecord(fault: "kill 0", afterNanoseconds: 1)
+        fault.failure = "node 0 was down"
+        struck[0].plan.faults = [try TimedFault(parsing: "1s kill 0")]
+        struck[0].faults = [fault]
+        let shown = rows(struck + trials("bare", isReal: false, late: []).suffix(1))
+        #expect(shown.contains { $0.hasPrefix("etcd-lock") && $0.contains("violated, but a fault missed") })
+    }
+
     @Test("a run without a real system has no such table")
     func ownSystems() {
         #expect(

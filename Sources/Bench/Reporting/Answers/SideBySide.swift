@@ -79,9 +79,10 @@ enum SideBySide {
             cell.text += isFenced ? ", fenced overlap" : ", unfenced overlap"
             if !isFenced, cell.tone == .good { cell.tone = .doubt }
         } else if row.records.contains(where: { $0.faults.contains { $0.failure != nil } }) {
-            cell = Table.Cell(text: "a fault missed", tone: .doubt)
+            cell.text += ", but a fault missed"
+            if cell.tone == .good { cell.tone = .doubt }
         } else if let outage = Figure.outage.reading(of: row) {
-            cell.text += ", \(outage.text)"
+            cell.text += ", \(outage.text)" + (row.objections.isEmpty ? "" : " (not valid)")
         }
         return cell
     }
