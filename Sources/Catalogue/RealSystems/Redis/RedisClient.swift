@@ -105,14 +105,8 @@ final class RedisClient {
     /// Classes an error. Redis raises these before it changes anything. Any other may come from a proxy that has passed
     /// the command on.
     static func failure(_ text: String) -> Failure {
-        let passing = [
-            "MOVED", "ASK", "READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "NOREPLICAS", "BUSY",
-        ]
-        let lasting = ["OOM", "NOPERM", "NOAUTH", "WRONGTYPE", "MISCONF", "CROSSSLOT"]
-        let kind = String(text.prefix { $0 != " " })
-        if passing.contains(kind) { return .notDone(.noLeader, text) }
-        return Failure(
-            error: .rejected, text: text, isUnknown: !lasting.contains(kind) && !text.hasPrefix("ERR unknown command"))
+        if Refusal.passingErrors.contains(String(text.prefix { $0 != " " })) { return .notDone(.noLeader, text) }
+        return Failure(error: .rejected, text: text, isUnknown: !Refusal.showsNoEffect(text))
     }
 
     func perform(_ command: KeyValueCommand, _ call: Call<KeyValueResponse>) {

@@ -89,6 +89,18 @@ extension Refusal {
         }
     }
 
+    /// Whether an error of an outside server shows that the command had no effect. A proxy may answer with any other
+    /// error after it has passed the command on.
+    package static func showsNoEffect(_ line: String) -> Bool {
+        let kinds = ["OOM", "NOPERM", "NOAUTH", "WRONGTYPE", "MISCONF", "CROSSSLOT"] + passingErrors
+        return kinds.contains(String(line.prefix { $0 != " " })) || line.hasPrefix("ERR unknown command")
+    }
+
+    /// The errors with which Redis refuses a command that another server, or a later attempt, may serve.
+    package static let passingErrors = [
+        "MOVED", "ASK", "READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "NOREPLICAS", "BUSY",
+    ]
+
     /// Splits a line at its first space. Works on bytes, because splitting a string would dominate the cost of a
     /// refusal.
     private static func firstWord(of line: Bytes) -> (word: String, rest: Bytes) {

@@ -19,6 +19,11 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
         _, _, _, _ in
     }
 
+    /// Whether an operation that ends with an unknown error may have had an effect.
+    var distrustsErrors = false
+    /// Whether such an error is being handled.
+    private var isInDoubt = false
+
     private let links: ClientLinks
     private let limits = RESPLimits()
     private var clients: ContiguousArray<Client> = []
@@ -101,7 +106,9 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
     private func carryOut(_ effect: consuming ClientEffect<Client>, _ place: Int, _ now: UInt64) {
         switch consume effect {
         case .request(let request, let id, let server): links.connection(place, to: server)?.send(request, id)
-        case .complete(let operation, let completion): onComplete(place, operation, completion, now)
+        case .complete(let operation, var completion):
+            if isInDoubt, case .failed(.rejected) = completion { completion = .indeterminate(.rejected) }
+            onComplete(place, operation, completion, now)
         case .setTimer(let timer, let deadline): links.setTimer(place, timer, at: deadline)
         case .cancelTimer(let timer): links.cancelTimer(place, timer)
         }
@@ -114,6 +121,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
             if case .error(let line) = value {
                 links.note(line, of: Int(server.rawValue))
                 response = .refusal(Refusal(errorLine: line))
+                isInDoubt = distrustsErrors && !Refusal.showsNoEffect(line.text)
             } else if let understood = Client.Node.Response(value) {
                 response = understood
             } else {
@@ -124,6 +132,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
             } else {
                 step(place, .notice(response, from: server), now)
             }
+            isInDoubt = false
         }
     }
 }

@@ -41,6 +41,11 @@ public struct DriverSettings: Sendable {
     public var preferred = NodeID(0)
     /// The number of clients.
     public var clients = 1
+    /// The first client's number among those of all generators. A driver's methods count its own clients from 0, so a
+    /// number that servers see must have this added.
+    public var firstClient = 0
+    /// Whether others than coordbench have started the servers, so that an error may come from a proxy.
+    package var distrustsErrors = false
     /// The most operations that one client's users have in flight.
     public var inFlight = 1
     /// How long an operation may take, in nanoseconds.
@@ -67,7 +72,8 @@ extension ClientHost: Driver {
         let host = ClientHost(loop: settings.loop, addresses: settings.addresses)
         host.activate()
         let members = settings.addresses.indices.map { NodeID(UInt32($0)) }
-        for number in 0..<settings.clients {
+        host.distrustsErrors = settings.distrustsErrors
+        for number in settings.firstClient..<settings.firstClient + settings.clients {
             let seat = System.seat(ofClient: number, nodes: members.count) ?? settings.preferred
             let client = system.makeClient(
                 number: number, members: members, preferred: seat, timeoutNanoseconds: settings.timeoutNanoseconds,
