@@ -10,7 +10,7 @@ let layers: KeyValuePairs = [
     "Contract": ["Variants", "Verification", "ProtocolKit"],
     "Services": ["KeyValue"],
     "Systems": ["Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit"],
-    "Runtimes": ["Simulation", "LoopbackRuntime", "Migration"],
+    "Runtimes": ["Simulation", "LoopbackRuntime", "Migration", "Ranks"],
     "Bench": ["Records", "Harness", "Analysis", "Reporting", "Gates"],
     "Catalogue": [
         "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "RealSystems", "Systems",
@@ -90,6 +90,8 @@ let package = Package(
             dependencies: ["ByteCoding", "CLinux", "Measurement", "ProtocolKit", "RESP", "UserText"]),
         // Brings the data folders of released revisions to the current format.
         .target(name: "Migration", dependencies: ["ByteCoding", "LoopbackRuntime", "ProtocolKit", "RESP"]),
+        // The messages, clocks and addresses of the ranks of an MPI job.
+        .target(name: "Ranks", dependencies: ["ByteCoding", "LoopbackRuntime", "Measurement"]),
         .target(
             name: "Records",
             dependencies: [
@@ -99,7 +101,8 @@ let package = Package(
         .target(
             name: "Harness",
             dependencies: [
-                "LoopbackRuntime", "Measurement", "Migration", "Placement", "ProtocolKit", "RESP", "Records",
+                "ByteCoding", "LoopbackRuntime", "Measurement", "Migration", "Placement", "ProtocolKit", "RESP",
+                "Ranks", "Records",
                 "Simulation", "Statistics", "ThreadLocks", "UserText", "Verification", "Workload",
                 .product(name: "Yams", package: "Yams"),
             ]),
@@ -132,7 +135,8 @@ let package = Package(
             dependencies: [
                 "Analysis", "CJemalloc", "Gates", "Harness", "LoopbackRuntime", "Measurement", "Placement",
                 "ProtocolKit",
-                "Records", "Reporting", "Simulation", "ThreadLocks", "Torture", "UserText", "Verification", "Workload",
+                "Ranks", "Records", "Reporting", "Simulation", "ThreadLocks", "Torture", "UserText", "Verification",
+                "Workload",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
@@ -146,7 +150,7 @@ let package = Package(
             name: "RealSystems",
             dependencies: [
                 "ByteCoding", "CClientLibraries", "CLinux", "Commit", "Harness", "KeyValue", "LockServices", "Locks",
-                "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "Records", "UserText",
+                "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "Ranks", "Records", "UserText",
                 "Verification", "Workload",
             ]),
         .target(
@@ -214,11 +218,13 @@ let package = Package(
             ]),
         .testTarget(
             name: "MigrationTests", dependencies: ["ByteCoding", "LoopbackRuntime", "Migration", "ProtocolKit"]),
+        .testTarget(name: "RanksTests", dependencies: ["Ranks", "Workload"]),
         .testTarget(
             name: "HarnessTests",
             dependencies: [
-                "ByteCoding", "Consensus", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit",
-                "RESP",
+                "ByteCoding", "Commit", "Consensus", "Harness", "KeyValue", "Locks", "LoopbackRuntime", "Measurement",
+                "ProtocolKit",
+                "RESP", "Ranks",
                 "Records", "Simulation", "Statistics", "Systems", "ThreadLocks", "Verification", "Workload",
             ]),
         .testTarget(
@@ -249,7 +255,7 @@ let package = Package(
                 "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics",
                 "Systems", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ],
-            exclude: ["RealSystems/split_brain.py"]),
+            exclude: ["RealSystems/small_store.py", "RealSystems/split_brain.py"]),
     ],
     swiftLanguageModes: [.v6]
 )

@@ -2,10 +2,11 @@ import Harness
 import Locks
 import LoopbackRuntime
 import ProtocolKit
+import Ranks
 import Records
 
 /// A service of a product that people run. The product starts and finds its servers, and the system adds the clients.
-protocol RealSystem: OutsideSystem, SystemOptions
+protocol RealSystem: OutsideSystem, SpreadSystem, SystemOptions
 where SystemDriver == ClientDriver<ProvidedService.Operation, ProvidedService.Result> {
     associatedtype Program: Product
     typealias Client = (ProvidedService.Operation, Call<ProvidedService.Result>) -> Void
@@ -25,7 +26,11 @@ extension RealSystem {
 
     func hasLeader(among members: Int) -> Bool { product.hasLeader(among: members) }
 
-    func checkPrograms(for plan: PlannedTrial) throws { _ = try product.program(for: plan) }
+    func checkPrograms(for plan: PlannedTrial) throws {
+        try product.requireLibraries()
+        // A rank looks for the program when it is to start a member.
+        if plan.ranks == nil { _ = try product.program(for: plan) }
+    }
 
     var startNote: String? { product.startNote }
 
@@ -47,6 +52,22 @@ extension RealSystem {
 
     func connect(_ request: DeploymentRequest) throws -> any Deployment {
         try RealDeployment(connecting: product, request)
+    }
+
+    func objection(toRanksOf plan: PlannedTrial, isOpen: Bool) -> String? {
+        if plan.hasCuts { return "links between its servers can be cut only in a run without MPI" }
+        guard !isOpen, product.defence(among: plan.nodes) == .none else { return nil }
+        return "its servers would let anyone on the network in; allow that with --open-servers"
+    }
+
+    func makeMember(
+        _ member: Int, _ request: DeploymentRequest, at host: String, tell: @escaping RankExchange.News
+    ) throws -> any RankService {
+        try RankMember(product, member, request, at: host, tell: tell)
+    }
+
+    func join(_ request: DeploymentRequest, invitation: String) throws -> any Deployment {
+        try JoinedDeployment(product, request, invitation: invitation)
     }
 
     func makeDriver(_ settings: DriverSettings) -> ClientDriver<ProvidedService.Operation, ProvidedService.Result> {

@@ -21,6 +21,7 @@ public struct KeyValueJudge: HistoryJudge {
     private var unnamedKeys = 0
     private var sessions: [Session: UInt16] = [:]
     private var sessionsLeftOut = 0
+    private var hasFoundValue = false
     /// For each user their latest session: looked up for every operation.
     private var latest: ContiguousArray<(client: Int32, number: UInt16)> = []
 
@@ -38,11 +39,12 @@ public struct KeyValueJudge: HistoryJudge {
     /// Creates a judge for one run.
     public init(options: WorkloadOptions, promise: ConsistencyModel = .linearizable) {
         self.promise = promise
-        if case .fixed(let size) = options.valueSize {
-            pieceBytes = Int64(max(size, KeyValueNaming.identityBytes))
-        } else {
-            pieceBytes = nil
-        }
+        pieceBytes = Self.pieceBytes(options)
+    }
+
+    static func pieceBytes(_ options: WorkloadOptions) -> Int64? {
+        guard case .fixed(let size) = options.valueSize else { return nil }
+        return Int64(max(size, KeyValueNaming.identityBytes))
     }
 
     /// Number of operations recorded.
@@ -56,6 +58,16 @@ public struct KeyValueJudge: HistoryJudge {
         client: Int, user: Int, note: KeyValueNote, completion: Completion<KeyValueResponse>, sent: UInt64,
         received: UInt64
     ) {
+        record(
+            client: client, user: user, note, Self.outcome(note.kind, completion),
+            result: Self.result(note, completion, pieceBytes), sent: sent, received: received)
+    }
+
+    @inline(__always)
+    mutating func record(
+        client: Int, user: Int, _ note: KeyValueNote, _ outcome: KeyValueOperation.Outcome, result: UInt64,
+        sent: UInt64, received: UInt64
+    ) {
         guard let key = note.key else {
             unnamedKeys += 1
             return
@@ -64,12 +76,11 @@ public struct KeyValueJudge: HistoryJudge {
             sessionsLeftOut += 1
             return
         }
-        let outcome = Self.outcome(note.kind, completion)
+        if note.kind == .get, outcome == .ok, result != ValueIdentity.absent { hasFoundValue = true }
         operations.append(
             KeyValueOperation(
-                note.kind, key: key, client: session, argument: note.argument,
-                result: result(note.kind, key, note.expected, completion), outcome: outcome, invokedNanoseconds: sent,
-                returnedNanoseconds: received))
+                note.kind, key: key, client: session, argument: note.argument, result: result, outcome: outcome,
+                invokedNanoseconds: sent, returnedNanoseconds: received))
     }
 
     /// The number of a session, from 0 in order of appearance; `nil` when there are too many to be told apart.
@@ -86,7 +97,7 @@ public struct KeyValueJudge: HistoryJudge {
         return number
     }
 
-    private static func outcome(
+    static func outcome(
         _ kind: KeyValueOperation.Kind, _ completion: Completion<KeyValueResponse>
     ) -> KeyValueOperation.Outcome {
         switch completion {
@@ -100,12 +111,12 @@ public struct KeyValueJudge: HistoryJudge {
     /// A stand-in for any count of deleted keys that a correct server can't return.
     private static let impossibleCount: UInt64 = 2
 
-    private func result(
-        _ kind: KeyValueOperation.Kind, _ key: UInt32, _ expected: UInt64, _ completion: Completion<KeyValueResponse>
+    static func result(
+        _ note: KeyValueNote, _ completion: Completion<KeyValueResponse>, _ pieceBytes: Int64?
     ) -> UInt64 {
-        if kind == .compareAndSet { return expected }
-        guard case .answered(let response) = completion else { return 0 }
-        switch (kind, response) {
+        if note.kind == .compareAndSet { return note.expected }
+        guard case .answered(let response) = completion, let key = note.key else { return 0 }
+        switch (note.kind, response) {
         case (.get, .value(let value)):
             return KeyValueNaming.identity(of: value, isCounter: KeyValueNaming.isCounter(key))
         case (.get, .absent): return ValueIdentity.absent
@@ -142,7 +153,7 @@ public struct KeyValueJudge: HistoryJudge {
     /// Whether the history keeps the promise.
     public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         let budget = Self.budget(budgetNanoseconds)
-        let verdict =
+        var verdict =
             if unnamedKeys > 0 {
                 Verdict.unknown(reason: "\(unnamedKeys) operations on keys that the load doesn't name")
             } else if sessionsLeftOut > 0 {
@@ -152,6 +163,10 @@ public struct KeyValueJudge: HistoryJudge {
             } else {
                 ConsistencyChecker.check(history: history, model: promise, budget: budget)
             }
+        // A server that stores nothing never returns a wrong value.
+        if promise == .eventual, verdict.isCorrect, !hasFoundValue {
+            verdict = .unknown(reason: "no read found a value")
+        }
         let basis = "\(count) operations" + (pieces.count > 0 ? " in \(pieces.count + 1) pieces" : "")
         return [JudgedProperty(property: promise.rawValue, verdict: verdict, basis: basis)]
     }

@@ -155,5 +155,6 @@ enum DesignText {
         return TextTable(header: ["arm", "is", "trial of the first block", "warm-up", "window"], rows: rows).text
             + "\n\(design.estimatedBlocks) blocks\(design.hasWarmUpBlock ? " and a warm-up block" : ""), "
             + "\(design.estimatedTrials) trials, about \(Quantity.describe(nanoseconds: design.estimatedNanoseconds))"
+            + (RankJob.current?.text(of: design.cells.flatMap { [$0.a, $0.b] }) ?? "")
     }
 }

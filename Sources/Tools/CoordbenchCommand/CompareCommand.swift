@@ -89,6 +89,9 @@ struct CompareCommand: ParsableCommand {
 
     @OptionGroup var eviction: EvictionFlag
 
+    @OptionGroup(title: "Under MPI")
+    var ranks: RankFlags
+
     func validate() throws {
         if a == nil, b != nil { throw ValidationError("Give --a too: it names the base build.") }
         if blocks != nil, time != nil { throw ValidationError("Give --blocks or --time, not both.") }
@@ -110,6 +113,7 @@ struct CompareCommand: ParsableCommand {
             try refuseMixture(folders)
             return try CompareFolders(folders: subjects, output: output, format: format).run(options)
         }
+        try ranks.prepare()
         let builds = try a.map { a in
             (a: try BuildSource(parsing: a), b: try b.map(BuildSource.init(parsing:)) ?? .current)
         }

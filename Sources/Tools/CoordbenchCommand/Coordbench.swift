@@ -12,8 +12,8 @@ struct Coordbench: ParsableCommand {
         commandName: "coordbench",
         abstract: "Measures coordination algorithms, and checks their correctness in the same run.",
         discussion: """
-            Consensus, locks, placement on hash rings and atomic commit, over real sockets and real logs on this \
-            machine. Start with:
+            Consensus, locks, placement on hash rings and atomic commit, over real sockets and real logs, on this \
+            machine or on several under MPI. Start with:
 
               coordbench list                            list the systems
               coordbench run default                     measure a few of each family
@@ -77,17 +77,18 @@ public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
             try Terminal.write(ManualPage.text())
             exit(ExitStatus.done.rawValue)
         }
+        try Launch.takePart(in: CommandLine.arguments.dropFirst().first)
         try refuseStrayLogin(in: Array(CommandLine.arguments.dropFirst()))
         try refuseUnknownCommand(CommandLine.arguments.dropFirst().first)
         var command = try Coordbench.parseAsRoot(joiningNegativeNumbers(in: Array(CommandLine.arguments.dropFirst())))
         try command.run()
         exit(ExitStatus.done.rawValue)
     } catch let ended as EndedWith {
-        exit(ended.status.rawValue)
+        exit(Launch.status(for: ended.status).rawValue)
     } catch {
         guard let status = ExitStatus(for: error) else { exitAsParser(error) }
         Terminal.note("Error: \(error)")
-        exit(status.rawValue)
+        exit(Launch.status(for: status).rawValue)
     }
 }
 

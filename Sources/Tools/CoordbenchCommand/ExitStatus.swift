@@ -1,4 +1,3 @@
-import Records
 import Analysis
 import Gates
 import Harness
@@ -6,6 +5,8 @@ import LoopbackRuntime
 import Measurement
 import Placement
 import ProtocolKit
+import Ranks
+import Records
 import ThreadLocks
 import Workload
 
@@ -73,7 +74,8 @@ enum ExitStatus: Int32, CaseIterable {
             }
         case ThreadLockError.threadRefused: self = .unavailable
         case is ThreadLockError, is PlacementError: self = .usage
-        case is MeasurementError, is TrialError, is ServerCommandError, is DeploymentError: self = .unavailable
+        case is MeasurementError, is TrialError, is ServerCommandError, is DeploymentError, is RankError:
+            self = .unavailable
         default: return nil
         }
     }

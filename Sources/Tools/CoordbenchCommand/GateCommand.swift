@@ -68,7 +68,11 @@ struct GateCommand: ParsableCommand {
 
     @OptionGroup var eviction: EvictionFlag
 
+    @OptionGroup(title: "Under MPI")
+    var ranks: RankFlags
+
     func run() throws {
+        try ranks.prepare()
         let gate = try GateFile.read(file, catalogue: .offered)
         try refuse(gate)
         Terminal.warn(try gate.checks.compactMap(\.scenario).flatMap { try Plan([$0], catalogue: .offered).notes })

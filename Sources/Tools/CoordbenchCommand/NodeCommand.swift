@@ -1,7 +1,9 @@
 import ArgumentParser
+import Glibc
 import Harness
 import LoopbackRuntime
 import ProtocolKit
+import Records
 
 /// `coordbench node`
 struct NodeCommand: ParsableCommand {
@@ -50,6 +52,8 @@ struct NodeCommand: ParsableCommand {
             subfolder, and the other nodes bring it up to date.
             """)
     var replacement = false
+
+    @OptionGroup var access: SecretFlag
 
     @Flag(help: ArgumentHelp("A planted fault: say that writes are synced without syncing.", visibility: .private))
     var skipSync = false
@@ -106,6 +110,11 @@ struct NodeCommand: ParsableCommand {
         configuration.memoryIncarnation = min(max(1, memoryIncarnation), 1 << 20)
         configuration.segmentBytes = max(4096, segmentBytes)
         configuration.yieldsToFirstNode = yieldToFirstNode
+        configuration.secret = try access.secret()
+        // `serve` has warned for its nodes.
+        if AtomicFile.linkTarget("/proc/\(getppid())/exe") != Terminal.executable {
+            access.warnIfOpen(at: [configuration.peerAddress.host, configuration.clientAddress.host])
+        }
         configuration.plantedDelay = plantedDelay
         configuration.isReplacement = replacement
         configuration.allocations = JemallocCounter.allocationCounter

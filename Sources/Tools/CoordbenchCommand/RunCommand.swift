@@ -23,6 +23,7 @@ struct RunCommand: ParsableCommand {
               coordbench run etcd zookeeper raft --nodes 3 --durability synced
               coordbench run --connect 127.0.0.1:6379 --clients 50
               coordbench run --connect etcd://127.0.0.1:2379
+              mpirun -n 5 coordbench run raft --nodes 3
               coordbench run --resume results/latest
 
             Without --rate the load is a closed loop, which measures capacity but not the latency that users would \
@@ -85,6 +86,9 @@ struct RunCommand: ParsableCommand {
 
     @OptionGroup var eviction: EvictionFlag
 
+    @OptionGroup(title: "Under MPI")
+    var ranks: RankFlags
+
     func validate() throws {
         if resume != nil {
             guard systems.isEmpty, load.isEmpty, output == nil else {
@@ -112,6 +116,7 @@ struct RunCommand: ParsableCommand {
     ///   - earlier: the results of the interrupted run to resume.
     func run(in output: String?, after earlier: LoadedResults?) throws {
         let thresholds = try failIf.map { text throws(ThresholdError) in try Threshold(parsing: text) }
+        try ranks.prepare()
         var request = try RunRequest(arguments: systems, flags: load.fields)
         let quick = Terminal.wantsQuickLook ? QuickLimits() : nil
         // Validate the request before contacting any server.

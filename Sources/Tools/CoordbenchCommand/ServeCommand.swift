@@ -33,7 +33,7 @@ struct ServeCommand: ParsableCommand {
     @Option(help: "The first node's client port. The others use the following ports; 0 picks free ones.")
     var clientPort: UInt16 = 0
 
-    @Option(help: "The address to listen on; anyone who reaches it may write.")
+    @Option(help: "The address to listen on; without a secret, anyone who reaches it may write.")
     var host = "127.0.0.1"
 
     @Option(help: "The folder for logs. Without it, they are removed at the end.", completion: .directory)
@@ -46,10 +46,14 @@ struct ServeCommand: ParsableCommand {
             """)
     var replace: [Int] = []
 
+    @OptionGroup var access: SecretFlag
+
     func run() throws {
         let variant = try SystemCatalogue.offered.variant(system)
         let entry = try SystemCatalogue.offered.cluster(named: variant.system)
         try entry.checkOptions(variant.options, nil)
+        let secret = try access.secret()
+        access.warnIfOpen(at: [host])
         let folder = try ServedFolder(data, serving: variant.description)
         defer { folder.release() }
         let count = try nodes ?? folder.servedNodes ?? entry.descriptor.defaultNodes
@@ -64,7 +68,7 @@ struct ServeCommand: ParsableCommand {
         var request = ServeRequest(
             options: variant.options, nodes: count, durability: durability, isolation: isolation,
             clientPort: clientPort, host: host, dataFolder: folder.path, executable: Terminal.executable)
-        request.replaced = replace
+        (request.replaced, request.secret) = (replace, secret)
         try entry.serve(
             request, interruption,
             announce: { nodes in

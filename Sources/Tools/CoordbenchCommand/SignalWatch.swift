@@ -1,6 +1,7 @@
 import Dispatch
 import Glibc
 import Harness
+import Ranks
 
 /// Turns SIGINT, SIGTERM and SIGHUP into a request to stop while the instance exists. A second signal ends the process.
 ///
@@ -27,6 +28,13 @@ final class SignalWatch {
         source = DispatchSource.makeReadSource(fileDescriptor: ends[0], queue: queue)
         source.setEventHandler(handler: Self.handler(interruption, message, reading: ends[0]))
         source.activate()
+        if let exchange = RankJob.current?.exchange {
+            exchange.onStop {
+                guard interruption.request() else { return }
+                Terminal.note("\n" + (exchange.trouble.map { "\($0); " } ?? "") + "stopping; partial results are saved")
+            }
+            interruption.onRequest { exchange.stop() }
+        }
         // The parent may have left the signals blocked, as Dispatch's threads do.
         var wanted = sigset_t()
         sigemptyset(&wanted)
@@ -58,7 +66,11 @@ final class SignalWatch {
         {
             var byte: UInt8 = 0
             while Glibc.read(descriptor, &byte, 1) == 1 {
-                guard interruption.request() else { _exit(ExitStatus.interrupted.rawValue) }
+                guard interruption.request() else {
+                    // A batch system signals each of a job's processes, so rank 0 hears of one signal many times.
+                    if RankJob.current != nil { continue }
+                    _exit(ExitStatus.interrupted.rawValue)
+                }
                 Terminal.note(message)
             }
         }

@@ -1,7 +1,7 @@
-import Records
 import ArgumentParser
 import Glibc
 import Harness
+import Records
 import Reporting
 import Synchronization
 import UserText
@@ -13,7 +13,8 @@ enum Terminal {
         case output = 1
         case errors = 2
 
-        var isTerminal: Bool { isatty(rawValue) == 1 }
+        /// `mpirun` gives its ranks a terminal, wherever its own output goes.
+        var isTerminal: Bool { isatty(rawValue) == 1 && RankJob.current == nil }
     }
 
     /// Writes a result to standard output and makes sure that it got there.
@@ -161,7 +162,7 @@ enum Terminal {
 
     /// Whether standard output may be coloured: a terminal, and the user hasn't said no (no-color.org).
     static var isColoured: Bool {
-        guard isatty(STDOUT_FILENO) == 1, getenv("NO_COLOR").map({ $0.pointee == 0 }) ?? true else { return false }
+        guard Stream.output.isTerminal, getenv("NO_COLOR").map({ $0.pointee == 0 }) ?? true else { return false }
         return getenv("TERM").map { String(cString: $0) } != "dumb"
     }
 

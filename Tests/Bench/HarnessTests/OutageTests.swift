@@ -45,7 +45,7 @@ struct OutageTests {
             recorder.ended(kind: 0, client: 0, ending: ending, intended: sent, sent: sent, received: received)
         }
         recorder.closeAccounts()
-        record.operations = recorder.operationRecords()
+        record.operations = recorder.figures().operationRecords()
         record.availability = recorder.availability?.records(windowEnd: record.windowNanoseconds) ?? []
         return record
     }

@@ -32,7 +32,7 @@ struct UnservedTests {
 
     private func whole(_ recorder: LoadRecorder) throws -> OperationRecord {
         #expect(recorder.account.isBalanced, "\(recorder.account.sentence)")
-        let record = try #require(recorder.operationRecords().first)
+        let record = try #require(recorder.figures().operationRecords().first)
         #expect(record.completed + record.errorCount == recorder.account.offered)
         return record
     }

@@ -30,7 +30,7 @@ struct UsefulWorkTests {
         var record = try RecordExamples.record()
         record.plan.arrival = .constant(perSecond: 100)
         record.windowNanoseconds = .seconds(1)
-        (record.operations, record.timeline) = (recorder.operationRecords(), recorder.timeline())
+        (record.operations, record.timeline) = (recorder.figures().operationRecords(), recorder.figures().timeline())
         record.arrivals = recorder.account
         record.setCompletedPerClient(recorder.completedPerClient)
         record.counters.messages = 400

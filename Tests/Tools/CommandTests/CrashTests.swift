@@ -86,7 +86,7 @@ private struct CrashRun {
         (settings.preferred, settings.clients, settings.timeoutNanoseconds) = (
             leader, plan.clients, plan.timeoutNanoseconds
         )
-        let session = try SystemCatalogue.all.cluster(named: "raft").load.makeSession(plan, settings, nil)
+        let session = try SystemCatalogue.all.cluster(named: "raft").load.makeSession(LoadSeat(plan), settings)
         defer { session.close() }
         let phases = PhaseSignal()
         session.onPhase = { phase, _ in phases.enter(phase) }
@@ -109,8 +109,8 @@ private struct CrashRun {
         _ = phases.wait(for: .rest, inTurn: 1)
         session.finish()
         _ = phases.wait(for: .ended)
-        let (history, account) = loop.queue.sync { (session.takeJudge(), session.recorder.account) }
-        guard case .kept(let verdicts, _, _) = history else { throw CancellationError() }
+        let (history, account) = loop.queue.sync { (session.history.finished(), session.recorder.account) }
+        guard case .kept(_, let verdicts, _, _) = history else { throw CancellationError() }
         return Outcome(verdicts: verdicts(.seconds(200)), acknowledged: Int(account.completed), lostBytes: lost)
     }
 

@@ -25,6 +25,19 @@ struct SchemaTests {
         """
     }
 
+    /// How a run's `results.json` breaks the schema; empty if it doesn't.
+    static func errors(in results: URL) async throws -> String {
+        let script = """
+            import sys, json, jsonschema
+            schema, document = (json.load(open(path)) for path in sys.argv[1:])
+            for error in jsonschema.Draft202012Validator(schema).iter_errors(document):
+                print(*error.absolute_path, error.message[:300])
+            """
+        let validation = try await Command.run(
+            [python, "-c", script, schema.path, "results.json"], in: results, shell: "exec \"$@\"")
+        return validation.output + validation.errors
+    }
+
     @Test(
         "results of every family pass the schema, which also has every field that they left out",
         .enabled(if: FileManager.default.isExecutableFile(atPath: python), "Tests/run installs the validator"))
@@ -41,16 +54,7 @@ struct SchemaTests {
             try #require([3, 5].contains(run.status), "\(run.testDescription)")
             #expect(run.errors.contains("127.0.0.1:\(second.port) got no load"), "\(run.testDescription)")
 
-            let script = """
-                import sys, json, jsonschema
-                schema, document = (json.load(open(path)) for path in sys.argv[1:])
-                for error in jsonschema.Draft202012Validator(schema).iter_errors(document):
-                    print(*error.absolute_path, error.message[:300])
-                """
-            let validation = try await Command.run(
-                [Self.python, "-c", script, Self.schema.path, "results/latest/results.json"], in: folder,
-                shell: "exec \"$@\"")
-            #expect(validation.status == 0 && validation.output.isEmpty, "\(validation.testDescription)")
+            #expect(try await Self.errors(in: folder.appendingPathComponent("results/latest")) == "")
 
             let results = try ResultsFolder.load(from: folder.appendingPathComponent("results/latest").path)
             #expect(Set(results.records.map(\.plan.family)).count == 4)

@@ -3,10 +3,10 @@ import Foundation
 import Glibc
 
 /// A program that is run to its end.
-enum ChildProgram {
-    struct Ended {
-        var status: Int32
-        var output: String
+package enum ChildProgram {
+    package struct Ended {
+        package var status: Int32
+        package var output: String
     }
 
     /// Runs a program and captures its standard output and error, either in memory (at most a megabyte) or in a file.
@@ -15,7 +15,7 @@ enum ChildProgram {
     ///   - log: the file for both outputs; the returned output is then empty.
     ///   - seconds: the timeout after which it is killed; nil for none.
     /// - Throws: ``BuildError/toolMissing(_:reason:)`` if it can't be started.
-    static func run(
+    package static func run(
         _ words: [String], log: String? = nil, seconds: Int? = nil, interruption: Interruption? = nil
     ) throws(BuildError) -> Ended {
         let process = Process()

@@ -181,7 +181,7 @@ public struct ClusterEntry: Sendable {
             durability: request.durability, dataFolder: request.dataFolder, cluster: number, seed: 1)
         launch.host = request.host
         launch.clientPort = request.clientPort
-        launch.replaced = request.replaced
+        (launch.replaced, launch.secret) = (request.replaced, request.secret)
         // Clients that follow no redirection know only the first port.
         launch.favoursFirstNode =
             try faultRoles(request.options, request.nodes).hasLeader && !request.replaced.contains(0)
@@ -203,7 +203,7 @@ public struct ClusterEntry: Sendable {
                 id: NodeID(0), members: (0..<launch.nodes).map { NodeID(UInt32($0)) }, cluster: launch.cluster,
                 durability: launch.durability, seed: launch.seed)
             configuration.clientAddress = SocketAddress(host: launch.host, port: launch.clientPort)
-            configuration.yieldsToFirstNode = launch.favoursFirstNode
+            (configuration.yieldsToFirstNode, configuration.secret) = (launch.favoursFirstNode, launch.secret)
             return try startShared(options, configuration, launch.dataFolder, launch.replaced)
         }
     }

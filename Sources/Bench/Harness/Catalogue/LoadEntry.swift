@@ -25,9 +25,13 @@ public struct LoadEntry: Sendable {
     var outside: OutsideTraits?
     /// Whether a trial's history can be judged in pieces.
     let canSettle: @Sendable (PlannedTrial) throws -> Bool
+    /// Whether several hosts can make the load of a judged trial.
+    let canPack: Bool
+    /// Whether a trial's keys can be judged apart.
+    let isLocalToKeys: @Sendable (PlannedTrial) throws -> Bool
     var deploy: @Sendable (VariantOptions, DeploymentRequest) throws -> any Deployment
-    /// Creates a trial's driver and load.
-    var makeSession: @Sendable (PlannedTrial, DriverSettings, ArrivalTrace?) throws -> LoadSession
+    /// Creates one generator with its driver.
+    var makeSession: @Sendable (LoadSeat, DriverSettings) throws -> LoadSession
 
     init<ProvidedService: Service, SystemDriver: Driver>(
         _: ProvidedService.Type, kinds: [String], defaultMix: String,
@@ -48,11 +52,16 @@ public struct LoadEntry: Sendable {
             let promise = try promise(try Variant(parsing: plan.variant).options)
             return ProvidedService.Judge.canSettle(options: plan.workload, promise: promise)
         }
-        makeSession = { plan, settings, trace in
-            let options = try Variant(parsing: plan.variant).options
+        canPack = ProvidedService.Judge.canPack
+        isLocalToKeys = { plan in
+            let promise = try promise(try Variant(parsing: plan.variant).options)
+            return ProvidedService.Judge.isLocalToKeys(options: plan.workload, promise: promise)
+        }
+        makeSession = { seat, settings in
+            let options = try Variant(parsing: seat.plan.variant).options
             return ServiceSession<ProvidedService, SystemDriver>(
-                try settings.loop.queue.sync { try driver(options, settings) }, promise: try promise(options),
-                plan: plan, loop: settings.loop, trace: trace)
+                try settings.loop.queue.sync { try driver(options, settings) }, promise: try promise(options), seat,
+                loop: settings.loop)
         }
     }
 }

@@ -43,6 +43,7 @@ package struct ServeRequest: Sendable, Hashable {
     package var executable: String
     /// The nodes that start as replacements of themselves.
     package var replaced: [Int] = []
+    package var secret: ClusterSecret?
 
     package init(
         options: VariantOptions, nodes: Int, durability: Durability, isolation: PlannedTrial.Isolation,

@@ -134,7 +134,7 @@ extension SystemCatalogue {
             let isPlain = !addresses.isEmpty && options.values.isEmpty && !addresses.contains(where: ServerURL.isNeeded)
             return try (isPlain ? plain : own).deploy(options, request)
         }
-        client.makeSession = { try ($1.access == nil ? plain : own).makeSession($0, $1, $2) }
+        client.makeSession = { try ($1.access == nil ? plain : own).makeSession($0, $1) }
         add(CatalogueEntry(system.descriptor, subject: .cluster, aliases: aliases, client: client))
     }
 

@@ -21,8 +21,8 @@ struct InterleavedTrials {
     /// The fewest operations that the average user must end in a block.
     private static let fewestRounds: UInt64 = 4
 
-    /// A trial's part of a block, and the recorder that its next block continues.
-    private typealias Part = (record: TrialRecord, recorder: LoadRecorder?)
+    /// A trial's part of a block, and the figures that its next block continues.
+    private typealias Part = (record: TrialRecord, figures: LoadFigures?)
 
     init(_ trials: [PlannedTrial], blocks: Int, catalogue: SystemCatalogue, environment: TrialEnvironment) {
         self.trials = trials
@@ -39,14 +39,14 @@ struct InterleavedTrials {
         guard let first = trials.first else { return ([], nil) }
         defer { servers.release() }
         var sums = trials.map { TrialBlocks(TurnTaking.canTake($0) ? .allBlocks : .ownBlock) }
-        var recorders: [LoadRecorder?] = trials.map { _ in nil }
+        var earlier: [LoadFigures?] = trials.map { _ in nil }
         var (kept, discarded) = (0, 0)
         var failure: (trial: PlannedTrial, error: any Error)?
         var isCutShort = false
         while kept < blocks, !isCutShort {
             let parts: [Part?]
             do {
-                parts = try block(kept, recorders, slowest: sums.map(\.slowNanoseconds).max() ?? 0)
+                parts = try block(kept, earlier, slowest: sums.map(\.slowNanoseconds).max() ?? 0)
             } catch {
                 (failure, isCutShort) = ((trials[error.place], error.error), true)
                 break
@@ -60,7 +60,7 @@ struct InterleavedTrials {
             for (place, part) in parts.enumerated() {
                 guard let part else { continue }
                 sums[place].add(part.record)
-                recorders[place] = part.recorder
+                earlier[place] = part.figures
             }
             kept += 1
         }
@@ -109,16 +109,16 @@ struct InterleavedTrials {
 
     /// - Parameter slowest: the highest 99.9th percentile of latency in the earlier blocks.
     private func block(
-        _ number: Int, _ recorders: [LoadRecorder?], slowest: UInt64
+        _ number: Int, _ earlier: [LoadFigures?], slowest: UInt64
     ) throws(TurnTaking.Failure) -> [Part?] {
-        let members = trials.indices.map { member($0, inBlock: number, recorders[$0]) }
+        let members = trials.indices.map { member($0, inBlock: number, earlier[$0]) }
         let shortest = trials.map(\.shortestTurnNanoseconds) + [Self.latenciesPerTurn * slowest]
         let turns = TurnTaking(
             catalogue: catalogue, turnNanoseconds: max(TurnTaking.usualTurnNanoseconds, shortest.max() ?? 0),
             seed: trials[0].seed &+ UInt64(number))
         // Loads on the same external servers may share data, such as a bank's accounts, and would spoil each other's verdicts.
         if trials[0].subject.startsNodes, fitTogether() {
-            return try turns.measure(members, environment.interruption).map { $0.map { ($0.record, $0.recorder) } }
+            return try turns.measure(members, environment.interruption).map { $0.map { ($0.record, $0.figures) } }
         }
         var parts: [Part?] = trials.map { _ in nil }
         for place in BlockOrder(of: trials.count, seed: trials[0].seed).order(ofBlock: number) {
@@ -137,13 +137,13 @@ struct InterleavedTrials {
         }
         var whole = turns
         whole.turnNanoseconds = member.plan.windowNanoseconds
-        return try whole.measure([member], environment.interruption)[0].map { ($0.record, $0.recorder) }
+        return try whole.measure([member], environment.interruption)[0].map { ($0.record, $0.figures) }
     }
 
     /// A trial with its share of the window and of the warm-up.
-    private func member(_ place: Int, inBlock number: Int, _ recorder: LoadRecorder?) -> TurnTaking.Member {
+    private func member(_ place: Int, inBlock number: Int, _ figures: LoadFigures?) -> TurnTaking.Member {
         var member = TurnTaking.Member(plan: trials[place], environment: environment)
-        member.recorder = recorder
+        member.figures = figures
         member.environment.kept = servers
         member.plan.windowNanoseconds = trials[place].windowNanoseconds.part(number, of: blocks)
         // A server that runs elsewhere stays up, so it needs its whole warm-up before the first block.

@@ -81,7 +81,9 @@ package struct PairedDesign: Sendable, Codable {
         }
         self.a = a
         self.b = b
-        cells = zip(first, second).map { Cell(a: $0, b: $1) }
+        var trials = first + second
+        RankPlan.equalise(&trials, isLocal: a.server != nil || b.server != nil)
+        cells = zip(trials, trials.dropFirst(first.count)).map { Cell(a: $0, b: $1) }
         self.length = length
         self.seed = seed
     }

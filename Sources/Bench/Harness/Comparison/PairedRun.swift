@@ -56,6 +56,7 @@ package struct PairedRun {
         let host = try HostFacts.current(folder: data.path)
         let floor = try MachineFloor.measure(folder: data.path, isCancelled: { interruption.isRequested })
         results.setMachine(host: host, floor: floor)
+        try RankJob.current?.measureFloors(for: design.cells.flatMap { [$0.a, $0.b] }, interruption)
         let kept = (a: KeptServers(), b: KeptServers())
         defer { for servers in [kept.a, kept.b] { servers.release() } }
         func member(_ trial: PlannedTrial) -> TurnTaking.Member {

@@ -13,7 +13,7 @@ package struct TurnTaking: Sendable {
         package var plan: PlannedTrial
         package var environment: TrialEnvironment
         /// The figures of the trial's earlier blocks, which this one continues.
-        var recorder: LoadRecorder?
+        var figures: LoadFigures?
 
         package init(plan: PlannedTrial, environment: TrialEnvironment) {
             self.plan = plan
@@ -75,10 +75,10 @@ package struct TurnTaking: Sendable {
         try measure(members, interruption).map { $0?.record }
     }
 
-    /// Runs the trials, and returns each record with the recorder that a later block can continue.
+    /// Runs the trials, and returns each record with the figures that a later block can continue.
     func measure(
         _ members: [Member], _ interruption: Interruption
-    ) throws(Failure) -> [(record: TrialRecord, recorder: LoadRecorder)?] {
+    ) throws(Failure) -> [(record: TrialRecord, figures: LoadFigures?)?] {
         guard let first = members.first else { return [] }
         let turns = turns(of: first.plan)
         guard !interruption.isRequested else { return members.map { _ in nil } }
@@ -119,7 +119,7 @@ package struct TurnTaking: Sendable {
             guard !interruption.isRequested else { break }
         }
         let areMeasured = haveMeasured
-        return atOnce(members.count) { areMeasured[$0] ? (held[$0].finish(), held[$0].recorder) : nil }
+        return atOnce(members.count) { areMeasured[$0] ? (held[$0].finish(), held[$0].figures) : nil }
     }
 
     private static func runUp(_ window: UInt64) -> UInt64 { min(window / runUpShare, longestRunUp) }
@@ -153,9 +153,7 @@ package struct TurnTaking: Sendable {
         guard let client = try catalogue.entry(named: plan.systemName).client else {
             throw CatalogueError.cannotRun(plan.systemName)
         }
-        let trial = try ClusterTrial(client, plan, member.environment)
-        if let recorder = member.recorder { trial.recorder = recorder }
-        return trial
+        return try ClusterTrial(client, plan, member.environment, after: member.figures)
     }
 
     private static func at<Result>(_ place: Int, _ work: () throws -> Result) throws(Failure) -> Result {
@@ -177,17 +175,10 @@ extension UInt64 {
 extension ClusterTrial {
     /// A closed loop's mean time from one of a user's operations to the next, by Little's law; nil before the first turn.
     fileprivate var roundNanoseconds: UInt64? {
-        session.loop.queue.sync {
-            let window = Double(session.recorder.windowNanoseconds)
-            let ended = session.recorder.kinds.reduce(0) { $0 + ($1.isFollowUp ? 0 : Double($1.completedInWindow)) }
-            return window > 0 ? UInt64(min(1e18, Double(session.users.count) * window / max(1, ended))) : nil
-        }
-    }
-
-    /// The figures so far. The load must be at rest.
-    fileprivate var recorder: LoadRecorder {
-        get { session.loop.queue.sync { session.recorder } }
-        set { session.loop.queue.sync { session.recorder = newValue } }
+        let window = Double(max(status.windowNanoseconds, figures?.windowNanoseconds ?? 0))
+        let ended = (figures?.kinds ?? []).reduce(status.ended) { $0 + ($1.isFollowUp ? 0 : $1.completedInWindow) }
+        return window > 0
+            ? UInt64(min(1e18, Double(plan.clients * plan.inFlight) * window / Double(max(1, ended)))) : nil
     }
 }
 

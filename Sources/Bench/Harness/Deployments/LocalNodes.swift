@@ -3,11 +3,12 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// The nodes of one of our algorithms on this machine, in processes of their own or all in this one.
+/// The nodes of one of our algorithms: in processes of their own, here or on ranks, or all in this process.
 final class LocalNodes: Deployment, @unchecked Sendable {  // only `incidents` is called from other threads
     let addresses: [SocketAddress]
     let firstLeader: NodeID
     private let cluster: any RunningCluster
+    private let ranks: RankNodes?
     private let warning: String?
     private let costs: [OperationCost]
     private var poll: InfoPoll
@@ -24,7 +25,8 @@ final class LocalNodes: Deployment, @unchecked Sendable {  // only `incidents` i
             durability: plan.durability, dataFolder: request.folder,
             cluster: MonotonicClock.wall() ^ UInt64(plan.number) << 56, seed: plan.seed)
         launch.moreArguments = environment.nodeArguments
-        cluster = try entry.start(launch, variant.options, plan.isolation, environment.interruption)
+        ranks = try RankNodes(launch, on: plan.ranks)
+        cluster = try ranks?.start() ?? entry.start(launch, variant.options, plan.isolation, environment.interruption)
         do {
             firstLeader = try cluster.waitUntilReady(isCancelled: { request.isCancelled })
         } catch {
@@ -71,5 +73,8 @@ final class LocalNodes: Deployment, @unchecked Sendable {  // only `incidents` i
         if let warning { record.warnings.insert(warning, at: 0) }
     }
 
-    func stop(withinNanoseconds limit: UInt64) { cluster.stop(withinNanoseconds: limit) }
+    func stop(withinNanoseconds limit: UInt64) {
+        cluster.stop(withinNanoseconds: limit)
+        ranks?.close()
+    }
 }

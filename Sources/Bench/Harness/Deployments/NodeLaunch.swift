@@ -2,7 +2,7 @@ import LoopbackRuntime
 import ProtocolKit
 
 /// How nodes in processes of their own are started: `coordbench node` under its parent's control.
-package struct NodeLaunch: Sendable {
+package struct NodeLaunch: Sendable, Codable {
     package var executable: String
     package var system: String
     package var nodes: Int
@@ -24,6 +24,8 @@ package struct NodeLaunch: Sendable {
     package var replaced: [Int] = []
     /// Whether the other nodes leave the first election to node 0.
     package var favoursFirstNode = false
+    /// The word that peers and clients must know. A node reads it from its input.
+    package var secret: ClusterSecret?
     /// Extra arguments, such as a planted slowdown.
     package var moreArguments: [String] = []
 
@@ -43,7 +45,9 @@ package struct NodeLaunch: Sendable {
     package func folder(of node: Int) -> String { "\(dataFolder)/node-\(node)" }
 
     package var processes: ProcessCluster.Launch {
-        ProcessCluster.Launch(executable: executable) { [self] in arguments($0, $1, earlierStarts: $2) }
+        var launch = ProcessCluster.Launch(executable: executable) { [self] in arguments($0, $1, earlierStarts: $2) }
+        launch.secret = secret
+        return launch
     }
 
     private func arguments(_ node: Int, _ former: MemberAddress?, earlierStarts: Int) -> [String] {
@@ -56,6 +60,7 @@ package struct NodeLaunch: Sendable {
         words += ["--client-address", former?.client.description ?? "\(host):\(port)"]
         words += ["--peer-address", former?.peer.description ?? "\(host):0"]
         if let segmentBytes { words += ["--segment-bytes", "\(segmentBytes)"] }
+        if secret != nil { words += ["--secret-file", "-"] }
         if skipsSync { words.append("--skip-sync") }
         if earlierStarts == 0, replaced.contains(node) { words.append("--replacement") }
         if earlierStarts == 0, favoursFirstNode { words.append("--yield-to-first-node") }

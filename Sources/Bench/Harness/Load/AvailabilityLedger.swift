@@ -24,6 +24,7 @@ struct AvailabilityLedger {
     private let kinds: [String]
     /// The side of each client: 0 for those that a partition names, 1 for the rest.
     private let sideOfClient: [Int]
+    private let sideCount: Int
     private let nodes: Int
     /// The number of nodes on the named side; nil before the first partition.
     private var nodesOnNamedSide: Int?
@@ -33,15 +34,20 @@ struct AvailabilityLedger {
     /// Whether any operation has been answered without being declined.
     private var hasUsefulAnswer = false
 
-    init(_ plan: PlannedTrial, kinds: [String]) {
+    /// The times without an answer on each side, for joining with other generators'; empty if there are none.
+    private(set) var silences: [Silences] = []
+
+    init(_ plan: PlannedTrial, kinds: [String], share: LoadShare? = nil) {
         self.kinds = kinds
         nodes = plan.nodes
         let named = plan.faults.lazy.compactMap(\.separatedClients).first
-        let sides = (0..<plan.clients).map { client in named.map { $0.contains(client) ? 0 : 1 } ?? 0 }
-        sideOfClient = sides
-        let isClosed = if case .closed = plan.arrival { true } else { false }
+        let all = (0..<plan.clients).map { client in named.map { $0.contains(client) ? 0 : 1 } ?? 0 }
+        let sides = Array(all[share?.clients ?? all.indices])
+        (sideOfClient, sideCount) = (sides, (all.max() ?? 0) + 1)
+        if share?.isWhole == false { silences = Array(repeating: Silences(), count: sideCount) }
         demand = DemandLedger(
-            isClosed: isClosed, sideOfUser: (0..<plan.clients * plan.inFlight).map { sides[$0 % plan.clients] })
+            isClosed: plan.isClosedLoop, sideOfUser: (0..<sides.count * plan.inFlight).map { sides[$0 % sides.count] },
+            sideCount: sideCount)
     }
 
     func side(ofClient client: Int) -> Int { sideOfClient[client] }
@@ -67,8 +73,6 @@ struct AvailabilityLedger {
             user: user, isServed: serves(ending), hasFailed: hasFailed, intended: intended, at: now,
             windowEnd: windowEnd)
     }
-
-    private var sideCount: Int { (sideOfClient.max() ?? 0) + 1 }
 
     mutating func begin(at time: UInt64) {
         windowStart = time
@@ -109,6 +113,7 @@ struct AvailabilityLedger {
         case .answered, .declined:
             periods[begun].cells[side].kinds[kind].answered &+= 1
             guard serves(ending), let now = periods.indices.last, received >= periods[now].from else { return }
+            if !silences.isEmpty { silences[side].answer(at: received &- windowStart) }
             let silence = received &- min(received, periods[now].cells[side].lastAnswer)
             periods[now].cells[side].longestSilence = max(periods[now].cells[side].longestSilence, silence)
             periods[now].cells[side].lastAnswer = max(periods[now].cells[side].lastAnswer, received)
@@ -123,6 +128,7 @@ struct AvailabilityLedger {
 
     mutating func records(windowEnd: UInt64) -> [AvailabilityRecord] {
         close(at: windowEnd)
+        for side in silences.indices { silences[side].end() }
         var records: [AvailabilityRecord] = []
         for (place, period) in periods.enumerated() {
             let end = place + 1 < periods.count ? periods[place + 1].from : windowEnd
@@ -142,7 +148,7 @@ struct AvailabilityLedger {
         return records
     }
 
-    private static func share(_ slots: UInt64, of length: UInt64) -> Double? {
+    static func share(_ slots: UInt64, of length: UInt64) -> Double? {
         let all = length / slotNanoseconds
         return all == 0 ? nil : min(1, Double(slots) / Double(all))
     }

@@ -73,11 +73,13 @@ final class Cleanup: @unchecked Sendable {  // everything mutable is confined to
 extension LoadSession {
     /// Ends the load, whatever state it is in, and removes what it has written. Waits on the calling thread.
     ///
+    /// Only the first generator removes all, after each client of the others has deleted one key.
+    ///
     /// - Returns: shell commands that print the deletions left over; empty if none remain.
     func removeWrites(_ interruption: Interruption) -> [String] {
         let (count, shellCommands) = prepareRemoval()
         guard count > 0 else { return [] }
-        let cleanup = Cleanup(count: count, clients: plan.clients) { [unowned self] in
+        let cleanup = Cleanup(count: share.generator == 0 ? count : 0, clients: clientCount) { [unowned self] in
             sendRemoval($0, client: $1, $2, at: MonotonicClock.now())
         }
         loop.perform { [self] in

@@ -39,10 +39,10 @@ struct DemandLedger {
     /// By period, then by side.
     private var cells: [Cell] = []
 
-    init(isClosed: Bool, sideOfUser sides: [Int]) {
+    init(isClosed: Bool, sideOfUser sides: [Int], sideCount: Int) {
         self.isClosed = isClosed
         self.sides = sides
-        sideCount = (sides.max() ?? 0) + 1
+        self.sideCount = sideCount
         waits = Array(repeating: Wait(), count: isClosed ? sides.count : sideCount)
     }
 

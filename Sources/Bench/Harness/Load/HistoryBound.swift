@@ -2,7 +2,7 @@ import Measurement
 import Records
 
 /// How long a trial's history may get in memory, and what happens then.
-struct HistoryBound {
+struct HistoryBound: Sendable, Codable {
     /// The number of records per piece; `.max` if the history can't be judged in pieces.
     private let piece: Int
     /// The number of records at which the load pauses and the judge settles.
@@ -47,8 +47,10 @@ struct HistoryBound {
     private static func share(_ plan: PlannedTrial) -> Double { plan.pairing == nil ? 0.7 : 0.2 }
 
     /// How many records of a trial fit into the memory that is free now.
-    static func room(for plan: PlannedTrial) -> Int {
-        guard let free = FreeMemory.bytes() else { return .max }
+    static func room(for plan: PlannedTrial) -> Int { room(for: plan, in: FreeMemory.bytes()) }
+
+    static func room(for plan: PlannedTrial, in freeBytes: UInt64?) -> Int {
+        guard let free = freeBytes else { return .max }
         return Int(Double(free / bytesOfRecord) * share(plan))
     }
 }
@@ -70,7 +72,7 @@ extension Plan {
         for trial in trials where trial.isJudged && trial.subject.hasConnections {
             guard let entry = try catalogue.entry(named: trial.systemName).client else { continue }
             if trial.canRest, try entry.canSettle(trial) { continue }
-            let limit = trial.judgingLimit(operations: (room ?? HistoryBound.room)(trial))
+            let limit = trial.judgingLimit(operations: (room ?? HistoryBound.room(for:))(trial))
             if let limit, !limits.contains(limit) { limits.append(limit) }
         }
         return limits

@@ -1,6 +1,6 @@
 /// The stages of a trial's load. A turn runs from `rest` to `drain`. After each turn the load is paused again, until it
 /// is told to take another turn or to finish.
-enum LoadPhase: Int, Sendable, Comparable {
+enum LoadPhase: Int, Sendable, Codable, Comparable {
     /// Accounts are opened, values loaded.
     case prologue
     /// The load is idle until a turn begins or the trial finishes.

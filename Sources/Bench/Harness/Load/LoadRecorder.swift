@@ -26,7 +26,7 @@ extension Completion {
 
 /// Records a trial's figures while it runs, without allocating once it is warm.
 struct LoadRecorder {
-    struct Kind {
+    struct Kind: Sendable, Codable {
         var isFollowUp = false
         var completed: UInt64 = 0
         var completedInWindow: UInt64 = 0
@@ -66,6 +66,9 @@ struct LoadRecorder {
     private var isOpen = true
     /// The total length of earlier turns' windows.
     private var nanosecondsBefore: UInt64 = 0
+
+    /// The part of it that earlier blocks have measured.
+    private(set) var earlierNanoseconds: UInt64 = 0
 
     /// The windows of all turns together, in nanoseconds.
     var windowNanoseconds: UInt64 { nanosecondsBefore &+ (windowEnd &- windowStart) }
@@ -204,31 +207,17 @@ struct LoadRecorder {
         missing.add(kind: kind, user: user, from: intended, to: min(now, windowEnd), isCounted: true)
     }
 
-    /// The figures by kind; kinds that never occurred are left out.
-    func operationRecords() -> [OperationRecord] {
-        zip(names, kinds).compactMap { name, kind in
-            let errors =
-                (OperationError.allCases.map { NamedCount(name: $0.name, count: kind.errors[Int($0.rawValue)]) }
-                + [
-                    NamedCount(name: "dropped", count: kind.dropped),
-                    NamedCount(name: "in_flight_at_end", count: kind.leftOver),
-                ]).filter { $0.count > 0 }
-            guard kind.completed > 0 || kind.completedInWindow > 0 || !errors.isEmpty || !kind.unserved.isEmpty
-            else { return nil }
-            var record = OperationRecord(
-                kind: name, completed: kind.completed, completedInWindow: kind.completedInWindow, errors: errors,
-                latency: kind.latency, service: kind.service, declined: kind.declined.isEmpty ? nil : kind.declined,
-                unserved: kind.unserved.isEmpty ? nil : kind.unserved,
-                effectiveSamples: EffectiveSample.sizes(of: kind.timeline))
-            record.usefulInWindow = kind.completedInWindow - kind.declinedInWindow
-            record.isFollowUp = kind.isFollowUp
-            return record
-        }
+    /// Goes on where the recorders of earlier blocks have ended, without their figures.
+    mutating func follow(_ earlier: LoadFigures.Continuation) {
+        (nanosecondsBefore, earlierNanoseconds) = (earlier.windowNanoseconds, earlier.windowNanoseconds)
+        missing.pace = earlier.pace
     }
 
-    func timeline() -> Timeline {
-        var sum = Timeline()
-        for kind in kinds { sum.add(kind.timeline) }
-        return sum
+    /// - Parameter firstClient: the number of its first client among those of all generators.
+    func figures(firstClient: Int = 0) -> LoadFigures {
+        LoadFigures(
+            names: names, kinds: Array(kinds), account: account, completedPerClient: completedPerClient,
+            firstClient: firstClient, wakeLateness: wakeLateness, backPressureWait: backPressureWait,
+            continuation: .init(windowNanoseconds: windowNanoseconds, pace: missing.pace))
     }
 }

@@ -8,8 +8,8 @@ extension LoadSession {
             switch fault {
             case .partition(let nodes, let named):
                 let inside = nodes.map { Int($0.rawValue) }
-                for client in 0..<plan.clients {
-                    let isInside = named.contains(client)
+                for client in 0..<clientCount {
+                    let isInside = named.contains(firstClient + client)
                     cut(client, from: (0..<plan.nodes).filter { inside.contains($0) != isInside })
                 }
             case .heal: heal()
@@ -24,6 +24,6 @@ extension LoadSession {
     }
 
     private func heal() {
-        for client in 0..<plan.clients { cut(client, from: []) }
+        for client in 0..<clientCount { cut(client, from: []) }
     }
 }

@@ -19,23 +19,4 @@ extension LoadSession {
         let cause = ([failure.error.name] + said).joined(separator: "; ")
         return .preparationFailed(operation: failure.place + 1, of: failure.count, error: cause)
     }
-
-    /// A warning for each setting that didn't have the effect that it asks for, once the load has ended.
-    var unmetSettings: [String] {
-        var warnings: [String] = []
-        if let wanted = plan.requests, issued < wanted {
-            warnings.append("the window ended after \(issued) of \(wanted) requests; raise --duration to measure all")
-        }
-        let unused = unusedServers.filter(plan.connect.indices.contains).map { plan.connect[$0] }
-        if !unused.isEmpty {
-            warnings.append(
-                "\(unused.joined(separator: ", ")) got no load: the addresses of --connect are the nodes of one "
-                    + "system, and its clients needed only the others")
-        }
-        if plan.isDurabilityUnknown == true, plan.durability != .memory {
-            warnings.append(
-                "--durability has no effect: it can't be set on servers that run elsewhere, nor checked here")
-        }
-        return warnings
-    }
 }

@@ -5,7 +5,7 @@ import ProtocolKit
 import Records
 import Workload
 
-/// Generates a trial's load on one event loop: users who each do one thing at a time, on shared connections.
+/// Generates a trial's load, or a share of it, on one event loop: users who each do one thing at a time, on shared connections.
 ///
 /// A closed loop starts a user's next operation when the last has ended. An open loop starts operations at times fixed
 /// beforehand and measures latency from these: an operation that finds no free user waits, and its wait counts.
@@ -15,7 +15,10 @@ import Workload
 /// service's own parts in ``ServiceSession``.
 class LoadSession: @unchecked Sendable {  // everything mutable is confined to the loop
     struct User {
+        /// Its client among this generator's.
         var client: Int
+        /// Its number among the users of all generators.
+        var number: Int
         var isBusy = false
         var intended: UInt64 = 0
         var sent: UInt64 = 0
@@ -34,12 +37,25 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     }
 
     let plan: PlannedTrial
+    let share: LoadShare
+    let firstClient: Int
+    let clientCount: Int
+    /// The number of users of all generators.
+    let allUsers: Int
+    let history: TrialHistory
+    var recording: LoadSeat.Recording
+    let journal = Journal()
+    /// When the next turn begins, if that is still to come.
+    private var plannedStart: UInt64?
+    /// The most by which a turn began late, and how much of the windows that has cost, in nanoseconds.
+    private(set) var lateness = (longest: UInt64(0), inWindows: UInt64(0))
     /// The plan with the times and the seed of the turn in progress.
     private var turn: PlannedTrial
     private var isInterrupted = false
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
     private(set) var nanosecondsLeft: UInt64 = 0
-    var historyBound = HistoryBound()
+    /// When the generator pauses or discards the history by itself; nil if several share that decision.
+    private var historyBound: HistoryBound?
     let loop: EventLoop
     var users: ContiguousArray<User> = []
     var recorder: LoadRecorder
@@ -74,26 +90,30 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// Called on the loop whenever a phase begins, with the time.
     var onPhase: @Sendable (LoadPhase, UInt64) -> Void = { _, _ in }
 
-    init(plan: PlannedTrial, kinds: [String], followUpKinds: [String] = [], loop: EventLoop, trace: ArrivalTrace?) {
-        self.plan = plan
-        mostIssued = plan.requests ?? .max
+    init(_ seat: LoadSeat, history: TrialHistory, kinds: [String], followUpKinds: [String], loop: EventLoop) {
+        let (plan, clients) = (seat.plan, seat.share.clients)
+        (self.plan, share, self.history, recording) = (plan, seat.share, history, seat.recording)
+        (firstClient, clientCount, allUsers) = (clients.lowerBound, clients.count, plan.clients * plan.inFlight)
+        if recording == .own { history.ownLoop = loop }
+        mostIssued = plan.requests.map(seat.share.part) ?? .max
         readingKind = kinds.firstIndex(of: "get")
         turn = plan
         drainNanoseconds = Self.drainNanoseconds(timeout: plan.timeoutNanoseconds)
         self.loop = loop
-        self.trace = trace
-        think = (0..<plan.clients).map(plan.think(ofClient:))
+        trace = seat.trace
+        think = clients.map(plan.think(ofClient:))
         if case .closed = plan.arrival {
             isWithoutPause = think.allSatisfy(\.isNone)
         } else {
             isWithoutPause = false
         }
-        thinking = SeededGenerator(seed: plan.seed).split(0x7468_696E_6B)
-        recorder = LoadRecorder(clients: plan.clients, kinds: kinds, followUpKinds: followUpKinds)
-        if case .closed = plan.arrival { recorder.missing.users = plan.clients * plan.inFlight }
-        if !plan.faults.isEmpty { recorder.availability = AvailabilityLedger(plan, kinds: kinds) }
-        let userCount = plan.clients * plan.inFlight
-        users = ContiguousArray((0..<userCount).map { User(client: $0 % plan.clients) })
+        thinking = SeededGenerator(seed: plan.seed).split(0x7468_696E_6B + UInt64(seat.share.generator))
+        let userCount = clients.count * plan.inFlight
+        recorder = LoadRecorder(clients: clients.count, kinds: kinds, followUpKinds: followUpKinds)
+        recorder.follow(seat.earlier)
+        if case .closed = plan.arrival { recorder.missing.users = userCount }
+        if !plan.faults.isEmpty { recorder.availability = AvailabilityLedger(plan, kinds: kinds, share: seat.share) }
+        users = ContiguousArray((0..<userCount).map { User(client: $0 % clients.count, number: seat.share.user($0)) })
         open = OpenLoop(users: userCount)
     }
 
@@ -109,18 +129,14 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// Draws the kind of an operation that is never sent, so that each counts under its kind.
     var drawKind: () -> Int = { isMissing() }
 
+    /// Hands the operations that have ended to a judge that generators share.
+    var flushHistory: () -> Void = {}
+
     /// Prepares the operations of a script and returns their number.
     func prepare(_ part: ScriptRunner.Part) -> Int { isMissing() }
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) { isMissing() }
     /// Reports the operations still in flight to the judge.
     func giveUpOperations(at now: UInt64) { isMissing() }
-    /// Records that the judge holds; nil if nothing is judged.
-    var heldRecords: Int? { isMissing() }
-    /// Discards the history, which can't be judged any more.
-    func giveUpHistory() { isMissing() }
-    /// Lets the judge settle on the calling thread, while the load is paused.
-    func settle(budgetNanoseconds: UInt64) { isMissing() }
-    func takeJudge() -> FinishedHistory { isMissing() }
     /// The cleanup of external servers: the number of deletions, and shell commands that print them.
     func prepareRemoval() -> (count: Int, shellCommands: [String]) { isMissing() }
     func sendRemoval(_ place: Int, client: Int, _ id: OperationID, at now: UInt64) { isMissing() }
@@ -133,10 +149,10 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     // MARK: Controlling the load
 
-    /// Begins with the prologue; then the load is paused.
+    /// Begins with the prologue, which the first generator runs; then the load is paused.
     func begin() {
         loop.perform { [self] in
-            scripts.run(count: prepare(.prologue), mustSucceed: true) { [unowned self] in
+            scripts.run(count: share.generator == 0 ? prepare(.prologue) : 0, mustSucceed: true) { [unowned self] in
                 guard phase == .prologue else { return }
                 failure = $0.map(explained)
                 if failure == nil { enter(.rest, MonotonicClock.now()) } else { end(MonotonicClock.now()) }
@@ -145,14 +161,16 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     }
 
     /// Runs one turn: warm-up, measured window and drain. The load must be at rest, and is at rest again afterwards.
-    func take(_ turn: LoadTurn) {
+    ///
+    /// - Parameter start: when the turn begins; nil for at once.
+    func take(_ turn: LoadTurn, at start: UInt64? = nil, bound: HistoryBound? = nil) {
         loop.perform { [self] in
             guard phase == .rest else { return }
-            nanosecondsLeft = 0
+            (nanosecondsLeft, historyBound, plannedStart) = (0, bound, start)
             self.turn.warmUpNanoseconds = turn.warmUpNanoseconds
             self.turn.windowNanoseconds = turn.windowNanoseconds
             self.turn.seed = turn.seed
-            beginLoad()
+            if start == nil || isInterrupted { beginLoad(at: MonotonicClock.now()) }
             // If a stop was requested just before, end this turn immediately.
             if isInterrupted { cutShort() }
         }
@@ -161,7 +179,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// The drain time, which allows for clients checking their deadlines only about twenty times per timeout.
     private static func drainNanoseconds(timeout: UInt64) -> UInt64 { timeout + timeout / 16 }
 
-    /// Reads the final state for the judge and ends. Only called while the load is paused.
+    /// Ends, after the first generator has read the final state for the judge. Only called while the load is paused.
     ///
     /// The reads share one time-out with the operations that the window left under way.
     func finish() {
@@ -174,7 +192,8 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
                 now + Interruption.graceNanoseconds)
             if isInterrupted { deadline = now + Interruption.graceNanoseconds }
             enter(.epilogue, now)
-            scripts.run(count: plan.isJudged ? prepare(.epilogue) : 0, mustSucceed: false) { [unowned self] _ in
+            scripts.run(count: plan.isJudged && share.generator == 0 ? prepare(.epilogue) : 0, mustSucceed: false) {
+                [unowned self] _ in
                 end(MonotonicClock.now())
             }
         }
@@ -192,15 +211,21 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     func interrupt() {
         loop.perform { [self] in
             isInterrupted = true
+            if plannedStart != nil { beginLoad(at: MonotonicClock.now()) }
             cutShort()
         }
     }
 
-    /// Closes the window for a while; operations in flight end.
-    private func pause(_ now: UInt64) {
-        nanosecondsLeft = recorder.windowEnd - min(recorder.windowEnd, now)
+    /// Closes the window at a time that is still to come, or else now. The rest of the window is left for later.
+    func pause(at time: UInt64) {
+        loop.perform { [self] in
+            if phase == .warmUp || phase == .window { shortenWindow(to: max(time, MonotonicClock.now())) }
+        }
+    }
+
+    private func shortenWindow(to time: UInt64) {
+        nanosecondsLeft = recorder.windowEnd - min(recorder.windowEnd, max(time, recorder.windowStart))
         recorder.windowEnd -= nanosecondsLeft
-        beginDrain(now)
     }
 
     private func cutShort() {
@@ -238,13 +263,16 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     private func enter(_ next: LoadPhase, _ now: UInt64) {
         phase = next
+        flushHistory()
         onPhase(next, now)
     }
 
-    private func beginLoad() {
+    private func beginLoad(at start: UInt64) {
         let now = MonotonicClock.now()
-        started = now
-        recorder.beginWindow(at: now + turn.warmUpNanoseconds, nanoseconds: turn.windowNanoseconds)
+        (started, plannedStart) = (start, nil)
+        recorder.beginWindow(at: start + turn.warmUpNanoseconds, nanoseconds: turn.windowNanoseconds)
+        lateness.longest = max(lateness.longest, now - start)
+        lateness.inWindows += min(turn.windowNanoseconds, now - min(now, recorder.windowStart))
         enter(.warmUp, now)
         switch plan.arrival {
         case .closed:
@@ -260,6 +288,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     private func openArrivals() {
         do {
             open.schedule = try OpenArrivals.of(turn, trace: trace, from: started)
+            open.schedule?.restrict(to: share)
         } catch {
             preconditionFailure("the arrivals were checked with the plan: \(error)")
         }
@@ -391,15 +420,19 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         delayed.insert(Delayed(due: due, user: user, isFollowUp: isFollowUp))
     }
 
+    /// Whether arrivals wait for a user.
+    var isBacklogged: Bool { open.isBacklogged }
+
     // MARK: Time
 
     var nextDeadline: UInt64 {
         var next = delayed.elements.first?.due ?? .max
         switch phase {
         case .warmUp: next = min(next, recorder.windowStart)
-        case .window: next = min(next, recorder.windowEnd, historyBound.nextLook)
+        case .window: next = min(next, recorder.windowEnd, historyBound?.nextLook ?? .max)
         case .drain, .epilogue: next = min(next, deadline)
-        case .prologue, .rest, .ended: break
+        case .rest: next = min(next, plannedStart ?? .max)
+        case .prologue, .ended: break
         }
         return min(next, open.schedule?.next ?? .max)
     }
@@ -431,12 +464,15 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
 
     func pump() {
         var now = MonotonicClock.now()
+        if phase == .rest, let start = plannedStart, now >= start { beginLoad(at: start) }
         if phase == .warmUp || phase == .window { passWindowBounds(now) }
-        if phase == .window, now >= historyBound.nextLook {
-            switch historyBound.look(holding: heldRecords, isBacklogged: open.isBacklogged, at: now) {
-            case .nothing: break
-            case .settling: pause(now)
-            case .discarding: giveUpHistory()
+        if phase == .window, now >= historyBound?.nextLook ?? .max {
+            switch historyBound?.look(holding: history.heldRecords, isBacklogged: isBacklogged, at: now) {
+            case .nothing, nil: break
+            case .settling:
+                shortenWindow(to: now)
+                beginDrain(now)
+            case .discarding: history.giveUp()
             }
         }
         admitArrivals(dueBy: now, now)

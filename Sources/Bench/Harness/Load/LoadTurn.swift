@@ -1,7 +1,7 @@
 import Records
 
 /// A stretch of a trial's load: some time before the window, then the window.
-struct LoadTurn {
+struct LoadTurn: Sendable, Codable {
     /// Time before the window, excluded from all figures, in nanoseconds.
     var warmUpNanoseconds: UInt64
     var windowNanoseconds: UInt64

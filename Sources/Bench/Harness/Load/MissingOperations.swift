@@ -28,7 +28,7 @@ struct MissingOperations {
     /// The positions of the waits of each user that hasn't had an answer since.
     private var open: [Int: [Int]] = [:]
     /// The time that a user took for one served operation, in the last window that had any; nil before the first.
-    private var pace: UInt64?
+    var pace: UInt64?
 
     /// Whether a user has waited and not had an answer since.
     var isAnyWaiting: Bool { !open.isEmpty }

@@ -32,6 +32,9 @@ struct OpenArrivals {
     private var following: Stage?
     private let burst: Int
     private var left = 0
+    private var share: LoadShare?
+    /// The number of the next arrival in the whole schedule.
+    private var number = 0
     /// The next intended start; `.max` after the last.
     private(set) var next = UInt64.max
 
@@ -58,8 +61,23 @@ struct OpenArrivals {
     /// The next intended start if it is due.
     mutating func popDue(_ now: UInt64) -> UInt64? {
         guard next <= now else { return nil }
-        defer { advance() }
+        defer { skip(from: number + 1) }
         return next
+    }
+
+    /// Keeps only one generator's arrivals. All generators draw the same schedule, so each arrival is made exactly once.
+    mutating func restrict(to share: LoadShare) {
+        guard !share.isWhole else { return }
+        self.share = share
+        skip(from: number)
+    }
+
+    /// Goes on to the first own arrival with at least this number.
+    private mutating func skip(from first: Int) {
+        while number < first || (next != .max && share?.takes(number) == false) {
+            number += 1
+            advance()
+        }
     }
 }
 

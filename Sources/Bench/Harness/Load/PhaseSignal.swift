@@ -26,6 +26,8 @@ final class PhaseSignal: Sendable {
         changed.signal()
     }
 
+    var hasEnded: Bool { reached.withLock { $0.phase == .ended } }
+
     /// Waits until a phase of a turn is reached or passed.
     ///
     /// - Returns: false when the load ended without that phase.

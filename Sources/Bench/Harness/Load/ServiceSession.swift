@@ -1,8 +1,7 @@
+import Foundation
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
-import Records
-import Verification
 import Workload
 
 /// The part of a load that knows its service: the driver, the operations that users draw, and the judge of the history.
@@ -17,24 +16,34 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
         var followUp: ProvidedService.Operation?
     }
 
+    /// An operation that has ended, until the history that generators share is locked for it.
+    private struct Ended {
+        var client: Int
+        var user: Int
+        var note: ProvidedService.Note
+        var completion: Completion<ProvidedService.Result>
+        var sent: UInt64
+        var received: UInt64
+    }
+
     private let driver: SystemDriver
     private var work: ContiguousArray<Work> = []
-    private var judge: ProvidedService.Judge?
-    /// How many operations had been recorded when the history became too long to be held; nil if it didn't.
-    private var historyGivenUpAfter: Int?
+    private let judged: ServiceHistory<ProvidedService.Judge>
+    private var unrecorded: ContiguousArray<Ended> = []
     private var droppedSource: ProvidedService.Source?
     private var scripted: [ProvidedService.Operation] = []
     private var removals: [Removals<ProvidedService.Operation>] = []
 
-    init(
-        _ driver: SystemDriver, promise: ProvidedService.Promise, plan: PlannedTrial, loop: EventLoop,
-        trace: ArrivalTrace? = nil
-    ) {
+    init(_ driver: SystemDriver, promise: ProvidedService.Promise, _ seat: LoadSeat, loop: EventLoop) {
+        let plan = seat.plan
         self.driver = driver
-        judge = plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: promise) : nil
+        judged =
+            seat.history as? ServiceHistory
+            ?? ServiceHistory(plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: promise) : nil)
         super.init(
-            plan: plan, kinds: ProvidedService.kinds, followUpKinds: ProvidedService.followUpKinds, loop: loop,
-            trace: trace)
+            seat, history: judged, kinds: ProvidedService.kinds, followUpKinds: ProvidedService.followUpKinds,
+            loop: loop)
+        flushHistory = { [unowned(unsafe) self] in flush() }
         startNext = { [unowned(unsafe) self] in sendNext($0, intended: $1, at: $2) }
         startFollowUp = { [unowned(unsafe) self] in sendFollowUp($0, intended: $1, at: $2) }
         drawKind = { [unowned(unsafe) self] in drawnKind() }
@@ -42,11 +51,13 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
             // The session owns the driver, and this is called for every operation.
             driver.onComplete = { [unowned(unsafe) self] in ended(client: $0, $1, $2, at: $3) }
             work = ContiguousArray(
-                users.indices.map { user in
+                users.map { user in
                     Work(
                         source: ProvidedService.Source(
-                            user: user, users: users.count, options: plan.load(ofClient: user % plan.clients)))
+                            user: user.number, users: allUsers, options: plan.load(ofClient: firstClient + user.client))
+                    )
                 })
+            if recording == .shared { loop.onPassEnd { [unowned(unsafe) self] in flush() } }
             loop.onTimer(next: { [unowned self] in nextDeadline }) { [unowned self] _ in pump() }
         }
     }
@@ -78,11 +89,8 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
         let user = Int(truncatingIfNeeded: id.rawValue)
         guard user < work.count else { return otherEnded(id, completion, at: received) }
         guard let note = work[user].note.take() else { return }
-        if plan.isJudged {
-            judge?.record(
-                client: users[user].client, user: user, note: note, completion: completion, sent: users[user].sent,
-                received: received)
-        }
+        record(
+            client: users[user].client, user: users[user].number, note, completion, sent: users[user].sent, received)
         var ending = completion.ending
         if case .answered(let result) = completion, ProvidedService.isDeclined(result) { ending = .declined }
         noteEnd(user, ending, at: received)
@@ -103,9 +111,10 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
         if id.rawValue >= Cleanup.firstID { return cleanup?.ended(id, completion.ending) ?? () }
         if phase == .prologue, !completion.ending.hasFailed { mayHaveWritten = true }
         scripts.ended(id, completion.ending, at: received) { place, sent in
-            judge?.record(
-                client: place % plan.clients, user: users.count, note: ProvidedService.note(of: scripted[place]),
-                completion: completion, sent: sent, received: received)
+            record(
+                client: place % clientCount, user: allUsers, ProvidedService.note(of: scripted[place]), completion,
+                sent: sent, received)
+            flush()
         }
     }
 
@@ -126,43 +135,51 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
     }
 
     override func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {
-        driver.invoke(place % plan.clients, id, scripted[place], at: now)
+        driver.invoke(place % clientCount, id, scripted[place], at: now)
     }
 
     // MARK: The history
 
+    @inline(__always)
+    private func record(
+        client own: Int, user: Int, _ note: ProvidedService.Note, _ completion: Completion<ProvidedService.Result>,
+        sent: UInt64, _ received: UInt64
+    ) {
+        let client = firstClient + own
+        switch recording {
+        case .off: break
+        case .own:
+            judged.judge?.record(
+                client: client, user: user, note: note, completion: completion, sent: sent, received: received)
+        case .shared:
+            unrecorded.append(
+                Ended(client: client, user: user, note: note, completion: completion, sent: sent, received: received))
+        case .packed:
+            journal.append(client: client, user: user, sent: sent, received: received) {
+                ProvidedService.Judge.pack(note, completion, options: plan.workload, into: &$0)
+            }
+        }
+    }
+
+    private func flush() {
+        guard !unrecorded.isEmpty else { return }
+        judged.lock.lock()
+        for ended in unrecorded {
+            judged.judge?.record(
+                client: ended.client, user: ended.user, note: ended.note, completion: ended.completion,
+                sent: ended.sent, received: ended.received)
+        }
+        judged.lock.unlock()
+        unrecorded.removeAll(keepingCapacity: true)
+    }
+
     override func giveUpOperations(at now: UInt64) {
         for user in work.indices {
             guard let note = work[user].note.take() else { continue }
-            judge?.record(
-                client: users[user].client, user: user, note: note, completion: .indeterminate(.timedOut),
-                sent: users[user].sent, received: now)
+            record(
+                client: users[user].client, user: users[user].number, note, .indeterminate(.timedOut),
+                sent: users[user].sent, now)
         }
-    }
-
-    override var heldRecords: Int? { judge?.heldCount }
-
-    override func giveUpHistory() {
-        historyGivenUpAfter = judge?.count
-        judge = nil
-    }
-
-    override func settle(budgetNanoseconds: UInt64) {
-        guard var judge = loop.queue.sync(execute: { self.judge.take() }) else { return }
-        judge.settle(budgetNanoseconds: budgetNanoseconds)
-        let settled = judge
-        loop.queue.sync {
-            self.judge = settled
-            historyBound.beginPiece(holding: settled.heldCount)
-        }
-    }
-
-    override func takeJudge() -> FinishedHistory {
-        guard let judge else { return historyGivenUpAfter.map { .tooLong(operations: $0) } ?? .none }
-        return .kept(
-            verdicts: { judge.verdicts(budgetNanoseconds: $0) },
-            consistency: { judge.consistency(knowing: $0, budgetNanoseconds: $1) },
-            figures: { judge.figures })
     }
 
     // MARK: Servers
@@ -193,18 +210,4 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
     override var clientErrors: ServerErrors { driver.errors }
 
     override func stopClients() { driver.stop() }
-}
-
-/// The history of a load that has ended, for judging.
-enum FinishedHistory: Sendable {
-    /// Judging was off, or was abandoned after a stop request.
-    case none
-    /// The history outgrew the memory after this many operations.
-    case tooLong(operations: Int)
-    /// Closures that compute the verdicts and the observed consistency within a budget in nanoseconds, and other
-    /// figures.
-    case kept(
-        verdicts: @Sendable (UInt64) -> [JudgedProperty],
-        consistency: @Sendable ([JudgedProperty], UInt64) -> ConsistencyEvidence?,
-        figures: @Sendable () -> [(name: String, value: Double)])
 }

@@ -59,6 +59,7 @@ package struct BenchmarkRun {
         let host = try HostFacts.current(folder: data.path)
         let floor = try MachineFloor.measure(folder: data.path, isCancelled: { interruption.isRequested })
         results.setMachine(host: host, floor: floor)
+        try RankJob.current?.measureFloors(for: plan.trials, interruption)
         var environment = TrialEnvironment(
             host: host, floor: floor, allocations: allocations, dataFolder: data.path, executable: executable,
             interruption: interruption)

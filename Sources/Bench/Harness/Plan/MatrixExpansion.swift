@@ -120,6 +120,8 @@ struct MatrixExpansion {
         trial.ignore(entry.service.ignoredSettings)
         trial.faults = try faults(trial, entry, name.value.options)
         try normalise(&trial, one, entry)
+        let threads = min(one.threads.first?.value ?? 1, trial.clients)
+        if threads > 1, TrialSetting.threads.matters(to: trial) { trial.threads = threads }
         try checkConcurrency(trial, one)
         try checkResources(trial, one, entry)
         if let group = trial.population?.first(where: { $0.holdNanoseconds != nil }),

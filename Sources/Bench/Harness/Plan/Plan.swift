@@ -59,7 +59,9 @@ package struct Plan: Sendable, Codable {
         summary = scenarios.map(\.summary).filter { !$0.isEmpty }.joined(separator: " ")
         order(blocks)
         given = Set(scenarios.flatMap { $0.flags.map(\.value) + $0.workload.settings })
-        notes = (scenarios.flatMap(\.notes) + traces.notes + trials.compactMap(MatrixExpansion.memoryWarning)).uniqued()
+        let placing = try RankJob.current?.ranks.place(&trials, catalogue: catalogue) ?? []
+        notes = (scenarios.flatMap(\.notes) + placing + traces.notes + trials.compactMap(MatrixExpansion.memoryWarning))
+            .uniqued()
     }
 
     /// Refuses flags that have no effect on any of the trials.

@@ -51,6 +51,7 @@ package struct TrialEnvironment: Sendable {
             windowNanoseconds: plan.windowNanoseconds)
         record.host = host
         record.floor = floor
+        RankJob.current?.describeHosts(in: &record)
         TrialValidity.judgeBuild(&record)
         return record
     }

@@ -2,7 +2,7 @@ import Glibc
 import LoopbackRuntime
 
 /// The passwords of external servers, kept out of plans and records because those are written to disk.
-package struct ServerPasswords: Sendable {
+package struct ServerPasswords: Sendable, Codable {
     private var byAddress: [String: String] = [:]
     /// The password for addresses that have none of their own.
     private let usual: String?

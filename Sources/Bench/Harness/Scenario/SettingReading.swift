@@ -60,6 +60,7 @@ extension TrialSetting {
         case .keyPrefix: .one(\.keyPrefix, read, read.keyPrefix, into: \.workload.keyPrefix)
         case .clients: .each(\.clients, read, read.count(1...UserGroup.mostClients), into: \.clients)
         case .inFlight: .each(\.inFlight, read, read.count(1...4096), into: \.inFlight)
+        case .threads: .each(\.threads, read, read.count(1...256))
         case .rate: .each(\.rate, read, read.rate)
         case .arrival: .each(\.arrival, read, read.arrival)
         case .shape: .each(\.shape, read, read.workload(RateShape.init(parsing:)))

@@ -20,6 +20,7 @@ package struct TrialMatrix: Sendable {
     package var keyPrefix: Placed<String>?
     package var clients: [Placed<Int>] = []
     package var inFlight: [Placed<Int>] = []
+    package var threads: [Placed<Int>] = []
     /// Operations offered per second; empty for a closed loop.
     package var rate: [Placed<Double>] = []
     package var arrival: [Placed<ArrivalLaw>] = []

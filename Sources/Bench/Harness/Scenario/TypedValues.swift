@@ -9,7 +9,8 @@ struct TypedValues {
 
     /// The settings whose values are numbers, which may have thousands separators.
     private static let numeric: Set<TrialSetting> = [
-        .nodes, .clients, .inFlight, .think, .rate, .keyCount, .valueSize, .hold, .lease, .timeout, .warmUp, .duration,
+        .nodes, .clients, .inFlight, .threads, .think, .rate, .keyCount, .valueSize, .hold, .lease, .timeout, .warmUp,
+        .duration,
         .requests, .seed, .repetitions,
     ]
 

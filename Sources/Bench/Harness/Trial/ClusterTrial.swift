@@ -1,10 +1,8 @@
-import Dispatch
 import Glibc
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
 import Records
-import Statistics
 import Synchronization
 
 /// One trial of a system that is reached over sockets: deploys it, generates load, monitors, judges the history and
@@ -20,17 +18,25 @@ final class ClusterTrial {
     private let deployment: any Deployment
     /// Chooses the nodes for the faults' roles.
     private let resolver: FaultResolver
-    let session: LoadSession
+    let load: TrialLoad
     private let watch: TrialWatch
-    private let phases = PhaseSignal()
-    private let handle: SessionHandle
-    private var turns = 0
+    private let handle: LoadHandle
+    /// The figures of the trial's earlier blocks, and once it has finished, of this one too.
+    private(set) var figures: LoadFigures?
+    /// The generators' state after the last turn.
+    private(set) var status = LoadStatus()
+    /// When the last window ended.
+    private var windowEnd: UInt64 = 0
+    /// When each fault struck, from the window's start.
+    private var strikes: [UInt64] = []
     private var isStopped = false
     private var hasRemovedWrites = false
     private let promise: any ServicePromise
 
     /// Deploys the system and starts the prologue.
-    init(_ entry: LoadEntry, _ planned: PlannedTrial, _ environment: TrialEnvironment) throws {
+    init(
+        _ entry: LoadEntry, _ planned: PlannedTrial, _ environment: TrialEnvironment, after earlier: LoadFigures? = nil
+    ) throws {
         var plan = planned
         // The record keeps the original plan, because each run draws a new prefix.
         if plan.subject.sharesServers || entry.outside != nil {
@@ -40,7 +46,8 @@ final class ClusterTrial {
         self.environment = environment
         folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
         let options = try Variant(parsing: plan.variant).options
-        let (canSettle, trace) = (try entry.canSettle(plan), try TraceFile.trace(of: plan))
+        let trace = try TraceFile.trace(of: plan)
+        figures = earlier
         let roles =
             plan.faults.isEmpty ? ClusterRoles(fixed: [], hasLeader: false) : try entry.roles(options, plan.nodes)
         promise = try entry.promise(options)
@@ -52,7 +59,8 @@ final class ClusterTrial {
                 options, DeploymentRequest(plan: plan, folder: folder, environment: environment))
             started = deployment
             if environment.server != nil { plan.connect = deployment.addresses.map(\.description) }
-            session = try entry.makeSession(plan, try DriverSettings(of: plan, on: deployment), trace)
+            load = try TrialLoad(
+                entry, plan, on: deployment, environment, trace: trace, earlier: earlier?.continuation ?? .init())
         } catch {
             _ = started?.removeData()
             started?.stop(withinNanoseconds: .seconds(1))
@@ -62,17 +70,12 @@ final class ClusterTrial {
         if let warning = roles.warning(about: plan, firstLeader: deployment.firstLeader) {
             record.warnings.append(warning)
         }
-        watch = TrialWatch(deployment, isShared: plan.isolation == .shared)
+        watch = TrialWatch(deployment)
         resolver = FaultResolver(roles, firstLeader: deployment.firstLeader)
         // Avoid a weak reference, which makes retaining and releasing the object several times slower.
-        handle = SessionHandle(session)
-        session.historyBound = HistoryBound(
-            piece: plan.canRest && canSettle ? environment.pieceRecords : .max,
-            most: environment.mostRecords ?? HistoryBound.room(for: plan))
-        session.onPhase = { [phases] phase, _ in phases.enter(phase) }
+        handle = LoadHandle(load)
         environment.interruption.onRequest { [handle] in handle.interrupt() }
-        environment.live?.begin { [session] in session.progress() }
-        session.begin()
+        environment.live?.begin { [load] in load.progress()?.progress(after: earlier) }
         // The prologue runs asynchronously. `take` blocks until it has ended.
     }
 
@@ -104,16 +107,18 @@ final class ClusterTrial {
         guard !hasRemovedWrites else { return nil }
         hasRemovedWrites = true
         if deployment.removesData {
-            session.loop.ask { [session] in
-                session.abandon()
-                session.stopClients()
-            }
+            load.ask(.stopClients)
             return deployment.removeData()
         }
         guard plan.subject.sharesServers, (try? deployment.check(after: nil)) != nil else { return nil }
-        let left = session.removeWrites(environment.interruption)
-        let (hasWritten, errors) = session.loop.ask { [session] in (session.mayHaveWritten, session.serverErrors) }
-        guard !left.isEmpty, hasWritten, let advice = deployment.advice(onRemoving: left, after: errors.map(\.text))
+        if plan.generators > 1 { load.ask(.removeWrites(first: false)) }
+        let left = load.ask(.removeWrites(first: true), parts: 1)[0].map { $0.leftOver ?? [] }
+        guard let left else {
+            return "the keys that begin with '\(plan.workload.keyPrefix ?? "")' were left on \(plan.connect[0])"
+        }
+        let status = load.status()
+        guard !left.isEmpty, status.mayHaveWritten,
+            let advice = deployment.advice(onRemoving: left, after: status.serverErrors.map(\.text))
         else { return nil }
         return "the keys that begin with '\(plan.workload.keyPrefix ?? "")' could not all be removed from "
             + "\(plan.connect[0]); \(advice)"
@@ -121,33 +126,18 @@ final class ClusterTrial {
 
     /// The time budget for judging, after which the verdict is unknown. Judging shares one operation timeout with the
     /// drain and the epilogue, and gets more only after a long window.
-    private func judgingNanoseconds(_ recorder: LoadRecorder) -> UInt64 {
-        let end = recorder.windowEnd + plan.timeoutNanoseconds
+    private func judgingNanoseconds() -> UInt64 {
+        let end = windowEnd + plan.timeoutNanoseconds
         let left = end - min(end, MonotonicClock.now())
-        return min(max(left, recorder.windowNanoseconds / 4 + .seconds(1)), .seconds(20))
+        return min(max(left, record.windowNanoseconds / 4 + .seconds(1)), .seconds(20))
     }
 
-    private func judge(_ recorder: LoadRecorder) {
-        switch session.loop.queue.sync(execute: { session.takeJudge() }) {
-        case .tooLong(let operations): record.verdicts = [Self.lost(after: operations)]
-        case .none:
-            // A stop request while the judge was settling also leaves no history.
-            record.verdicts = [Self.unjudged(plan.isJudged ? Self.stoppedReason : "judging was switched off")]
-        case .kept(let verdicts, let consistency, let figures):
-            for (name, value) in figures() { record.setExtra(name, value) }
-            let budget = judgingNanoseconds(recorder)
-            let start = MonotonicClock.now()
-            guard let found = StoppableWork.result(environment.interruption, of: { verdicts(budget) }) else {
-                record.verdicts = [Self.unjudged(Self.stoppedReason)]
-                return
-            }
-            record.verdicts = found
-            record.promise = promise.name(shownBy: found)
-            guard !plan.faults.isEmpty else { return }
-            let left = budget - min(budget, MonotonicClock.now() - start)
-            record.consistency =
-                StoppableWork.result(environment.interruption) { consistency(found, left) } ?? nil
-        }
+    private func judge() {
+        let judgement = load.judge(budget: judgingNanoseconds)
+        for figure in judgement.figures { record.setExtra(figure.name, figure.value) }
+        (record.verdicts, record.consistency) = (judgement.verdicts, judgement.consistency)
+        if judgement.operations != nil { record.promise = promise.name(shownBy: judgement.verdicts) }
+        if let warning = load.clockWarning { record.warnings.append(warning) }
     }
 }
 
@@ -162,7 +152,7 @@ extension ClusterTrial {
         if let left = removeWrites() { environment.note(left) }
         handle.clear()
         environment.live?.end()
-        session.close()
+        load.close()
         deployment.stop(
             withinNanoseconds: environment.interruption.isRequested ? Interruption.graceNanoseconds : .seconds(1))
         FileTree.remove(folder)
@@ -170,82 +160,79 @@ extension ClusterTrial {
 
     /// Generates load without a pause on the calling thread.
     func takeStretch(_ turn: LoadTurn) throws -> Bool {
-        guard phases.wait(for: .rest, inTurn: turns) else {
-            try deployment.check(after: session.loop.queue.sync { session.failure })
+        guard load.waitForRest() else {
+            try check(after: load.status())
             return false
         }
-        session.take(turn)
-        _ = phases.wait(for: .window, inTurn: turns)
-        if turn.windowNanoseconds > 0 { watch.begin(session.loop) }
-        if !plan.faults.isEmpty {
-            let start = session.loop.ask { [session] in session.recorder.windowStart }
-            var schedule = FaultSchedule(deployment, resolver: resolver, start: start)
-            record.faults = schedule.run(
-                plan.faults, isOver: { phases.wait(for: .drain, inTurn: turns, until: $0) },
-                strike: {
-                    environment.live?.strike("\($0)")
-                    session.strike($0)
-                })
-            session.reconnect()
+        // A bank's judge must have the opening balances before any transfer.
+        if load.turns == 0 { load.sendHistory() }
+        let windowStart = load.begin(turn)
+        if turn.windowNanoseconds > 0 {
+            load.tell(.mark(isStart: true))
+            watch.begin()
         }
-        _ = phases.wait(for: .drain, inTurn: turns)
-        watch.end(session.loop)
-        turns += 1
-        _ = phases.wait(for: .rest, inTurn: turns)
-        try deployment.check(after: nil)
-        return session.loop.ask { [session] in session.recorder.windowNanoseconds } > 0
+        if !plan.faults.isEmpty { injectFaults(from: windowStart()) }
+        _ = load.waitForWindowEnd()
+        windowEnd = MonotonicClock.now()
+        load.tell(.mark(isStart: false))
+        watch.end()
+        load.endTurn()
+        status = load.status()
+        try check(after: status)
+        return status.windowNanoseconds > 0
+    }
+
+    /// Throws if the trial can't go on. After a stop request, what was measured is kept.
+    private func check(after status: LoadStatus) throws {
+        try deployment.check(after: status.failure)
+        guard let reason = status.obstacle ?? load.failure, !environment.interruption.isRequested else { return }
+        throw DeploymentError(reason)
+    }
+
+    private func injectFaults(from start: UInt64) {
+        var schedule = FaultSchedule(deployment, resolver: resolver, start: start)
+        record.faults = schedule.run(plan.faults, isOver: load.waitForWindowEnd) { fault in
+            environment.live?.strike("\(fault)")
+            strikes.append(MonotonicClock.now() &- start)
+            load.tell(.strike("\(fault)"))
+        }
+        load.tell(.reconnect)
     }
 
     /// Reads the final state and judges; nothing more can be measured.
     func finish() -> TrialRecord {
-        session.finish()
-        _ = phases.wait(for: .ended, inTurn: turns)
-        let (recorder, errors) = session.loop.queue.sync { (session.recorder, session.serverErrors) }
-        record.serverErrors = errors.isEmpty ? nil : errors
+        // A launcher that ends the job leaves little time, so the figures are fetched first.
+        let reports = load.ask(.figures, parts: load.parts.count).map { $0?.report }
+        load.finish()
+        let status = load.status()
+        record.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         if let left = removeWrites() { record.warnings.append(left) }
-        record.windowNanoseconds = recorder.windowNanoseconds
-        record.arrivals = recorder.account
-        record.operations = recorder.operationRecords()
-        record.timeline = recorder.timeline()
-        record.setCompletedPerClient(recorder.completedPerClient)
-        if case .closed = plan.arrival {
-        } else {
-            record.generator.wakeLateness = recorder.wakeLateness.packed
-            record.generator.backPressureWait = recorder.backPressureWait.packed
-        }
-        if var ledger = recorder.availability { record.availability = ledger.records(windowEnd: recorder.windowEnd) }
-        watch.fill(&record)
+        fill(from: reports.prefix(load.loadParts).compactMap(\.self))
         record.isInterrupted = environment.interruption.isRequested
-        if !record.isInterrupted { record.warnings += session.loop.queue.sync { session.unmetSettings } }
-        judge(recorder)
+        if !record.isInterrupted { record.warnings += status.unmetSettings(of: plan) }
+        judge()
         deployment.review(&record)
+        if plan.ranks != nil { record.addRanks(reports, of: load, watch) }
         TrialValidity.judge(&record)
         return record
     }
-}
 
-/// Holds a session only while its trial runs, since a stop request may arrive later.
-private final class SessionHandle: Sendable {
-    private let session: Mutex<LoadSession?>
-
-    init(_ session: LoadSession) {
-        self.session = Mutex(session)
-    }
-
-    func interrupt() {
-        session.withLock { $0 }?.interrupt()
-    }
-
-    func clear() {
-        session.withLock { $0 = nil }
+    private func fill(from reports: [LoadReport]) {
+        figures = (reports.compactMap(\.figures) + [figures].compactMap(\.self)).joined { $0.add($1) }
+        figures?.fill(&record)
+        let availability = reports.compactMap(\.availability).joined { $0.add($1) }
+        record.availability = availability?.joined(within: [0] + strikes + [record.windowNanoseconds]) ?? []
+        watch.fill(&record, generators: reports.map(\.use))
     }
 }
 
-extension DriverSettings {
-    /// The settings for a trial's driver, on a new loop.
-    fileprivate init(of plan: PlannedTrial, on deployment: any Deployment) throws {
-        self.init(loop: try EventLoop(label: "coordbench.load"), addresses: deployment.addresses)
-        (preferred, clients, timeoutNanoseconds) = (deployment.firstLeader, plan.clients, plan.timeoutNanoseconds)
-        (keyPrefix, seed, inFlight, access) = (plan.workload.keyPrefix, plan.seed, plan.inFlight, deployment.access)
-    }
+/// Holds a load only while its trial runs, since a stop request may arrive later.
+private final class LoadHandle: Sendable {
+    private let load: Mutex<TrialLoad?>
+
+    init(_ load: TrialLoad) { self.load = Mutex(load) }
+
+    func interrupt() { load.withLock { $0 }?.tell(.interrupt) }
+
+    func clear() { load.withLock { $0 = nil } }
 }

@@ -1,11 +1,9 @@
-import Measurement
-import Records
 import Synchronization
 
 /// The progress of a trial, and its results so far.
 package struct TrialProgress: Sendable, Hashable {
     /// The part of a trial that is under way.
-    package enum Stage: String, Sendable {
+    package enum Stage: String, Sendable, Codable {
         /// Servers start, and values are loaded.
         case preparing
         case warmUp = "warming up"
@@ -33,7 +31,7 @@ package struct TrialProgress: Sendable, Hashable {
 /// It costs the trial nothing, since it reads figures that the load keeps anyway. Read it a few times a second at most.
 package final class LiveTrial: Sendable {
     private struct State {
-        var read: (@Sendable () -> TrialProgress)?
+        var read: (@Sendable () -> TrialProgress?)?
         var fault: String?
     }
 
@@ -41,7 +39,7 @@ package final class LiveTrial: Sendable {
 
     package init() {}
 
-    func begin(_ read: @escaping @Sendable () -> TrialProgress) {
+    func begin(_ read: @escaping @Sendable () -> TrialProgress?) {
         state.withLock { $0 = State(read: read) }
     }
 
@@ -59,45 +57,6 @@ package final class LiveTrial: Sendable {
         let state = state.withLock { $0 }
         var progress = state.read?()
         progress?.fault = state.fault
-        return progress
-    }
-}
-
-extension LoadSession {
-    func progress() -> TrialProgress {
-        loop.ask { [self] in
-            switch phase {
-            case .prologue: return TrialProgress(stage: .preparing)
-            case .rest where recorder.windowNanoseconds == 0: return TrialProgress(stage: .preparing)
-            case .warmUp: return TrialProgress(stage: .warmUp)
-            case .window: return recorder.progress(.measuring, at: MonotonicClock.now())
-            case .rest, .drain, .epilogue, .ended: return recorder.progress(.judging, at: recorder.windowEnd)
-            }
-        }
-    }
-}
-
-extension LoadRecorder {
-    /// How many intervals of the timeline make up the last second.
-    private static var recentIntervals: UInt64 { 10 }
-
-    fileprivate func progress(_ stage: TrialProgress.Stage, at now: UInt64) -> TrialProgress {
-        var progress = TrialProgress(stage: stage, elapsedNanoseconds: min(sinceStart(now), windowNanoseconds))
-        let length = kinds.first?.timeline.intervalNanoseconds ?? 1
-        let last = progress.elapsedNanoseconds / length
-        let first = last - min(last, Self.recentIntervals - 1)
-        var completed: UInt64 = 0
-        var latency = LatencyHistogram(layout: .timeline)
-        for kind in kinds {
-            progress.completed += kind.completedInWindow
-            progress.errors += kind.errors.reduce(kind.dropped + kind.leftOver, +)
-            completed += kind.timeline.add(since: Int(first), to: &latency)
-        }
-        let recent = progress.elapsedNanoseconds - min(progress.elapsedNanoseconds, first * length)
-        guard recent >= length else { return progress }
-        progress.perSecond = Double(completed) * 1e9 / Double(recent)
-        let percentiles = latency.values(atPercentiles: [50, 99])
-        (progress.p50Nanoseconds, progress.p99Nanoseconds) = (percentiles?[0], percentiles?[1])
         return progress
     }
 }

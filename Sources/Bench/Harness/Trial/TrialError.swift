@@ -1,6 +1,6 @@
 import ProtocolKit
 
-package enum TrialError: Error, Sendable, CustomStringConvertible {
+package enum TrialError: Error, Sendable, Codable, CustomStringConvertible {
     /// An operation that prepares the load kept failing.
     case preparationFailed(operation: Int, of: Int, error: String)
     case cannotReach(address: String, reason: String)

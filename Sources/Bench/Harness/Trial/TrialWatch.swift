@@ -1,63 +1,33 @@
 import LoopbackRuntime
-import Measurement
 import Records
 
-/// Samples the resource usage of servers, generator and machine at the start and end of each window.
+/// Samples the resource usage of servers at the start and end of each window.
 final class TrialWatch {
     private struct Reading {
-        var time: UInt64
+        /// The time for which each node was stopped other than by injected faults, in nanoseconds.
+        var stops: [Int: UInt64]
         var nodes: [MemberUsage?]
-        var own: ResourceUsage
-        var loop: LoopUsage
-        var host: HostActivity?
-        var stops: Stops
-    }
-
-    /// The total time for which processes were stopped other than by injected faults, in nanoseconds.
-    private struct Stops {
-        /// The generator; nil if that isn't known.
-        var generator: UInt64?
-        /// The nodes, by their number.
-        var nodes: [Int: UInt64]
     }
 
     private let deployment: any Deployment
-    /// Whether the members run in this process.
-    private let isShared: Bool
-    private let standstill: StandstillWatch?
     /// The reading at the start of the current turn.
     private var begun: Reading?
     private var turns: [(first: Reading, last: Reading)] = []
 
-    init(_ deployment: any Deployment, isShared: Bool) {
-        self.deployment = deployment
-        self.isShared = isShared
-        // Poll the nodes often, to measure how long they were stopped.
-        standstill = try? StandstillWatch { _ = deployment.incidents() }
-    }
+    init(_ deployment: any Deployment) { self.deployment = deployment }
 
-    func begin(_ loop: EventLoop) {
-        // Read this before querying the servers, which takes long if one is stopped.
-        let stops = stops()
-        begun = read(loop)
-        begun?.stops = stops
-    }
+    // At the start, stops are read before the servers are queried, which takes long if one is stopped.
 
-    func end(_ loop: EventLoop) {
+    func begin() { begun = Reading(stops: stops(), nodes: deployment.usage()) }
+
+    func end() {
         guard let first = begun.take() else { return }
-        turns.append((first, read(loop)))
+        let nodes = deployment.usage()
+        turns.append((first, Reading(stops: stops(), nodes: nodes)))
     }
 
-    private func read(_ loop: EventLoop) -> Reading {
-        Reading(
-            time: MonotonicClock.now(), nodes: deployment.usage(), own: ResourceUsage.ofThisProcess(),
-            loop: loop.ask { loop.usage }, host: try? HostActivity.now(), stops: stops())
-    }
-
-    private func stops() -> Stops {
-        Stops(
-            generator: standstill?.stoppedNanoseconds,
-            nodes: deployment.incidents().reduce(into: [:]) { $0[$1.node, default: 0] += $1.stoppedNanoseconds })
+    private func stops() -> [Int: UInt64] {
+        deployment.incidents().reduce(into: [:]) { $0[$1.node, default: 0] += $1.stoppedNanoseconds }
     }
 
     /// Unplanned server incidents: exits at any time, and how long servers were stopped within the turns.
@@ -65,9 +35,9 @@ final class TrialWatch {
         var incidents = deployment.incidents().filter { $0.end != nil }.map {
             IncidentRecord(node: $0.node, end: $0.end)
         }
-        for node in Set(turns.flatMap { $0.last.stops.nodes.keys }).sorted() {
+        for node in Set(turns.flatMap { $0.last.stops.keys }).sorted() {
             let stopped = turns.reduce(0) {
-                $0 + ($1.last.stops.nodes[node] ?? 0) - ($1.first.stops.nodes[node] ?? 0)
+                $0 + ($1.last.stops[node] ?? 0) - ($1.first.stops[node] ?? 0)
             }
             if stopped > 0 { incidents.append(IncidentRecord(node: node, stoppedNanoseconds: stopped)) }
         }
@@ -75,44 +45,44 @@ final class TrialWatch {
     }
 
     /// Stores the differences between the readings in the record, without scaling them to the window.
-    func fill(_ record: inout TrialRecord) {
+    ///
+    /// - Parameter generators: what the processes that made the load have used.
+    func fill(_ record: inout TrialRecord, generators: [ProcessUse]) {
         guard let last = turns.last?.last else { return }
-        let elapsed = turns.reduce(0) { $0 + Double($1.last.time &- $1.first.time) }
-        let loopNanoseconds = turns.reduce(0) {
-            $0 &+ ($1.last.loop.processorNanoseconds &- $1.first.loop.processorNanoseconds)
-        }
         let incidents = incidents()
         if !incidents.isEmpty { record.incidents = incidents }
-        for turn in turns {
-            guard let first = turn.first.stops.generator, let last = turn.last.stops.generator else { continue }
-            record.generator.stoppedNanoseconds = (record.generator.stoppedNanoseconds ?? 0) + last - first
-        }
-        let own = turns.map { ProcessCost($0.last.own.since($0.first.own)) }.joined { $0.add($1) }
-        record.generator.busiestLoopShare = elapsed > 0 ? Double(loopNanoseconds) / elapsed : nil
+        record.generator.stoppedNanoseconds = generators.compactMap(\.stoppedNanoseconds).max()
+        record.generator.busiestLoopShare = generators.filter { $0.elapsedNanoseconds > 0 }.map {
+            Double($0.loops.max() ?? 0) / Double($0.elapsedNanoseconds)
+        }.max()
+        let own = generators.compactMap(\.own).joined { $0.add($1) }
+        let (isShared, loopNanoseconds) = (record.plan.isolation == .shared, generators.first?.loopNanoseconds ?? 0)
         if isShared {
             record.generatorCost.processorNanoseconds = loopNanoseconds
         } else if let own {
             record.generatorCost = own
         }
-        let activity = turns.compactMap { turn in
-            turn.first.host.flatMap { before in turn.last.host.map { $0.since(before) } }
-        }
-        record.hostActivity = activity.count == turns.count ? activity.joined { $0.add($1) } : nil
+        record.hostActivity = generators.first?.activity
         record.counters = counters()
         record.counters.diskBytes = difference(.diskBytes)
         record.server = isShared ? sharedServer(own, loopNanoseconds) : servers(last)
         record.events = events()
-        record.subjectVersion = nodes.lazy.compactMap { ($0.after ?? $0.before)?.version }.first
+        record.subjectVersion = nodes().lazy.compactMap { ($0.after ?? $0.before)?.version }.first
     }
 
-    /// Each member's usage at the beginning and at the end of each turn.
-    private var nodes: [(before: MemberUsage?, after: MemberUsage?)] {
-        turns.flatMap { zip($0.first.nodes, $0.last.nodes).map { (before: $0, after: $1) } }
+    /// The usage of some members at the beginning and at the end of each turn.
+    private func nodes(_ members: [Int]? = nil) -> [(before: MemberUsage?, after: MemberUsage?)] {
+        turns.flatMap { turn in
+            (members ?? Array(turn.last.nodes.indices)).map {
+                (before: turn.first.nodes[$0], after: turn.last.nodes[$0])
+            }
+        }
     }
 
-    private func difference(_ counter: MemberUsage.Counter) -> UInt64? {
+    /// What members have used in the windows, by default all; nil if that isn't known.
+    func difference(_ counter: MemberUsage.Counter, of members: [Int]? = nil) -> UInt64? {
         var sum: UInt64 = 0
-        for (before, after) in nodes {
+        for (before, after) in nodes(members) {
             guard before?.start == after?.start, let start = before?.counts[counter], let end = after?.counts[counter]
             else { return nil }
             sum &+= end - min(start, end)
@@ -151,18 +121,10 @@ final class TrialWatch {
     /// How often the protocol's events occurred. A node's counts are lost when a fault kills it.
     private func events() -> [NamedCount] {
         var sums: [String: UInt64] = [:]
-        for (before, after) in nodes {
+        for (before, after) in nodes() {
             let earlier = before?.start == after?.start ? before?.events : nil
             for (name, count) in after?.events ?? [:] { sums[name, default: 0] &+= count &- (earlier?[name] ?? 0) }
         }
         return NamedCount.sorted(sums.filter { $0.value > 0 })
-    }
-}
-
-extension Array {
-    /// Folds all elements into the first; nil if the array is empty.
-    fileprivate func joined(_ add: (inout Element, Element) -> Void) -> Element? {
-        guard let first else { return nil }
-        return dropFirst().reduce(into: first, add)
     }
 }

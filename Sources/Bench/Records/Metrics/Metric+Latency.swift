@@ -16,7 +16,7 @@ extension Metric {
             service(50, "p50"), service(99, "p99"), service(99.9, "p999"),
             .number(
                 "floor_ns", .nanoseconds, .neither, .measured,
-                "The lower bound on the operation's latency on this machine: its message delays at half a loopback "
+                "The lower bound on the operation's latency on the nodes' hosts: its message delays at half a "
                     + "round trip and, if synced, its sync delays at one sync with as many disks busy."
             ) { $0.floorNanoseconds },
             .number(

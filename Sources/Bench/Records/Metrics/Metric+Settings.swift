@@ -61,7 +61,7 @@ extension Metric {
         .text("family", .setting, "`consensus`, `locks`, `placement` or `commit`.") { $0.plan.family.rawValue },
         .text(
             "runtime", .setting,
-            "`sockets` (nodes on loopback TCP), `threads`, `function` or `external` (servers that were already "
+            "`sockets` (nodes on TCP), `threads`, `function` or `external` (servers that were already "
                 + "running)."
         ) { $0.plan.runtimeName },
     ]

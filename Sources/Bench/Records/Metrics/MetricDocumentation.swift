@@ -87,6 +87,7 @@ package enum MetricDocumentation {
         ("generator", "Wake lateness (the generator's fault) and back-pressure wait (the system's)."),
         ("generatorCost", "The resources that the load generator used."),
         ("host", "The machine and build."),
+        ("ranks", "Under MPI, each rank's host, part, processor time, late start and clock uncertainty."),
         ("hostActivity", "The activity of the whole machine over the window: idle, stolen, under pressure."),
         ("incidents", "Servers that exited, restarted or stalled without a planned fault."),
         ("isInterrupted", "Whether the trial was interrupted."),

@@ -93,6 +93,10 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     public var clients = TrialDefaults.clients
     /// The maximum number of operations in flight per client.
     public var inFlight = TrialDefaults.inFlight
+    /// The number of generator loops in each process that makes load; nil for one.
+    package var threads: Int?
+    /// The ranks that the trial runs on; nil for a trial in a single process.
+    package var ranks: RankPlacement?
     /// The operations, keys and values of the load.
     public var workload: WorkloadOptions
     /// Time before the window, excluded from all figures, in nanoseconds.
@@ -124,6 +128,9 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
         self.nodes = nodes
         self.workload = workload
     }
+
+    /// The number of generator loops in all processes.
+    package var generators: Int { (threads ?? 1) * (ranks?.load.count ?? 1) }
 
     /// The pause between a user's operations; none in an open loop.
     public var think: ThinkTime {

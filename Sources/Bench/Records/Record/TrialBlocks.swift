@@ -134,6 +134,7 @@ extension TrialRecord {
         server.add(earlier.server)
         generatorCost.add(earlier.generatorCost)
         if let activity = earlier.hostActivity { hostActivity?.add(activity) } else { hostActivity = nil }
+        for (place, former) in zip((ranks ?? []).indices, earlier.ranks ?? []) { ranks?[place].add(former) }
         let fields: [WritableKeyPath<TrafficCounters, UInt64?>] = [
             \.messages, \.messageBytes, \.requests, \.clientBytes, \.logWrites, \.logBytes, \.syncs, \.diskBytes,
         ]

@@ -28,6 +28,13 @@ public struct ArrivalAccount: Sendable, Codable, Hashable {
         self.inFlightAtEnd = inFlightAtEnd
     }
 
+    /// Adds the operations of another generator or block.
+    package mutating func add(_ other: ArrivalAccount) {
+        for field in [\Self.offered, \.completed, \.failed, \.timedOut, \.dropped, \.inFlightAtEnd] {
+            self[keyPath: field] &+= other[keyPath: field]
+        }
+    }
+
     /// Offered operations with no recorded outcome; 0 unless the generator has a bug.
     public var unaccounted: Int64 {
         Int64(clamping: offered) - Int64(clamping: completed &+ failed &+ timedOut &+ dropped &+ inFlightAtEnd)

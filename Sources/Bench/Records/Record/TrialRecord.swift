@@ -24,6 +24,8 @@ public struct TrialRecord: Sendable, Codable {
     package var serverSettings: [String]?
     /// The machine and build.
     public var host: HostFacts?
+    /// The ranks of a trial under MPI; nil for one in a single process.
+    package var ranks: [RankRecord]?
     /// The machine's lower bounds for round trips, syncs and other basic steps.
     public var floor: MachineFloor?
     /// The paper's cost of one operation of each kind; empty if it claims none.

@@ -39,7 +39,15 @@ package enum TrialValidity {
             return "woke \(lateness / 1000) µs late at p99"
         }
         guard let share = record.generator.busiestLoopShare, share > loopShareBound else { return nil }
-        return "its loop was busy for \(Int((share * 100).rounded())) % of the window"
+        return "its loop was busy for \(Int((share * 100).rounded())) % of the window" + advice(onThreads: record)
+    }
+
+    /// Suggests more generator loops, if there are clients and processors for them.
+    private static func advice(onThreads record: TrialRecord) -> String {
+        let threads = record.plan.threads ?? 1
+        let most = min(record.plan.clients / (record.plan.ranks?.load.count ?? 1), record.host?.processorCount ?? 0)
+        guard TrialSetting.threads.matters(to: record.plan), most > threads else { return "" }
+        return "; try --threads \(min(most, 2 * threads))"
     }
 
     /// The fraction of idle CPU time above which the generator could have woken on time.
@@ -59,7 +67,17 @@ package enum TrialValidity {
     ///
     /// CPU pressure alone isn't enough, because the load may saturate the processors by itself. Other programs must
     /// also have used CPU time.
-    static func hostNoise(_ record: TrialRecord) -> String? {
+    static func hostNoise(_ record: TrialRecord) -> String? { first(of: record, noise(ofMachine:)) }
+
+    /// The finding about the first of a trial's machines that has one.
+    private static func first(of record: TrialRecord, _ finding: (TrialRecord) -> String?) -> String? {
+        for (name, own) in record.machines {
+            if let found = finding(own) { return (name.map { "on \($0), " } ?? "") + found }
+        }
+        return nil
+    }
+
+    private static func noise(ofMachine record: TrialRecord) -> String? {
         guard let activity = record.hostActivity, activity.totalNanoseconds > 0 else { return nil }
         func percent(_ share: Double) -> Int { Int((share * 100).rounded()) }
         if activity.stealShare > stealBound {
@@ -76,14 +94,17 @@ package enum TrialValidity {
 
     /// Says why the host may have been noisy, for servers whose processor time isn't known; nil if it was quiet even if
     /// they used none.
-    static func uncheckedNoise(_ record: TrialRecord) -> String? {
-        guard record.plan.subject.hasConnections, record.server.processorNanoseconds == nil, hostNoise(record) == nil
+    static func uncheckedNoise(_ record: TrialRecord) -> String? { first(of: record, uncheckedNoise(ofMachine:)) }
+
+    private static func uncheckedNoise(ofMachine record: TrialRecord) -> String? {
+        guard record.plan.subject.hasConnections, record.server.processorNanoseconds == nil,
+            noise(ofMachine: record) == nil
         else {
             return nil
         }
         var idleServers = record
         idleServers.server.processorNanoseconds = 0
-        guard hostNoise(idleServers) != nil, let share = othersShare(idleServers) else { return nil }
+        guard noise(ofMachine: idleServers) != nil, let share = othersShare(idleServers) else { return nil }
         return "tasks waited for a processor, and the servers and other programs together used "
             + "\(Int((share * 100).rounded())) % of the processors' time; the servers' own part isn't known"
     }

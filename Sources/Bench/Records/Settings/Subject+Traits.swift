@@ -9,7 +9,7 @@ extension PlannedTrial.Subject {
         let any: Set<TrialSetting> = [.systems, .mix, .keyCount, .duration, .judge, .seed, .repetitions, .group]
         let users = any.union([.population, .clients, .think, .arrival, .keys, .valueSize, .hold, .warmUp, .requests])
         let sockets = users.union([
-            .durability, .inFlight, .rate, .shape, .lease, .timeout, .findMax, .findMaxTolerance,
+            .durability, .inFlight, .threads, .rate, .shape, .lease, .timeout, .findMax, .findMaxTolerance,
         ])
         return [
             .cluster: Traits(runtime: "sockets", settings: sockets.union([.nodes, .isolation, .faults])),

@@ -8,7 +8,7 @@ extension TrialSetting {
                 help: "Systems, as 'coordbench list' names them.", example: "raft, raft[batch=64], unreplicated",
                 keepsCommas: true)
         case .nodes, .isolation, .durability, .connect, .keyPrefix: place
-        case .population, .clients, .inFlight, .think, .rate, .arrival, .shape: arrivals
+        case .population, .clients, .inFlight, .threads, .think, .rate, .arrival, .shape: arrivals
         case .mix, .keys, .keyCount, .valueSize, .hold, .lease: operations
         case .timeout, .warmUp, .duration, .requests, .faults: course
         case .findMax, .findMaxTolerance, .judge, .seed, .repetitions, .group: purpose
@@ -100,6 +100,12 @@ extension TrialSetting {
                 column: .number(
                     "in_flight", .number, .neither, .setting, "Maximum operations in flight per client."
                 ) { !$0.plan.subject.hasUsers ? nil : Double($0.plan.inFlight) })
+        case .threads:
+            SettingFacts(
+                help:
+                    "Threads that make the load, on each rank. They share the clients; those without one are left out.",
+                usual: "1", example: "1, 4", isLoad: true, values: { $0.threads.map { ["\($0)"] } ?? [] },
+                cell: { $0.generatorText.map { [$0] } ?? [] })
         case .think:
             SettingFacts(
                 help: "Pause between a user's operations in a closed loop: 1ms, exponential:1ms, uniform:1ms..3ms.",

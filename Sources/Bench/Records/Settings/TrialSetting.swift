@@ -13,6 +13,8 @@ package enum TrialSetting: String, Sendable, CaseIterable {
     case population
     case clients
     case inFlight = "in-flight"
+    /// The generator loops of each process that makes load.
+    case threads
     /// The pause between a user's operations in a closed loop.
     case think
     case rate

@@ -139,21 +139,25 @@ enum RunDocument {
             let governor = host.frequencyGovernor.map { ", governor \($0)" } ?? ""
             blocks.append(
                 .paragraph(
-                    "\(host.processorModel), \(host.processorCount) processors\(governor), "
+                    (results.records.contains { $0.ranks != nil } ? "Rank 0: " : "")
+                        + "\(host.processorModel), \(host.processorCount) processors\(governor), "
                         + "\(HumanUnits.bytes(Double(host.memoryBytes))) of memory, \(host.operatingSystem), "
                         + "Linux \(host.kernel), logs on \(host.fileSystem), Swift \(host.swiftVersion), "
                         + "\(host.isOptimizedBuild ? "release" : "debug") build."))
         }
-        if let floor = run.floor ?? results.records.lazy.compactMap(\.floor).first {
+        blocks += RankTables.hosts(of: results.records)
+        let spread = results.records.first { $0.plan.ranks?.nodes.isEmpty == false }?.floor
+        if let floor = spread ?? run.floor ?? results.records.lazy.compactMap(\.floor).first {
             let steps: [(String, MachineFloor.Cost)] = [
-                ("loopback round trip, 64 bytes", floor.loopbackRoundTrip), ("sync of one log", floor.sync),
+                ("\(spread == nil ? "loopback" : "shortest") round trip, 64 bytes", floor.loopbackRoundTrip),
+                ("sync of one log", floor.sync),
                 ("sync of one log among three", floor.syncAmongThree), ("thread hand-over", floor.threadHandOver),
                 ("timer lateness", floor.timerLateness), ("clock reading", floor.clockRead),
             ]
             blocks.append(
                 .table(
                     Table(
-                        ["lower bound of this machine", "#median", "#p99"],
+                        ["lower bound of \(spread == nil ? "this machine" : "the nodes' hosts")", "#median", "#p99"],
                         steps.map { name, cost in
                             [
                                 name, HumanUnits.duration(cost.medianNanoseconds),

@@ -102,6 +102,10 @@ struct Setting: Sendable {
                         ? "one operation at a time each" : "\(plan.inFlight) operations at a time each"
                 },
                 number: { $0.subject.hasConnections ? Double($0.inFlight) : nil })
+        case .threads:
+            Setting(
+                "generators", cell: { $0.subject.hasConnections ? "\($0.generators)" : nil }, phrase: \.generatorText,
+                number: { $0.subject.hasConnections ? Double($0.generators) : nil })
         case .arrival:
             Setting(
                 "arrival", cell: { !$0.subject.hasUsers ? nil : $0.arrivalName },

@@ -9,7 +9,8 @@ enum TrialDetails {
         let repetition = record.plan.repetition > 1 ? ", repetition \(record.plan.repetition)" : ""
         return .section(
             "\(record.plan.number). \(phrases.joined(separator: ", "))\(repetition)", fold: .always,
-            verdicts(record) + unpromised(record) + [.table(kinds(record))] + timeline(record)
+            verdicts(record) + unpromised(record) + [.table(kinds(record))] + RankTables.parts(of: record)
+                + timeline(record)
                 + [.sentences((costs(record) + accounts(record) + notes(record)).map { Sentence(text: $0) })]
                 + [.code(ReproduceCommand.text(of: record.plan))])
     }

@@ -17,7 +17,7 @@ final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver {
 
     init(_ settings: DriverSettings, clients makeClients: ([Seat]) -> [Client]) {
         hub = ClientHub(settings.loop, timeoutNanoseconds: settings.timeoutNanoseconds)
-        seats = (0..<settings.clients).map(hub.makeSeat)
+        seats = (settings.firstClient..<settings.firstClient + settings.clients).map(hub.makeSeat)
         clients = makeClients(seats)
         serverCount = settings.addresses.count
     }

@@ -1,3 +1,4 @@
+import Foundation
 import Harness
 import ProtocolKit
 import Records
@@ -25,6 +26,8 @@ struct Consul: Product {
         chosenProgram = ServerProgram.option(&options)
     }
 
+    func defence(among members: Int) -> Defence { .certificate }
+
     func program(for plan: PlannedTrial) throws -> String {
         try ServerProgram.find(
             "consul", chosen: chosenProgram, installation: "micromamba install -c conda-forge consul")
@@ -38,22 +41,33 @@ struct Consul: Product {
 
     func launch(_ member: Int, in layout: Layout) -> Launch {
         let own = layout.ports[member]
-        let others = layout.members.filter { $0 != member }.map { "\"\(layout.peerHost):\(layout.ports[$0][2])\"" }
+        let others = layout.members.filter { $0 != member }.map { "\"\(layout.peerHost($0)):\(layout.ports[$0][2])\"" }
+        let file = ClusterCertificate.file
+        let defence = """
+            verify_incoming = true
+            verify_outgoing = true
+            ca_file = "\(file)"
+            cert_file = "\(file)"
+            key_file = "\(ClusterCertificate.keyFile)"
+            encrypt = "\(Data(layout.secret.utf8).base64EncodedString())"
+            """
+        let web = layout.isGuarded ? "http = -1, https" : "http"
         let configuration = """
             server = true
             node_name = "node\(member)"
             data_dir = "data"
             bootstrap_expect = \(layout.members.count)
-            bind_addr = "\(Layout.host)"
-            client_addr = "\(Layout.host)"
-            advertise_addr = "\(layout.peerHost)"
-            ports { http = \(own[0]), server = \(own[1]), serf_lan = \(own[2]), serf_wan = -1, dns = -1, grpc = -1 }
+            bind_addr = "\(layout.hosts[member])"
+            client_addr = "\(layout.hosts[member])"
+            advertise_addr = "\(layout.peerHost(member))"
+            ports { \(web) = \(own[0]), server = \(own[1]), serf_lan = \(own[2]), serf_wan = -1, dns = -1, grpc = -1 }
             retry_join = [\(others.joined(separator: ", "))]
             retry_interval = "200ms"
             disable_update_check = true
             log_level = "warn"
             performance { raft_multiplier = \(raftMultiplier) }
             limits { http_max_conns_per_client = \(connectionLimit(layout)) }
+            \(layout.isGuarded ? defence : "")
 
             """
         // From version 1.14 on, each server also listens on port 8503. Older ones refuse the setting that prevents it.
@@ -66,8 +80,8 @@ struct Consul: Product {
             commands: [command], files: ["consul.hcl": configuration, "newer.hcl": "ports { grpc_tls = -1 }\n"])
     }
 
-    func servers(in layout: Layout, for plan: PlannedTrial) -> ConsulServers {
-        ConsulServers(layout.endpoints(), plan, token: nil)
+    func servers(in layout: Layout, for plan: PlannedTrial, tls: TLSContext?) -> ConsulServers {
+        ConsulServers(layout.endpoints(tls: tls), plan, token: nil)
     }
 
     /// Takes the token and the certificates from the address, or from the variables of `consul`.

@@ -97,7 +97,7 @@ struct ConsulClient {
         switch command {
         case .get(let key):
             self.key("GET", servers.name(ofKey: key), reads, call) {
-                call.answer(servers.notes.response(toRead: $0.status == 200 ? $0.body : nil))
+                call.answer($0.status == 200 ? .value($0.body) : .absent)
             }
         case .put(let key, let value): put(servers.name(ofKey: key), Bytes(), value, call) { _ in call.answer(.done) }
         case .compareAndSet(let key, let expected, let value):

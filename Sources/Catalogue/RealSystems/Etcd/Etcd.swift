@@ -24,9 +24,12 @@ struct Etcd: Product {
         chosenProgram = ServerProgram.option(&options)
     }
 
+    func defence(among members: Int) -> Defence { .certificate }
+
+    func requireLibraries() throws { try Library.nghttp2.require() }
+
     func program(for plan: PlannedTrial) throws -> String {
-        try Library.nghttp2.require()
-        return try ServerProgram.find("etcd", chosen: chosenProgram, installation: "apt-get install etcd-server")
+        try ServerProgram.find("etcd", chosen: chosenProgram, installation: "apt-get install etcd-server")
     }
 
     func settings(in layout: Layout) -> [String] {
@@ -38,21 +41,28 @@ struct Etcd: Product {
     }
 
     func launch(_ member: Int, in layout: Layout) -> Launch {
-        let client = "http://\(Layout.host):\(layout.ports[member][0])"
-        let peers = layout.ports.map { "http://\(layout.peerHost):\($0[1])" }
+        let (scheme, host) = (layout.isGuarded ? "https" : "http", layout.hosts[member])
+        let client = "\(scheme)://\(host):\(layout.ports[member][0])"
+        let peers = layout.members.map { "\(scheme)://\(layout.peerHost($0)):\(layout.ports[$0][1])" }
+        let tls = (layout.isGuarded ? ["--", "--peer-"] : []).flatMap { side in
+            [
+                "cert-file=\(ClusterCertificate.file)", "key-file=\(ClusterCertificate.keyFile)",
+                "trusted-ca-file=\(ClusterCertificate.file)", "client-cert-auth",
+            ].map { side + $0 }
+        }
         let cluster = peers.enumerated().map { "node\($0)=\($1)" }.joined(separator: ",")
         let words = [
             layout.program, "--name=node\(member)", "--data-dir=data", "--logger=zap", "--log-level=error",
             "--listen-client-urls=\(client)", "--advertise-client-urls=\(client)",
-            "--listen-peer-urls=http://\(Layout.host):\(layout.ports[member][1])",
+            "--listen-peer-urls=\(scheme)://\(host):\(layout.ports[member][1])",
             "--initial-advertise-peer-urls=\(peers[member])", "--initial-cluster=\(cluster)",
-            "--initial-cluster-token=\(layout.secret)",
+            "--initial-cluster-token=\(layout.secret.prefix(12))",
         ]
-        return Launch(commands: ["exec " + ShellText.text(of: words + settings(in: layout))])
+        return Launch(commands: ["exec " + ShellText.text(of: words + tls + settings(in: layout))])
     }
 
-    func servers(in layout: Layout, for plan: PlannedTrial) -> EtcdServers {
-        EtcdServers(layout.endpoints(), plan, login: nil)
+    func servers(in layout: Layout, for plan: PlannedTrial, tls: TLSContext?) -> EtcdServers {
+        EtcdServers(layout.endpoints(tls: tls), plan, login: nil)
     }
 
     /// Takes the login and the certificates from the address, or from the variables of `etcdctl`.

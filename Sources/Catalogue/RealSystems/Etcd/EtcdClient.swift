@@ -50,7 +50,7 @@ struct EtcdClient {
                 $0.write(1, key)
                 if isSerializable { $0.write(7, 1) }
             } then: {
-                call.answer(servers.notes.response(toRead: $0.message(2)?.bytes(5)))
+                call.answer($0.message(2).map { .value($0.bytes(5)) } ?? .absent)
             }
         case .put(let key, let value): put(key, value, call) { _ in call.answer(.done) }
         case .delete(let key): delete(key, call) { call.answer(.integer($0)) }

@@ -20,12 +20,15 @@ final class EtcdServers: ServerGroup {
     /// The token of the login, which all clients share because hashing the password is slow.
     let token = Guarded<String?>(nil)
     private let isShared: Bool
+    /// The number of processes that share the room.
+    private let writers: Int
     /// The bytes that the load may still add to the history.
     private let room = Atomic(Int.max)
     private let sizeBefore = Guarded<Int?>(nil)
 
     init(_ endpoints: [Endpoint], _ plan: PlannedTrial, login: (user: String, password: String)?) {
         (self.endpoints, self.login) = (endpoints, login)
+        writers = plan.ranks?.load.count ?? 1
         (prefix, isShared) = (plan.workload.keyPrefix ?? "", !plan.connect.isEmpty)
     }
 
@@ -81,6 +84,8 @@ final class EtcdServers: ServerGroup {
         }
     }
 
+    func join(_ control: Control) throws { if isShared { try checkQuota(control) } }
+
     private func checkQuota(_ control: Control) throws {
         let all = try endpoints.indices.map { try health(of: $0, control) }
         let (size, quota) = (all.compactMap(\.size).max(), quota(control))
@@ -94,7 +99,7 @@ final class EtcdServers: ServerGroup {
                     + "\(Quantity.describe(bytes: Double(limit))) is full or nearly so; make room with 'etcdctl "
                     + "compact', 'etcdctl defrag' and 'etcdctl alarm disarm'")
         }
-        room.store((limit - (size ?? 0)) / 2, ordering: .relaxed)
+        room.store((limit - (size ?? 0)) / 2 / writers, ordering: .relaxed)
     }
 
     /// The smallest quota that a member shows among its metrics.

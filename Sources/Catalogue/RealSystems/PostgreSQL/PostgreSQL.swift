@@ -25,8 +25,11 @@ struct PostgreSQL: Product {
 
     func hasLeader(among members: Int) -> Bool { false }
 
+    func defence(among members: Int) -> Defence { .password }
+
+    func requireLibraries() throws { try Library.libPQ.require() }
+
     func program(for plan: PlannedTrial) throws -> String {
-        try Library.libPQ.require()
         let versions = AtomicFile.names(in: "/usr/lib/postgresql").compactMap { Int($0) }.sorted(by: >)
         return try ServerProgram.find(
             "postgres", chosen: chosenProgram, folders: versions.map { "/usr/lib/postgresql/\($0)/bin" },
@@ -51,8 +54,8 @@ struct PostgreSQL: Product {
             "--locale=C", "--encoding=UTF8", "--no-sync",
         ]
         let own = [
-            "listen_addresses=\(Layout.host)", "port=\(layout.ports[member][0])", "unix_socket_directories=",
-            "dynamic_shared_memory_type=mmap",
+            "listen_addresses=\(layout.hosts[member])", "port=\(layout.ports[member][0])", "unix_socket_directories=",
+            "dynamic_shared_memory_type=mmap", "hba_file=\(folder)/clients",
         ]
         let server = [layout.program, "-D", "\(folder)/data"] + (own + settings(in: layout)).flatMap { ["-c", $0] }
         let command = """
@@ -61,14 +64,14 @@ struct PostgreSQL: Product {
             exec \(ShellText.text(of: user + server))
             """
         return Launch(
-            commands: [command], files: ["password": layout.secret + "\n"],
+            commands: [command], files: ["password": layout.secret + "\n", "clients": "host all all 0.0.0.0/0 md5\n"],
             owner: isRoot ? (Self.nobody, Self.nobody) : nil, stopSignal: SIGQUIT)
     }
 
-    func servers(in layout: Layout, for plan: PlannedTrial) -> PostgreSQLServers {
-        let parameters = layout.ports.map {
+    func servers(in layout: Layout, for plan: PlannedTrial, tls: TLSContext?) -> PostgreSQLServers {
+        let parameters = zip(layout.hosts, layout.ports).map {
             [
-                "host": Layout.host, "hostaddr": Layout.host, "port": "\($0[0])", "user": "coordbench",
+                "host": $0, "hostaddr": $0, "port": "\($1[0])", "user": "coordbench",
                 "password": layout.secret, "dbname": "postgres", "sslmode": "disable", "gssencmode": "disable",
                 "options": " ",
             ]

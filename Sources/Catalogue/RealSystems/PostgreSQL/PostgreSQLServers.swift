@@ -24,7 +24,8 @@ final class PostgreSQLServers: ServerGroup {
     private let parameters: [[String: String]]
     private let schema: Schema
     private let plan: PlannedTrial
-    private let connections = Atomic(0)
+    /// The number in the last connection's name. Ranks begin far apart, so that their names differ.
+    private let connections = Atomic(Int.random(in: 0..<1 << 40))
     /// The servers that hold the load's data.
     private let holders = Guarded<[Int]>([])
 
@@ -89,6 +90,8 @@ final class PostgreSQLServers: ServerGroup {
                 control)
         }
     }
+
+    func join(_ control: Control) throws { try prepare(control) }
 
     /// Refuses a load that would take the connections that others need, and notes the settings of a running server.
     private func checkRoom(on server: Int, _ control: Control) throws {

@@ -53,6 +53,9 @@ struct Redis: Product {
 
     func hasLeader(among members: Int) -> Bool { mode(of: members) == .sentinel }
 
+    /// A cluster's bus has no password.
+    func defence(among members: Int) -> Defence { mode(of: members) == .cluster ? .none : .password }
+
     func objection(to plan: PlannedTrial) -> String? {
         if mode == .independent, plan.nodes < 3 { return "it needs at least 3 servers" }
         guard plan.connect.isEmpty else { return nil }
@@ -89,9 +92,12 @@ struct Redis: Product {
     }
 
     func launch(_ member: Int, in layout: Layout) -> Launch {
-        let (own, host) = (layout.ports[member], layout.peerHost)
-        let base = ["bind \(Layout.host)", "dir .", "loglevel warning"]
+        let (own, host) = (layout.ports[member], layout.peerHost(member))
+        let base =
+            ["bind \(layout.hosts[member])", "dir .", "loglevel warning", "protected-mode no"]
+            + (layout.isGuarded ? ["requirepass \(layout.secret)"] : [])
         var files = ["redis.conf": base + storage(layout) + ["port \(own[0])", "repl-diskless-sync-delay 0"]]
+        if layout.isGuarded { files["redis.conf"]?.append("masterauth \(layout.secret)") }
         var commands = [[layout.program, "./redis.conf"]]
         switch mode(of: layout.members.count) {
         case .cluster:
@@ -101,7 +107,8 @@ struct Redis: Product {
             ]
         case .sentinel:
             files["redis.conf"]? +=
-                ["replica-announce-ip \(host)"] + (member == 0 ? [] : ["replicaof \(host) \(layout.ports[0][0])"])
+                ["replica-announce-ip \(host)"]
+                + (member == 0 ? [] : ["replicaof \(layout.peerHost(0)) \(layout.ports[0][0])"])
             files["sentinel.conf"] = base + ["port \(own[1])"] + sentinel(member, in: layout).map { "sentinel \($0)" }
             commands.append([layout.program, "./sentinel.conf", "--sentinel"])
         default: break
@@ -116,21 +123,23 @@ struct Redis: Product {
         let (name, host) = (Self.managedName, layout.peerHost)
         let id = { (member: Int) in String(repeating: "0", count: 37) + "\(100 + member)" }
         return [
-            "myid \(id(member))", "announce-ip \(host)",
-            "monitor \(name) \(host) \(layout.ports[0][0]) \(layout.members.count / 2 + 1)",
+            "myid \(id(member))", "announce-ip \(host(member))",
+            "monitor \(name) \(host(0)) \(layout.ports[0][0]) \(layout.members.count / 2 + 1)",
             "down-after-milliseconds \(name) \(failureMilliseconds)",
             "failover-timeout \(name) \(3 * failureMilliseconds)",
-        ] + layout.members.dropFirst().map { "known-replica \(name) \(host) \(layout.ports[$0][0])" }
+        ] + (layout.isGuarded ? ["auth-pass \(name) \(layout.secret)"] : [])
+            + layout.members.dropFirst().map { "known-replica \(name) \(host($0)) \(layout.ports[$0][0])" }
             + layout.members.filter { $0 != member }.map {
-                "known-sentinel \(name) \(host) \(layout.ports[$0][1]) \(id($0))"
+                "known-sentinel \(name) \(host($0)) \(layout.ports[$0][1]) \(id($0))"
             }
     }
 
-    func servers(in layout: Layout, for plan: PlannedTrial) -> RedisNodes {
+    func servers(in layout: Layout, for plan: PlannedTrial, tls: TLSContext?) -> RedisNodes {
         let mode = mode(of: layout.members.count)
         return RedisNodes(
             layout.endpoints(), plan, mode: mode, name: Self.managedName,
-            sentinels: mode == .sentinel ? layout.endpoints(1) : [])
+            sentinels: mode == .sentinel ? layout.endpoints(1) : [],
+            login: ServerLogin(password: layout.isGuarded ? layout.secret : nil))
     }
 
     func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> RedisNodes {
@@ -170,8 +179,8 @@ struct Redis: Product {
                 let slots = member * RedisMap.slotCount / primaries..<(member + 1) * RedisMap.slotCount / primaries
                 _ = try ask(["SET-CONFIG-EPOCH", "\(member + 1)"])
                 if member < primaries { _ = try ask(["ADDSLOTS"] + slots.map { "\($0)" }) }
-                for other in layout.ports.prefix(member) {
-                    _ = try ask(["MEET", layout.peerHost] + other.map { "\($0)" })
+                for other in 0..<member {
+                    _ = try ask(["MEET", layout.peerHost(other)] + layout.ports[other].map { "\($0)" })
                 }
             }
             if member >= primaries, try servers.facts(of: servers.node(member), control)["role"] == "master" {

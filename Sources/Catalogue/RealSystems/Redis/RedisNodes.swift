@@ -48,7 +48,10 @@ final class RedisNodes: ServerGroup {
     func node(host: String, port: Int64, namedBy source: Endpoint) -> RedisNode? {
         guard let port = UInt16(exactly: port) else { return nil }
         // The members of a managed cluster may announce the relay, which clients don't pass.
-        if plan.connect.isEmpty { return endpoints.firstIndex { $0.address.port == port }.map(node) }
+        if plan.connect.isEmpty {
+            let own = endpoints.indices.filter { endpoints[$0].address.port == port }
+            return (own.first { endpoints[$0].host == host } ?? own.first).map(node)
+        }
         let name = host.isEmpty ? source.host : host
         if let known = named.value["\(name) \(port)"] { return known }
         guard let address = try? SocketAddress.resolving(name, port: port)[0] else { return nil }
@@ -147,6 +150,8 @@ final class RedisNodes: ServerGroup {
         for state in states { try state.check(plan, allowsEviction: allowsEviction) }
         evictionsBefore.value = states.compactMap(\.evictedKeys).reduce(0, &+)
     }
+
+    func join(_ control: Control) throws { try prepare(control) }
 
     /// Finds out what running servers are.
     private func recognise(_ found: inout Topology, _ control: Control) throws {

@@ -1,5 +1,6 @@
 import LoopbackRuntime
 import ProtocolKit
+import Records
 
 /// What a member's port is for.
 enum PortUse: Sendable {
@@ -14,32 +15,51 @@ enum PortUse: Sendable {
 }
 
 /// Where the members of a managed cluster are.
-struct Layout: Sendable {
-    /// The host that all members bind.
+struct Layout: Sendable, Codable {
+    /// The host that members bind unless they are on ranks.
     static let host = "127.0.0.1"
     /// The host at which ``PeerRelay`` listens, on the members' own port numbers.
     static let relayHost = "127.0.0.2"
 
-    /// The path of the program.
-    let program: String
+    /// The path of the program on the host that reads the layout.
+    var program = ""
     let durability: Durability
     /// The most connections that the load makes to a server.
     let connections: Int
+    /// The address that each member binds.
+    let hosts: [String]
     /// Each member's ports, in the order of ``Product/ports``.
     let ports: [[UInt16]]
     /// Whether members reach each other through the relay.
     let isRelayed: Bool
+    /// Whether the members listen on a network, and let only those in who know the secret or have the certificate.
+    var isGuarded = false
+    /// The certificate of a guarded cluster, if its program wants one.
+    var certificate: ClusterCertificate?
     /// A random word that is this cluster's alone.
-    let secret: String
+    var secret = ClusterSecret().text
+
+    init(_ plan: PlannedTrial, hosts: [String], ports: [[UInt16]]) {
+        (durability, connections, self.hosts, self.ports) = (
+            plan.durability, plan.clients * plan.inFlight, hosts, ports
+        )
+        isRelayed = plan.nodes > 1 && plan.hasCuts
+    }
 
     var members: Range<Int> { ports.indices }
-    /// The host that members announce to each other.
-    var peerHost: String { isRelayed ? Self.relayHost : Self.host }
+
+    /// The host that a member announces to the others.
+    func peerHost(_ member: Int) -> String { isRelayed ? Self.relayHost : hosts[member] }
 
     /// The members' ports at a position.
-    func endpoints(_ place: Int = 0) -> [Endpoint] {
-        ports.map { Endpoint(address: SocketAddress(host: Self.host, port: $0[place]), host: Self.host) }
+    func endpoints(_ place: Int = 0, tls: TLSContext? = nil) -> [Endpoint] {
+        zip(hosts, ports).map { Endpoint(address: SocketAddress(host: $0, port: $1[place]), host: $0, tls: tls) }
     }
+}
+
+extension PlannedTrial {
+    /// Whether a fault cuts links between nodes.
+    var hasCuts: Bool { faults.contains { (try? $0.fault(leader: NodeID(0)))?.isCut == true } }
 }
 
 /// How one member is started. Paths are relative to its folder.

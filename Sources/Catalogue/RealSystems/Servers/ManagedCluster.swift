@@ -8,8 +8,8 @@ import Records
 import Synchronization
 import UserText
 
-/// The processes of a private cluster on loopback. It stops them and removes their files when it is released.
-final class ManagedCluster: Sendable {
+/// The members of a private cluster that run on this host.
+final class ManagedCluster: MemberProcesses {
     private struct Member {
         /// Its processes; empty while a fault keeps it down.
         var groups: [ProcessGroup] = []
@@ -51,15 +51,23 @@ final class ManagedCluster: Sendable {
     private let relay: PeerRelay?
     private let ports: ReservedPorts
 
-    /// Starts the members, and doesn't wait for them.
-    init<Program: Product>(_ product: Program, _ request: DeploymentRequest) throws {
+    /// Starts all members on loopback, and doesn't wait for them.
+    convenience init(_ product: some Product, _ request: DeploymentRequest) throws {
+        let hosts = Array(repeating: Layout.host, count: request.plan.nodes)
+        let ports = try ReservedPorts(at: hosts, each: product.ports.count)
+        let layout = Layout(request.plan, hosts: hosts, ports: ports.all)
+        try self.init(product, request, starting: layout.members, of: layout, ports)
+    }
+
+    /// Starts some of a cluster's members, at ports that are reserved for them.
+    init<Program: Product>(
+        _ product: Program, _ request: DeploymentRequest, starting own: Range<Int>, of planned: Layout,
+        _ ports: ReservedPorts
+    ) throws {
         let plan = request.plan
-        let program = try product.program(for: plan)
-        ports = try ReservedPorts(members: plan.nodes, each: product.ports.count)
-        layout = Layout(
-            program: program, durability: plan.durability, connections: plan.clients * plan.inFlight, ports: ports.all,
-            isRelayed: plan.nodes > 1 && plan.faults.contains { (try? $0.fault(leader: NodeID(0)))?.isCut == true },
-            secret: String(UInt64.random(in: 1 << 60 ... .max), radix: 36))
+        var located = planned
+        located.program = try product.program(for: plan)
+        (layout, self.ports) = (located, ports)
         name = Program.name
         // The form of a trial's folder, so that a later run removes it if this process is killed.
         let number = Self.clusters.add(1, ordering: .relaxed).newValue
@@ -70,7 +78,7 @@ final class ManagedCluster: Sendable {
             layout.isRelayed
             ? try PeerRelay(layout, uses: product.ports) { [members] in members.recentProcesses() } : nil
         // From here on a throw runs `deinit`.
-        for member in layout.members {
+        for member in own {
             try install(try product.launch(member, in: layout), of: member)
             try start(member)
         }
@@ -93,7 +101,7 @@ final class ManagedCluster: Sendable {
         let own = "\(folder)/\(member)"
         try AtomicFile.makeFolder(own)
         chmod(own, 0o700)
-        for (name, text) in launch.files {
+        for (name, text) in launch.files.merging(layout.certificate?.files ?? [:], uniquingKeysWith: { $1 }) {
             if let slash = name.lastIndex(of: "/") { try AtomicFile.makeFolder("\(own)/\(name[..<slash])") }
             try AtomicFile.write(text, to: "\(own)/\(name)")
         }
@@ -158,7 +166,6 @@ final class ManagedCluster: Sendable {
         }
     }
 
-    /// Says how members bypass the relay; nil if they don't, or there is none.
     var leak: String? {
         guard relay != nil, let (first, second) = MemberSockets(of: members.processes()).directPair else { return nil }
         return "nodes \(first) and \(second) are connected past the relay, so a cut doesn't hold"
@@ -171,7 +178,6 @@ final class ManagedCluster: Sendable {
         }
     }
 
-    /// The members that have ended without a fault.
     func incidents() -> [NodeIncident] {
         members.with { $0.map { $0.groups.lazy.compactMap(\.status).first } }.enumerated().compactMap {
             member, status in
@@ -179,7 +185,6 @@ final class ManagedCluster: Sendable {
         }
     }
 
-    /// A sentence about a member, and the end of its output.
     func describe(_ member: Int, _ trouble: String) -> String {
         let lines = ProcessGroup.lastLines(of: output(of: member))
         // A program that refuses a flag names it first, and then prints its usage.
@@ -189,24 +194,6 @@ final class ManagedCluster: Sendable {
             + (first.isEmpty || lines.contains(first) ? "" : "its first output: \(first)\n  ")
             + (lines.isEmpty ? "it printed nothing" : "its last output:\n\(lines)")
     }
-}
-
-/// Free ports that stay bound without listening. A server can listen on them, and other searches find them taken.
-private final class ReservedPorts: Sendable {
-    let all: [[UInt16]]
-    private let sockets: [Int32]
-
-    init(members: Int, each: Int) throws {
-        var held: [(port: UInt16, socket: Int32)] = []
-        while held.count < members * each {
-            let address = try Socket.freeAddress()
-            if let socket = Socket.hold(address) { held.append((address.port, socket)) }
-        }
-        sockets = held.map(\.socket)
-        all = (0..<members).map { held[$0 * each..<($0 + 1) * each].map(\.port) }
-    }
-
-    deinit { for socket in sockets { close(socket) } }
 }
 
 extension Fault {

@@ -21,13 +21,19 @@ protocol Product: Sendable {
     var startNote: String? { get }
 
     func hasLeader(among members: Int) -> Bool
+    /// How members that listen on a network keep strangers out.
+    func defence(among members: Int) -> Defence
+    /// Throws if a library that the drivers need is missing.
+    func requireLibraries() throws
     /// The path of the program.
     func program(for plan: PlannedTrial) throws -> String
     func launch(_ member: Int, in layout: Layout) throws -> Launch
     /// The settings that ``launch(_:in:)`` makes and that bear on the figures.
     func settings(in layout: Layout) -> [String]
     /// The servers of a managed cluster, for one trial.
-    func servers(in layout: Layout, for plan: PlannedTrial) throws -> Servers
+    ///
+    /// - Parameter tls: the clients' side of the layout's certificate.
+    func servers(in layout: Layout, for plan: PlannedTrial, tls: TLSContext?) throws -> Servers
     /// The servers under `--connect`, for one trial.
     func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> Servers
     /// Makes a cluster of members that all answer. It is repeated until it doesn't throw.
@@ -36,10 +42,20 @@ protocol Product: Sendable {
     func warmUp(_ servers: Servers, _ control: Control) throws
 }
 
+/// How the members of a managed cluster know their peers and clients.
+enum Defence {
+    case none
+    /// By the layout's secret.
+    case password
+    /// By mutual TLS with the layout's certificate.
+    case certificate
+}
+
 extension Product {
     var startNote: String? { nil }
 
     func hasLeader(among members: Int) -> Bool { true }
+    func requireLibraries() throws {}
     func form(_ servers: Servers, in layout: Layout, _ control: Control) throws {}
     func warmUp(_ servers: Servers, _ control: Control) throws {}
 }
@@ -54,6 +70,8 @@ protocol ServerGroup: AnyObject, Sendable {
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>)
     /// Makes room for the load, and checks that all servers serve the same data.
     func prepare(_ control: Control) throws
+    /// Finds out what drivers need, on a rank that makes load on servers that rank 0 has prepared.
+    func join(_ control: Control) throws
     func removeData(_ control: Control) throws
     /// How a user removes the data by hand.
     var removalCommand: String { get }
@@ -61,10 +79,14 @@ protocol ServerGroup: AnyObject, Sendable {
     func check() throws
     /// Adds what is known about the finished trial.
     func review(_ record: inout TrialRecord, _ control: Control)
+    /// The verdicts that this process's drivers have reached by themselves.
+    var findings: [JudgedProperty] { get }
 }
 
 extension ServerGroup {
     var removesData: Bool { true }
+    var findings: [JudgedProperty] { [] }
+    func join(_ control: Control) throws {}
     func check() throws {}
     func review(_ record: inout TrialRecord, _ control: Control) {}
 

@@ -1,3 +1,4 @@
+import Foundation
 import Harness
 import LoopbackRuntime
 import Measurement
@@ -6,8 +7,9 @@ import Records
 import UserText
 import Verification
 
-/// A product's servers during one trial: a managed cluster, or those under `--connect`.
-final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable {  // other threads only call `incidents`
+/// A product's servers during one trial: a managed cluster, or those under `--connect`. Other threads only
+/// call ``incidents()``.
+final class RealDeployment<Program: Product>: Deployment, InvitingDeployment, @unchecked Sendable {
     private static var startNanoseconds: UInt64 { .seconds(90) }
 
     private let product: Program
@@ -15,7 +17,7 @@ final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable { 
     private let servers: Program.Servers
     private let control: Control
     /// The members' processes until the trial stops; nil for running servers.
-    private let cluster: Guarded<ManagedCluster?>
+    private let cluster: Guarded<(any MemberProcesses)?>
     private var settings: [String] = []
     private var version: String?
     /// How members bypassed a cut, if they did.
@@ -24,13 +26,16 @@ final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable { 
 
     /// Starts a cluster, or takes that of the trial's last block.
     init(starting product: Program, _ request: DeploymentRequest) throws {
-        let kept = request.kept?.take(Self.key(request.plan)) as? ManagedCluster
-        let cluster = try kept ?? ManagedCluster(product, request)
+        try product.requireLibraries()
+        let kept = request.kept?.take(Self.key(request.plan)) as? any MemberProcesses
+        let spread = { try request.memberRanks.map { try SpreadCluster(product, request, on: $0) } }
+        let cluster: any MemberProcesses = try kept ?? spread() ?? ManagedCluster(product, request)
         (self.product, self.request, self.cluster) = (product, request, Guarded(cluster))
-        servers = try product.servers(in: cluster.layout, for: request.plan)
+        servers = try product.servers(in: cluster.layout, request)
         control = try Control(names: cluster.layout.members.map { "node \($0)" }) { request.isCancelled }
         settings = product.settings(in: cluster.layout)
         if cluster.layout.isRelayed { settings.append("members reach each other through a relay") }
+        if cluster.layout.certificate != nil { settings.append("mutual TLS between members and with clients") }
         try waitUntilReady(cluster, isNew: kept == nil)
         if kept == nil { try product.warmUp(servers, control) }
     }
@@ -51,7 +56,7 @@ final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable { 
     }
 
     private static func key(_ plan: PlannedTrial) -> String {
-        "\(plan.variant) \(plan.nodes) \(plan.durability) \(plan.clients * plan.inFlight)"
+        "\(plan.variant) \(plan.nodes) \(plan.durability) \(plan.clients * plan.inFlight) \(plan.ranks?.nodes ?? [])"
     }
 
     private func statuses(of members: [Int], within limit: UInt64) -> [Result<MemberStatus, Failure>] {
@@ -67,7 +72,7 @@ final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable { 
         throw DeploymentError("\(version ?? "") is too old; the driver needs \(oldest) or newer")
     }
 
-    private func waitUntilReady(_ cluster: ManagedCluster, isNew: Bool) throws {
+    private func waitUntilReady(_ cluster: any MemberProcesses, isNew: Bool) throws {
         let patience = Patience(nanoseconds: Self.startNanoseconds) { [request] in request.isCancelled }
         var trouble = (member: 0, text: "")
         while !patience.isOver {
@@ -98,6 +103,10 @@ final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable { 
     var addresses: [SocketAddress] { servers.endpoints.map(\.address) }
 
     var access: (any Sendable)? { servers }
+
+    var invitation: String {
+        String(decoding: (try? JSONEncoder().encode([cluster.value?.layout])) ?? Data(), as: UTF8.self)
+    }
 
     func leader(among members: [Int]) -> NodeID? {
         var all = [MemberStatus?](repeating: nil, count: addresses.count)
@@ -142,7 +151,7 @@ final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable { 
         record.subjectVersion = version
         servers.review(&record, control)
         record.serverSettings = settings + servers.notes.all
-        reviewSessions(&record)
+        servers.reviewDrivers(&record)
         reviewWeakReads(&record)
         for place in record.faults.indices where leak != nil {
             let isCut = (try? Fault(parsing: record.faults[place].fault) { _ in NodeID(0) })?.isCut == true
@@ -152,24 +161,8 @@ final class RealDeployment<Program: Product>: Deployment, @unchecked Sendable { 
         record.warnings += cluster.incidents().map { cluster.describe($0.node, "ended without a fault") }
     }
 
-    private func reviewSessions(_ record: inout TrialRecord) {
-        guard let session = servers.notes.sessionNanoseconds else { return }
-        let (lease, length) = (record.plan.workload.leaseNanoseconds, Quantity.describe(nanoseconds: session))
-        record.serverSettings?.append("sessions of \(length)")
-        guard session < lease || session > lease + lease / 2 else { return }
-        record.warnings.append(
-            "\(record.plan.variant): its servers made the lease of \(Quantity.describe(nanoseconds: lease)) a session of \(length)"
-        )
-    }
-
     private func reviewWeakReads(_ record: inout TrialRecord) {
-        guard let place = record.verdicts.firstIndex(where: { $0.property == ConsistencyModel.eventual.name }) else {
-            return
-        }
-        // A server that stores nothing never returns a wrong value.
-        if record.verdict.isCorrect, !servers.notes.hasFoundValue {
-            record.verdicts[place].verdict = .unknown(reason: "no read found a value")
-        }
+        guard record.verdicts.contains(where: { $0.property == ConsistencyModel.eventual.name }) else { return }
         guard !record.plan.faults.isEmpty else { return }
         let isStale = record.consistency?.levels.first?.verdict.isViolated == true
         record.warnings.append(

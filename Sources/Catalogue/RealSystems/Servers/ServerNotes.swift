@@ -1,22 +1,9 @@
-import ByteCoding
-import KeyValue
 import Synchronization
 
 /// What servers or drivers find out during a trial, for its record.
 final class ServerNotes: Sendable {
     private let texts = Mutex<[String]>([])
     private let session = Mutex<UInt64?>(nil)
-    private let foundValue = Atomic(false)
-
-    /// Whether a read has found a value.
-    var hasFoundValue: Bool { foundValue.load(ordering: .relaxed) }
-
-    /// Notes what a read has found, and returns it as a response.
-    func response(toRead value: Bytes?) -> KeyValueResponse {
-        guard let value else { return .absent }
-        foundValue.store(true, ordering: .relaxed)
-        return .value(value)
-    }
 
     /// How long the servers let a lock's session live, in nanoseconds; nil if none was opened.
     var sessionNanoseconds: UInt64? {

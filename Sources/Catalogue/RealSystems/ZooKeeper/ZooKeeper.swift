@@ -39,6 +39,8 @@ struct ZooKeeper: Product {
                 + "estimated times leave out"
     }
 
+    func defence(among members: Int) -> Defence { .none }
+
     /// The class path.
     func program(for plan: PlannedTrial) throws -> String {
         _ = try java()
@@ -74,10 +76,10 @@ struct ZooKeeper: Product {
     func launch(_ member: Int, in layout: Layout) throws -> Launch {
         // Servers exchange their lists of members, so all need the same. It has names, which each JVM resolves for
         // itself: its own to the real port, and the others' to the relay.
-        let hosts = layout.members.map { "\($0 == member ? Layout.host : layout.peerHost) node\($0)" }
+        let hosts = layout.members.map { "\($0 == member ? layout.hosts[$0] : layout.peerHost($0)) node\($0)" }
         let peers = layout.members.map { "server.\($0 + 1)=node\($0):\(layout.ports[$0][1]):\(layout.ports[$0][2])" }
         let own = [
-            "dataDir=./data", "clientPort=\(layout.ports[member][0])", "clientPortAddress=\(Layout.host)",
+            "dataDir=./data", "clientPort=\(layout.ports[member][0])", "clientPortAddress=\(layout.hosts[member])",
             "admin.enableServer=false",
         ]
         let words = [
@@ -94,7 +96,7 @@ struct ZooKeeper: Product {
             files: lines.mapValues { $0.joined(separator: "\n") + "\n" })
     }
 
-    func servers(in layout: Layout, for plan: PlannedTrial) -> ZooKeeperServers {
+    func servers(in layout: Layout, for plan: PlannedTrial, tls: TLSContext?) -> ZooKeeperServers {
         ZooKeeperServers(layout.endpoints(), plan)
     }
 

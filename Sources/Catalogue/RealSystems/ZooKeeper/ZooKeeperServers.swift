@@ -104,9 +104,7 @@ final class ZooKeeperServers: ServerGroup {
         }
     }
 
-    func review(_ record: inout TrialRecord, _ control: Control) {
-        if record.plan.isJudged, let property = writes.property { record.verdicts.append(property) }
-    }
+    var findings: [JudgedProperty] { writes.property.map { [$0] } ?? [] }
 
     var removalCommand: String { ShellText.text(of: ["zkCli.sh", "deleteall", root]) }
 

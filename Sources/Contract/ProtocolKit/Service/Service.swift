@@ -1,3 +1,4 @@
+import ByteCoding
 import Verification
 import Workload
 
@@ -185,6 +186,8 @@ public protocol HistoryJudge: Sendable {
 
     /// Records a finished operation. The times are monotonic nanoseconds; without a response, `received` is when the
     /// client gave up.
+    ///
+    /// Each user's operations come in their order. Those of users on different generators come in any order.
     mutating func record(
         client: Int, user: Int, note: Note, completion: Completion<Result>, sent: UInt64, received: UInt64)
 
@@ -217,6 +220,23 @@ public protocol HistoryJudge: Sendable {
 
     /// Metrics derived from the history, under their names in result records.
     var figures: [(name: String, value: Double)] { get }
+
+    /// Whether operations can be packed, so that several hosts can make the load.
+    static var canPack: Bool { get }
+
+    /// Writes what a judge on another host needs of a finished operation, without its times.
+    ///
+    /// - Returns: the operation's key, if ``isLocalToKeys(options:promise:)``.
+    static func pack(
+        _ note: Note, _ completion: Completion<Result>, options: WorkloadOptions, into writer: inout ByteWriter
+    ) -> UInt32
+
+    /// Records a packed operation. Its times have been moved apart by the uncertainty of its host's clock.
+    mutating func record(
+        client: Int, user: Int, packed: inout ByteReader, sent: UInt64, received: UInt64) throws(WireError)
+
+    /// Whether a history keeps the promise exactly if the operations on each key do, so that keys can be judged apart.
+    static func isLocalToKeys(options: WorkloadOptions, promise: Promise) -> Bool
 }
 
 extension HistoryJudge {
@@ -228,6 +248,22 @@ extension HistoryJudge {
 
     /// By default the judge keeps everything.
     public mutating func settle(budgetNanoseconds: UInt64) {}
+
+    /// By default the load stays on one host.
+    public static var canPack: Bool { false }
+
+    /// By default nothing is written.
+    public static func pack(
+        _ note: Note, _ completion: Completion<Result>, options: WorkloadOptions, into writer: inout ByteWriter
+    ) -> UInt32 { 0 }
+
+    /// By default nothing can be read.
+    public mutating func record(
+        client: Int, user: Int, packed: inout ByteReader, sent: UInt64, received: UInt64
+    ) throws(WireError) { throw .invalid(what: "packed operation") }
+
+    /// By default one judge needs all keys.
+    public static func isLocalToKeys(options: WorkloadOptions, promise: Promise) -> Bool { false }
 
     /// By default the history gives no figures of its own.
     public var figures: [(name: String, value: Double)] { [] }

@@ -4,11 +4,11 @@ import Glibc
 ///
 /// The ports are bound, but not listening. The member can still listen on them, since it requests them explicitly. A
 /// search for a free port finds them taken (``Socket/listen(on:)``).
-final class HeldPorts: Sendable {
+package final class HeldPorts: Sendable {
     private let sockets: [Int32]
 
     /// Reserves both ports of a member, skipping any that is already taken.
-    init(of member: MemberAddress) {
+    package init(of member: MemberAddress) {
         sockets = [member.peer, member.client].compactMap(Socket.hold)
     }
 

@@ -1,5 +1,5 @@
 /// An unplanned exit or suspension of a cluster member's process.
-public struct NodeIncident: Sendable, Equatable {
+public struct NodeIncident: Sendable, Equatable, Codable {
     /// The member's number.
     public var node: Int
     /// How the process ended; nil if it is still running.

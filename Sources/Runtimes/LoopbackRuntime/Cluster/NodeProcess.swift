@@ -7,18 +7,17 @@ import ProtocolKit
 /// The child prints `ready <peer address> <client address>` on its standard output and receives
 /// `members <address>,<address> ...` on its standard input, again whenever a member has moved. The end of its input
 /// tells it to stop, so a child never outlives its parent.
-final class NodeProcess: @unchecked Sendable {  // confined to the thread that runs the cluster
+package final class NodeProcess: ControlledNode, @unchecked Sendable {  // confined to the thread that runs the cluster
     let node: Int
-    let process: pid_t
-    let address: MemberAddress
+    package let process: pid_t
+    package let address: MemberAddress
     /// The parent's end of the child's standard input and output.
     private let control: Int32
-    private(set) var isRunning = true
+    package private(set) var isRunning = true
     private var isInputShut = false
     /// Whether a fault is armed at one of the node's crash points.
     private var isToCrash = false
-    /// Whether ``incident(at:)`` has found that the process ended itself at that point.
-    private(set) var hasDiedAtPoint = false
+    package private(set) var hasDiedAtPoint = false
     /// Whether a fault has paused it.
     private var isPaused = false
     /// When the process was stopped by something other than an injected fault.
@@ -30,9 +29,12 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
     /// How long a node may take to recover from its folder.
     static let startNanoseconds: UInt64 = 30_000_000_000
 
-    /// - Parameter messages: the file to which the node's standard error is appended; nil for the parent's own.
+    /// - Parameters:
+    ///   - messages: the file to which the node's standard error is appended; nil for the parent's own.
+    ///   - secret: the first line of the node's input, if its arguments make it read one.
     init(
-        node: Int, executable: String, arguments: [String], messages: String?, patience: Patience
+        node: Int, executable: String, arguments: [String], messages: String?, secret: ClusterSecret?,
+        patience: Patience
     ) throws(RuntimeError) {
         self.node = node
         // A child spawned concurrently by another thread must not inherit these sockets, or this child would never see
@@ -50,6 +52,9 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
             throw .nodeFailed(node: UInt32(node), reason: "can't start \(executable): \(Socket.reason())")
         }
         process = spawned
+        if let line = secret.map({ Array(($0.text + "\n").utf8) }) {
+            send(control, line, line.count, Int32(MSG_NOSIGNAL))
+        }
         do throws(RuntimeError) {
             address = try Self.readReady(control, node: node, patience)
         } catch {
@@ -103,17 +108,15 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
             client: try SocketAddress(parsing: String(words[2])))
     }
 
-    func tell(_ members: [MemberAddress]) {
+    package func tell(_ members: [MemberAddress]) {
         say("members " + members.map { "\($0.peer),\($0.client)" }.joined(separator: " "))
     }
 
-    /// Cuts the node off from peers, replacing any earlier cut.
-    func cut(_ cut: PeerCut) { say(cut.words) }
+    package func cut(_ cut: PeerCut) { say(cut.words) }
 
-    func moveClock(byNanoseconds jump: Int64) { say("clock \(jump)") }
+    package func moveClock(byNanoseconds jump: Int64) { say("clock \(jump)") }
 
-    /// Has the node end itself when it next reaches a named point; nil cancels this.
-    func kill(at point: String?) {
+    package func kill(at point: String?) {
         isToCrash = point != nil
         say("crash \(point ?? "")")
     }
@@ -123,8 +126,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         Array((line + "\n").utf8).withUnsafeBytes { _ = send(control, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
     }
 
-    /// Stops the process from running, or lets it run again.
-    func setPaused(_ isPaused: Bool) {
+    package func setPaused(_ isPaused: Bool) {
         guard isRunning else { return }
         self.isPaused = isPaused
         Glibc.kill(process, isPaused ? SIGSTOP : SIGCONT)
@@ -134,7 +136,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
     ///
     /// The kernel tells a parent when a child is stopped, continued or has ended. However busy the machine is, a
     /// process that is merely waiting for a processor is never reported as stopped.
-    func incident(at now: UInt64) -> NodeIncident? {
+    package func incident(at now: UInt64) -> NodeIncident? {
         var status: Int32 = 0
         while isRunning, waitpid(process, &status, WNOHANG | WUNTRACED | WCONTINUED) == process {
             switch ProcessChange(status: status) {
@@ -157,7 +159,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         stoppedSince = nil
     }
 
-    func kill() {
+    package func kill() {
         guard isRunning else { return }
         Glibc.kill(process, SIGKILL)
         waitpid(process, nil, 0)
@@ -165,8 +167,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         close(control)
     }
 
-    /// Asks the process to end gracefully; ``awaitEnd(by:)`` waits for it.
-    func askToStop() {
+    package func askToStop() {
         guard isRunning else { return }
         // A stopped process would not notice that its input has ended.
         Glibc.kill(process, SIGCONT)
@@ -174,8 +175,7 @@ final class NodeProcess: @unchecked Sendable {  // confined to the thread that r
         shutdown(control, Int32(SHUT_WR))
     }
 
-    /// Waits for the process to exit, and kills it at the deadline.
-    func awaitEnd(by deadline: UInt64) {
+    package func awaitEnd(by deadline: UInt64) {
         guard isRunning else { return }
         while waitpid(process, nil, WNOHANG) == 0 {
             guard MonotonicClock.now() < deadline else { return kill() }

@@ -16,22 +16,34 @@ public final class ProcessCluster: RunningCluster {
         /// The file to which the nodes' messages are appended; nil for this process's standard error.
         package var messages: String?
 
+        /// The secret that the nodes read from their input, and that clients need.
+        package var secret: ClusterSecret?
+        /// Starts a node on another host, in place of a child process.
+        package var elsewhere:
+            (
+                @Sendable (_ node: Int, _ former: MemberAddress?, _ earlierStarts: Int) throws(RuntimeError) ->
+                    any ControlledNode
+            )?
+
         /// Creates a launch configuration.
         public init(executable: String, arguments: @escaping @Sendable (Int, MemberAddress?, Int) -> [String]) {
             self.executable = executable
             self.arguments = arguments
         }
 
-        func start(_ node: Int, former: MemberAddress?, earlierStarts: Int) throws(RuntimeError) -> NodeProcess {
-            try NodeProcess(
+        package func start(
+            _ node: Int, former: MemberAddress?, earlierStarts: Int
+        ) throws(RuntimeError) -> any ControlledNode {
+            if let elsewhere { return try elsewhere(node, former, earlierStarts) }
+            return try NodeProcess(
                 node: node, executable: executable, arguments: arguments(node, former, earlierStarts),
-                messages: messages,
+                messages: messages, secret: secret,
                 patience: Patience(nanoseconds: NodeProcess.startNanoseconds, isCancelled: isCancelled))
         }
     }
 
     private struct Members {
-        var running: [NodeProcess?]
+        var running: [(any ControlledNode)?]
         var addresses: [MemberAddress]
         var starts: [Int]
         var held: [Int: HeldPorts] = [:]
@@ -64,7 +76,7 @@ public final class ProcessCluster: RunningCluster {
     /// Starts `count` processes and makes them known to each other.
     public init(count: Int, launch: Launch) throws(RuntimeError) {
         self.launch = launch
-        var started: [NodeProcess] = []
+        var started: [any ControlledNode] = []
         do throws(RuntimeError) {
             for node in 0..<count {
                 started.append(try launch.start(node, former: nil, earlierStarts: 0))
@@ -73,7 +85,7 @@ public final class ProcessCluster: RunningCluster {
             for process in started { process.kill() }
             throw error
         }
-        let addresses = started.map(\.address)
+        let addresses = started.map { $0.address.knowing(launch.secret) }
         members = Mutex(
             Members(running: started, addresses: addresses, starts: Array(repeating: 1, count: count)))
         for process in started { process.tell(addresses) }
@@ -121,7 +133,7 @@ public final class ProcessCluster: RunningCluster {
         members.withLock { members in
             members.running[node] = process
             members.held[node] = nil
-            members.addresses[node] = process.address
+            members.addresses[node] = process.address.knowing(launch.secret)
             if let cut = members.cuts[node] { process.cut(cut) }
             if let offset = members.clockOffsets[node] { process.moveClock(byNanoseconds: offset) }
             for running in members.running { running?.tell(members.addresses) }

@@ -52,9 +52,11 @@ package enum Socket {
         return (fd, SocketAddress(host: address.host, port: UInt16(bigEndian: bound.sin_port)))
     }
 
-    /// A loopback address at which another program can listen.
-    package static func freeAddress() throws(RuntimeError) -> SocketAddress {
-        let listener = try listen(on: .anyLoopback)
+    /// An address at which another program can listen.
+    package static func freeAddress(at host: String = SocketAddress.anyLoopback.host) throws(RuntimeError)
+        -> SocketAddress
+    {
+        let listener = try listen(on: SocketAddress(host: host, port: 0))
         close(listener.fd)
         waitUntilFree(listener.address)
         return listener.address

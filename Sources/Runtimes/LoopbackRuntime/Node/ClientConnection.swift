@@ -42,6 +42,8 @@ final class ClientConnection: @unchecked Sendable {  // confined to its node's l
     let id: ConnectionID
     let channel: Channel
     var isDirty = false
+    /// Whether the client has shown the node's secret, or the node has none.
+    var isAdmitted = true
     var isPaused = false
     /// Whether the node stopped parsing at one of the connection's bounds: complete requests may wait in its buffer.
     var hasUnparsed = false

@@ -21,6 +21,8 @@ public struct NodeConfiguration: Sendable {
     public var peerAddress: SocketAddress
     /// Where it listens for clients; port 0 for any.
     public var clientAddress: SocketAddress
+    /// The word that peers and clients must know; nil if anyone is served.
+    package var secret: ClusterSecret?
     /// The maximum number of client connections.
     public var maximumClients: Int
     /// Bounds of the node's memory for all clients together.
@@ -71,6 +73,17 @@ public struct MemberAddress: Sendable, Hashable {
     public var peer: SocketAddress
     /// Its port for clients.
     public var client: SocketAddress
+
+    package init(id: NodeID, peer: SocketAddress, client: SocketAddress) {
+        (self.id, self.peer, self.client) = (id, peer, client)
+    }
+
+    /// These addresses, with the login that a secret asks of clients.
+    func knowing(_ secret: ClusterSecret?) -> MemberAddress {
+        var address = self
+        address.client.login = secret?.login
+        return address
+    }
 }
 
 struct NodeCounters {

@@ -17,6 +17,7 @@ extension NodeHost {
         nextConnection += 1
         clientCount += 1
         let client = ClientConnection(id: id, channel: channel)
+        client.isAdmitted = configuration.secret == nil
         clients[place] = client
         channel.onReadable = { [unowned self, unowned client] in receive(from: client) }
         channel.onWritten = { [unowned self, unowned client] in markDirty(client) }
@@ -68,7 +69,13 @@ extension NodeHost {
             }
             do throws(RESPError) {
                 switch try parser.parse(client.channel.inbound.readable) {
-                case .needMore: return nil
+                case .needMore:
+                    if !client.isAdmitted, client.channel.inbound.count > Self.strangerBytes { disconnect(client.id) }
+                    return nil
+                case .command(let command, let bytes) where !client.isAdmitted:
+                    // An admitted client's command is parsed again, and answered as usual.
+                    admit(client, by: command)
+                    if !client.isAdmitted { client.channel.inbound.consume(bytes) }
                 case .nothing(let bytes): client.channel.inbound.consume(bytes)
                 case .command(let command, let bytes) where client.queued != nil:
                     queue(command, bytes: bytes, of: client)

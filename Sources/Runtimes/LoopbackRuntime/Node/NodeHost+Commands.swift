@@ -32,7 +32,7 @@ extension NodeHost {
         case "SELECT":
             return command.count == 2 && command.integer(1) == 0
                 ? .ok : .error("ERR DB index is out of range; there is only 0")
-        // There are no users, so any password is accepted.
+        // The client has been admitted.
         case "AUTH", "READONLY", "READWRITE": return .ok
         case "MULTI":
             client.queued = QueuedCommands()
@@ -71,8 +71,7 @@ extension NodeHost {
         }
     }
 
-    /// `HELLO [version [AUTH name password] [SETNAME name]]`, as in Redis. There are no users, so any password is
-    /// accepted.
+    /// `HELLO [version [AUTH name password] [SETNAME name]]`, as in Redis, of a client that has been admitted.
     private func greet(_ client: ClientConnection, _ command: RESPCommand) -> RESPValue {
         if command.count > 1 {
             guard let version = command.integer(1) else {

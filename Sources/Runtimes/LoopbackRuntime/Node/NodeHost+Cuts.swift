@@ -1,7 +1,7 @@
 import ProtocolKit
 
 /// Which peers a node is cut off from.
-public struct PeerCut: Sendable, Hashable {
+public struct PeerCut: Sendable, Hashable, Codable {
     /// Messages to these nodes are lost.
     public var sendingTo: [Int]
     /// Messages from these nodes are lost.

@@ -71,7 +71,8 @@ extension NodeHost {
     }
 
     private func sendGreeting(on channel: Channel) {
-        let greeting = PeerHello(cluster: configuration.cluster, node: configuration.id, incarnation: incarnation)
+        var greeting = PeerHello(cluster: configuration.cluster, node: configuration.id, incarnation: incarnation)
+        greeting.secret = Bytes(configuration.secret?.text ?? "")
         PeerFrame.append(greeting, to: &channel.outbound)
     }
 
@@ -82,8 +83,8 @@ extension NodeHost {
         }
         var reader = ByteReader(body)
         let greeting = try PeerHello(from: &reader)
-        try reader.expectEnd()
-        guard greeting.cluster == configuration.cluster else { throw .invalid(what: "greeting") }
+        let knowsSecret = greeting.secret.withUnsafeBytes { configuration.secret?.matches($0) ?? $0.isEmpty }
+        guard greeting.cluster == configuration.cluster, knowsSecret else { throw .invalid(what: "greeting") }
         channel.inbound.consume(PeerFrame.headerBytes + body.count)
         return greeting
     }

@@ -130,7 +130,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
 
     /// The node's addresses.
     public var memberAddress: MemberAddress {
-        MemberAddress(id: configuration.id, peer: peerAddress, client: clientAddress)
+        MemberAddress(id: configuration.id, peer: peerAddress, client: clientAddress).knowing(configuration.secret)
     }
 
     /// Makes the node live, on its loop's queue.

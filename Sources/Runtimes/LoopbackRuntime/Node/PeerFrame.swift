@@ -9,6 +9,8 @@ package struct PeerHello: WireCodable, Equatable {
     var cluster: UInt64
     var node: NodeID
     var incarnation: UInt64
+    /// The cluster's secret, which fills the rest of the frame; empty without one.
+    var secret = Bytes()
 
     package init(cluster: UInt64, node: NodeID, incarnation: UInt64) {
         self.cluster = cluster
@@ -18,6 +20,7 @@ package struct PeerHello: WireCodable, Equatable {
 
     package func encode(into writer: inout ByteWriter) {
         writer.write(Self.magic, Self.version, cluster, node.rawValue, incarnation)
+        writer.write(raw: secret)
     }
 
     package init(from reader: inout ByteReader) throws(WireError) {
@@ -27,6 +30,7 @@ package struct PeerHello: WireCodable, Equatable {
         cluster = try reader.read()
         node = NodeID(try reader.read())
         incarnation = try reader.read()
+        secret = Bytes(Array(try reader.readRegion(count: reader.remaining)))
     }
 }
 
@@ -35,7 +39,7 @@ package enum PeerFrame {
     package static let bound = 64 << 20
     package static let headerBytes = 4
     /// The longest greeting, which bounds the memory that an unidentified connection can use.
-    static let greetingBound = 64
+    static let greetingBound = 64 + ClusterSecret.lengths.upperBound
 
     @inline(__always)
     @discardableResult

@@ -1,0 +1,172 @@
+import Dispatch
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
+import Records
+import Synchronization
+import Workload
+
+/// The generators of a trial in one process, each on a loop of its own, and the history that they share.
+final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, and the rest is constant
+    let sessions: [LoadSession]
+    private let plan: PlannedTrial
+    private let servers: any Deployment
+    private let watch: Mutex<ProcessWatch>
+    private let interruption = Interruption()
+
+    /// The history that this process judges; nil without generators.
+    var history: TrialHistory? { sessions.first?.history }
+
+    /// Connects the clients.
+    ///
+    /// - Parameter onPhase: called on a generator's loop with its number.
+    init(
+        _ entry: LoadEntry, _ plan: PlannedTrial, generators: Range<Int>, on servers: any Deployment, preferred: NodeID,
+        trace: ArrivalTrace?, earlier: LoadFigures.Continuation,
+        onPhase: @escaping @Sendable (_ generator: Int, LoadPhase) -> Void
+    ) throws {
+        var sessions: [LoadSession] = []
+        do {
+            for generator in generators {
+                var seat = LoadSeat(plan, generator: generator)
+                (seat.trace, seat.history, seat.earlier) = (trace, sessions.first?.history, earlier)
+                let session = try entry.makeSession(seat, try DriverSettings(of: seat, on: servers, preferred))
+                session.onPhase = { phase, _ in onPhase(generator, phase) }
+                sessions.append(session)
+            }
+        } catch {
+            for session in sessions { session.close() }
+            throw error
+        }
+        (self.sessions, self.plan, self.servers) = (sessions, plan, servers)
+        // Poll the nodes often, to measure how long they were stopped.
+        watch = Mutex(ProcessWatch(sessions.map(\.loop), isRank: plan.ranks != nil) { _ = servers.incidents() })
+    }
+
+    /// Carries out an order whose times are this host's.
+    func perform(_ order: LoadOrder) throws -> LoadReply {
+        switch order {
+        case .begin: for session in sessions { session.begin() }
+        case .take(let turn, let start, let bound):
+            for session in sessions { session.take(turn, at: start, bound: bound) }
+        case .pause(let time): for session in sessions { session.pause(at: time) }
+        case .interrupt:
+            interruption.request()
+            for session in sessions { session.interrupt() }
+        case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
+        case .reconnect: for session in sessions { session.reconnect() }
+        case .mark(let isStart): watch.withLock { isStart ? $0.begin() : $0.end() }
+        case .status: return LoadReply(status: status())
+        case .progress: return LoadReply(progress: sessions.map { $0.progress() }.joined { $0.add($1) })
+        case .readPins: readPins()
+        case .settle(let budget):
+            _ = StoppableWork.result(interruption) { [history] in history?.settle(budgetNanoseconds: budget) }
+        case .discardHistory: discardHistory()
+        case .finish(let first): for session in sessions(first: first) { session.finish() }
+        case .figures: return LoadReply(report: report())
+        case .judge(let budget):
+            let finished = history.map { history in history.exclusively { history.finished() } } ?? .none
+            return LoadReply(judgement: HistoryJudgement(finished, of: plan, budgetNanoseconds: budget, interruption))
+        case .stopClients:
+            for session in sessions {
+                session.loop.ask {
+                    session.abandon(); session.stopClients()
+                }
+            }
+        case .removeWrites(let first):
+            return LoadReply(leftOver: sessions(first: first).flatMap { $0.removeWrites(interruption) })
+        case .sendHistory, .takeHistory: preconditionFailure("a rank's service carries histories")
+        }
+        return LoadReply()
+    }
+
+    /// Closes the connections. Nothing of the generators runs afterwards.
+    func close() {
+        interruption.request()
+        for session in sessions { session.close() }
+    }
+
+    /// The trial's first generator if it is here, or all others.
+    private func sessions(first: Bool) -> [LoadSession] { sessions.filter { ($0.share.generator == 0) == first } }
+
+    private func status() -> LoadStatus {
+        var status =
+            sessions.map { session in session.loop.ask { session.status } }.joined { $0.add($1) } ?? LoadStatus()
+        if let history, history.ownLoop == nil, let held = history.exclusively({ history.heldRecords }) {
+            status.heldRecords = held + (status.heldRecords ?? 0)
+        }
+        // The trial asks its own deployment itself.
+        if plan.ranks != nil { do { try servers.check(after: nil) } catch { status.obstacle = "\(error)" } }
+        return status
+    }
+
+    /// Reads the keys that the judge needs before it settles, unless a stop is requested meanwhile.
+    private func readPins() {
+        for session in sessions(first: true) {
+            let isRead = DispatchSemaphore(value: 0)
+            session.readPins { isRead.signal() }
+            while isRead.wait(timeout: .now() + .milliseconds(50)) == .timedOut {
+                if interruption.isRequested { return session.leavePins() }
+            }
+        }
+    }
+
+    private func discardHistory() {
+        for session in sessions {
+            session.loop.ask {
+                session.recording = .off
+                _ = session.journal.removeAll()
+            }
+        }
+        history?.exclusively { history?.giveUp() }
+    }
+
+    private func report() -> LoadReport {
+        var report = LoadReport(use: watch.withLock { $0.use })
+        for session in sessions {
+            let (recorder, lateness) = session.loop.queue.sync { (session.recorder, session.lateness) }
+            let figures = recorder.figures(firstClient: session.firstClient)
+            if report.figures?.add(figures) == nil { report.figures = figures }
+            if var ledger = recorder.availability {
+                let own = AvailabilityFigures(
+                    records: ledger.records(windowEnd: recorder.windowEnd), silences: ledger.silences)
+                if report.availability?.add(own) == nil { report.availability = own }
+            }
+            guard !session.share.isWhole else { continue }
+            report.latenessNanoseconds = max(report.latenessNanoseconds ?? 0, lateness.longest)
+            // A generator that begins after the window has begun leaves a gap in the load, as a stopped one does.
+            report.use.stoppedNanoseconds = report.use.stoppedNanoseconds.map { max($0, lateness.inWindows) }
+        }
+        return report
+    }
+}
+
+extension LoadSession {
+    fileprivate var status: LoadStatus {
+        LoadStatus(
+            failure: failure, windowStart: recorder.windowStart, windowNanoseconds: recorder.windowNanoseconds,
+            nanosecondsLeft: nanosecondsLeft, isIdle: isIdle, isBacklogged: isBacklogged,
+            heldRecords: recording == .own ? history.heldRecords : recording == .packed ? journal.count : nil,
+            ended: recorder.kinds.reduce(0) { $0 + ($1.isFollowUp ? 0 : $1.completedInWindow) }, issued: issued,
+            mayHaveWritten: mayHaveWritten, serverErrors: serverErrors, unusedServers: unusedServers)
+    }
+}
+
+extension DriverSettings {
+    /// The settings for a generator's driver, on a new loop.
+    fileprivate init(of seat: LoadSeat, on servers: any Deployment, _ preferred: NodeID) throws {
+        let (plan, own) = (seat.plan, seat.share.clients)
+        self.init(loop: try EventLoop(label: "coordbench.load"), addresses: servers.addresses)
+        (self.preferred, firstClient, clients) = (preferred, own.lowerBound, own.count)
+        (timeoutNanoseconds, distrustsErrors) = (plan.timeoutNanoseconds, plan.subject.sharesServers)
+        (keyPrefix, seed, inFlight, access) = (plan.workload.keyPrefix, plan.seed, plan.inFlight, servers.access)
+    }
+}
+
+extension Array {
+    /// Folds all elements into the first; nil if the array is empty.
+    func joined(_ add: (inout Element, Element) -> Void) -> Element? {
+        guard let first else { return nil }
+        return dropFirst().reduce(into: first, add)
+    }
+}

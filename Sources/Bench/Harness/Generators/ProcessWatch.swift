@@ -1,0 +1,68 @@
+import LoopbackRuntime
+import Measurement
+import Ranks
+import Records
+
+/// What a process, its generators' loops and its machine have used in a trial's windows.
+struct ProcessUse: Sendable, Codable {
+    var elapsedNanoseconds: UInt64 = 0
+    /// Nil without a window.
+    var own: ProcessCost?
+    /// The processor time of each loop.
+    var loops: [UInt64] = []
+    /// The processor time of the rank's messenger.
+    var messengerNanoseconds: UInt64 = 0
+    var activity: HostActivity?
+    /// How long the process was stopped; nil if the kernel doesn't say.
+    var stoppedNanoseconds: UInt64?
+
+    var loopNanoseconds: UInt64 { loops.reduce(0, &+) }
+}
+
+/// Samples this process and its machine at the start and end of each window.
+final class ProcessWatch {
+    private struct Reading {
+        var stopped: UInt64?
+        var time: UInt64
+        var own: ResourceUsage
+        var loops: [UInt64]
+        var messenger: UInt64
+        var host: HostActivity?
+    }
+
+    private let loops: [EventLoop]
+    private let isRank: Bool
+    private let standstill: StandstillWatch?
+    private var begun: Reading?
+    private(set) var use = ProcessUse()
+
+    /// - Parameter onBeat: called fifty times a second.
+    init(_ loops: [EventLoop], isRank: Bool, onBeat: @escaping @Sendable () -> Void) {
+        (self.loops, self.isRank) = (loops, isRank)
+        standstill = loops.isEmpty ? nil : try? StandstillWatch(onBeat: onBeat)
+        use.loops = loops.map { _ in 0 }
+    }
+
+    func begin() { begun = read() }
+
+    func end() {
+        guard let first = begun.take() else { return }
+        let (last, isFirst) = (read(), use.own == nil)
+        use.elapsedNanoseconds += last.time &- first.time
+        let own = ProcessCost(last.own.since(first.own))
+        if isFirst { use.own = own } else { use.own?.add(own) }
+        for place in loops.indices { use.loops[place] &+= last.loops[place] &- first.loops[place] }
+        use.messengerNanoseconds += last.messenger - min(first.messenger, last.messenger)
+        let activity = first.host.flatMap { last.host?.since($0) }
+        if let activity, !isFirst { use.activity?.add(activity) } else { use.activity = activity }
+        guard let before = first.stopped, let after = last.stopped else { return }
+        use.stoppedNanoseconds = (use.stoppedNanoseconds ?? 0) + after - before
+    }
+
+    private func read() -> Reading {
+        Reading(
+            stopped: standstill?.stoppedNanoseconds, time: MonotonicClock.now(), own: ResourceUsage.ofThisProcess(),
+            loops: loops.map { loop in loop.ask { loop.usage.processorNanoseconds } },
+            messenger: isRank ? RankLink.messengerNanoseconds : 0, host: try? HostActivity.now())
+    }
+}

@@ -1,0 +1,160 @@
+import Measurement
+import Ranks
+import Records
+
+// What records and plans say about a job's hosts.
+
+extension RankJob {
+    /// Measures the round trips of pairs of ranks, which also shows that they reach each other.
+    func measureRoundTrips(_ pairs: [[Int]]) throws {
+        let unknown = pairs.filter { $0[0] != $0[1] && roundTrips[$0] == nil }.uniqued()
+        // Few at a time, so that probes don't wait for each other.
+        let width = max(1, unknown.count / 16)
+        for start in stride(from: 0, to: unknown.count, by: width) {
+            let asked = unknown[start...].prefix(width).map { pair in
+                (
+                    pair,
+                    hosts[pair[0]].service.ask(
+                        RankMessage(RankHost.Question.roundTrip(hosts[pair[1]].settlement.clock)))
+                )
+            }
+            for (pair, answer) in asked {
+                roundTrips[pair] = try answer.wait().value(as: [MachineFloor.Cost?].self)[0]
+                guard roundTrips[pair] == nil else { continue }
+                throw RankError(
+                    "\(exchange.name(of: pair[0])) gets no answer from \(exchange.name(of: pair[1])) at \(address(of: pair[1])); "
+                        + "let UDP and TCP pass between the hosts, or choose another network with --interface")
+            }
+        }
+    }
+
+    /// The hops of an operation: from the load to the first node, and from each node to the next.
+    private static func hops(of ranks: RankPlacement) -> [[Int]] {
+        zip([ranks.load[0]] + ranks.nodes, ranks.nodes).map { [$0, $1] }
+    }
+
+    /// Measures the network and the disks that trials will use, one host after the other.
+    func measureFloors(for trials: [PlannedTrial], _ interruption: Interruption) throws {
+        let placements = trials.compactMap(\.ranks).uniqued()
+        do {
+            try measureRoundTrips(placements.flatMap(Self.hops))
+            for rank in placements.flatMap(\.nodes) where floors[rank] == nil && !interruption.isRequested {
+                floors[rank] = try hosts[rank].service.ask(RankMessage(RankHost.Question.floor)).wait().value()
+            }
+        } catch {
+            guard interruption.isRequested else { throw error }
+        }
+    }
+
+    /// Puts a trial's ranks into its record, and replaces rank 0's floor with that of the nodes' hosts.
+    func describeHosts(in record: inout TrialRecord) {
+        guard let ranks = record.plan.ranks else { return }
+        record.ranks = ranks.all.map { rank in
+            var own = RankRecord(
+                rank: rank, hostName: hosts[rank].greeting.hostName, address: address(of: rank),
+                machine: machine(of: rank),
+                facts: hosts[rank].settlement.facts,
+                roundTripNanoseconds: UInt64(roundTrips[[rank, rank == 0 ? 1 : 0]]?.medianNanoseconds ?? 0))
+            own.nodes = ranks.nodes.indices.filter { ranks.nodes[$0] == rank }
+            own.clients = ranks.load.firstIndex(of: rank).map { record.plan.clients(ofLoadRank: $0) } ?? 0
+            return own
+        }
+        // A lower bound takes the fastest disk and the shortest hop.
+        guard
+            var floor = ranks.nodes.compactMap({ floors[$0] }).min(by: {
+                $0.sync.medianNanoseconds < $1.sync.medianNanoseconds
+            })
+        else { return }
+        let hops = Self.hops(of: ranks).map { roundTrips[$0] ?? floor.loopbackRoundTrip }
+        floor.loopbackRoundTrip = hops.min { $0.medianNanoseconds < $1.medianNanoseconds } ?? floor.loopbackRoundTrip
+        if Set(ranks.nodes.map(machine)).count > 1 { floor.syncAmongThree = floor.sync }
+        record.floor = floor
+        let systems = ranks.nodes.map { hosts[$0].settlement.facts.fileSystem }
+        record.host?.fileSystem = systems.first { ["tmpfs", "ramfs"].contains($0) } ?? systems[0]
+    }
+
+    /// Which host does what, for a dry run.
+    package func text(of trials: [PlannedTrial]) -> String {
+        let groups = trials.filter { $0.ranks != nil }.orderedGroups {
+            "\($0.ranks?.nodes ?? []) \($0.generators) \($0.clients)"
+        }
+        return groups.map { _, own in
+            let rows = hosts.indices.map { rank in
+                [
+                    "\(rank)", hosts[rank].greeting.hostName, address(of: rank),
+                    "\(hosts[rank].settlement.facts.processorCount)", own[0].duties(ofRank: rank),
+                ]
+            }
+            return "\n\n\(own.map(\.variant).uniqued().joined(separator: ", ")):\n"
+                + TextTable(header: ["rank", "host", "address", "processors", "part"], rows: rows).text
+        }.joined()
+    }
+}
+
+extension PlannedTrial {
+    /// The generators of the load rank at a position.
+    func generators(ofLoadRank place: Int) -> Range<Int> { place * (threads ?? 1)..<(place + 1) * (threads ?? 1) }
+
+    fileprivate func clients(ofLoadRank place: Int) -> Int {
+        generators(ofLoadRank: place).reduce(0) {
+            $0 + LoadShare(generator: $1, of: generators, clients: clients).clients.count
+        }
+    }
+
+    fileprivate func duties(ofRank rank: Int) -> String {
+        let nodes = (ranks?.nodes ?? []).enumerated().filter { $1 == rank }.map { "node \($0.offset)" }
+        let load = ranks?.load.firstIndex(of: rank).map(clients(ofLoadRank:)).map {
+            "\($0) \($0 == 1 ? "client" : "clients")"
+        }
+        let duties = (rank == 0 ? ["plan and report"] : []) + [load].compactMap(\.self) + nodes
+        return duties.isEmpty ? "none" : duties.joined(separator: ", ")
+    }
+}
+
+extension TrialRecord {
+    /// Adds what each rank has reported.
+    ///
+    /// - Parameter reports: in the order of the load's parts; nil for a rank that didn't answer.
+    mutating func addRanks(_ reports: [LoadReport?], of load: TrialLoad, _ watch: TrialWatch) {
+        for (place, (rank, report)) in zip(plan.ranks?.inOrderOfParts ?? [], reports).enumerated() {
+            guard let position = ranks?.firstIndex(where: { $0.rank == rank }), var own = ranks?[position] else {
+                continue
+            }
+            guard let report else {
+                if own.clients > 0 { warnings.append("the figures lack the \(own.clients) clients of rank \(rank)") }
+                continue
+            }
+            let use = report.use
+            own.arrivals = report.figures?.account ?? ArrivalAccount()
+            (own.elapsedNanoseconds, own.activity, own.loadNanoseconds) = (
+                use.elapsedNanoseconds, use.activity, use.loopNanoseconds
+            )
+            own.serverNanoseconds =
+                plan.subject.sharesServers ? nil : watch.difference(.processorNanoseconds, of: own.nodes)
+            let worker = use.own?.processorNanoseconds ?? 0
+            own.coordinationNanoseconds = use.messengerNanoseconds + worker - min(worker, use.loopNanoseconds)
+            own.startLatenessNanoseconds = report.latenessNanoseconds
+            own.clockUncertaintyNanoseconds = load.history.clocks.dropFirst(place).first?.longestNanoseconds
+            ranks?[position] = own
+        }
+        addFindings(of: reports.compactMap(\.self))
+        if let trouble = RankJob.current?.exchange.trouble { warnings.append("the run ended early: \(trouble)") }
+    }
+
+    /// Adds what the drivers of an outside system have found on the ranks.
+    private mutating func addFindings(of reports: [LoadReport]) {
+        verdicts += reports.flatMap(\.verdicts).orderedGroups(by: \.property).map { _, own in
+            var worst = own.first { $0.verdict.isViolated } ?? own[0]
+            if own.count > 1 { worst.basis += " on one of \(own.count) ranks" }
+            return worst
+        }
+        let settings = reports.flatMap(\.serverSettings)
+        if !settings.isEmpty { serverSettings = ((serverSettings ?? []) + settings).uniqued() }
+        warnings = (warnings + reports.flatMap(\.warnings)).uniqued()
+    }
+}
+
+extension RankPlacement {
+    /// The ranks that make load, and then those that only host nodes.
+    var inOrderOfParts: [Int] { (load + nodes).uniqued() }
+}

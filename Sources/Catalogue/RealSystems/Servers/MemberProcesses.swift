@@ -1,0 +1,17 @@
+import Harness
+import LoopbackRuntime
+import ProtocolKit
+
+/// The processes of a private cluster. They are stopped, and their files removed, when it is released.
+protocol MemberProcesses: AnyObject, Sendable {
+    var layout: Layout { get }
+    /// Says how members bypass the relay; nil if they don't, or there is none.
+    var leak: String? { get }
+
+    func apply(_ fault: Fault) throws
+    func usage() -> [MemberUsage?]
+    /// The members that have ended without a fault. It doesn't block.
+    func incidents() -> [NodeIncident]
+    /// A sentence about a member, and the end of its output.
+    func describe(_ member: Int, _ trouble: String) -> String
+}

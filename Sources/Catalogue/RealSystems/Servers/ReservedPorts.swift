@@ -1,0 +1,22 @@
+import Glibc
+import LoopbackRuntime
+
+/// Free ports that stay bound without listening. A server can listen on them, and other searches find them taken.
+final class ReservedPorts: Sendable {
+    /// The ports of each member.
+    let all: [[UInt16]]
+    private let sockets: [Int32]
+
+    /// - Parameter hosts: an address of this host for each member.
+    init(at hosts: [String], each: Int) throws {
+        var held: [(port: UInt16, socket: Int32)] = []
+        while held.count < hosts.count * each {
+            let address = try Socket.freeAddress(at: hosts[held.count / each])
+            if let socket = Socket.hold(address) { held.append((address.port, socket)) }
+        }
+        sockets = held.map(\.socket)
+        all = hosts.indices.map { held[$0 * each..<($0 + 1) * each].map(\.port) }
+    }
+
+    deinit { for socket in sockets { close(socket) } }
+}

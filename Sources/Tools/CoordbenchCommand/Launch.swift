@@ -1,0 +1,44 @@
+import Foundation
+import Glibc
+import Harness
+import Ranks
+
+/// What the program does when a launcher such as `mpirun` has started it as one of several ranks.
+enum Launch {
+    /// The commands that ranks do together. Most others run on each rank by themselves.
+    private static let shared = ["run", "compare", "gate"]
+    /// The commands whose copies would disturb each other's results.
+    private static let solitary = ["calibrate", "torture", "baseline", "history"]
+
+    /// Takes this process's part in a job. It returns only in the process that is to run the command.
+    static func takePart(in command: String?) throws {
+        if let link = try RankLink.inherited() { return work(link) }
+        guard let command, let launcher = Launcher({ ProcessInfo.processInfo.environment[$0] }) else { return }
+        if solitary.contains(command) {
+            throw ScenarioError(
+                "ranks don't share '\(command)', only \(shared.joined(separator: ", ")); start it without the launcher",
+                at: .commandLine("under MPI"))
+        }
+        guard shared.contains(command) else { return }
+        let complain: @Sendable (String) -> Void = { Terminal.note("Error: \($0)") }
+        exit(
+            try Messenger.run(
+                launcher, executable: Terminal.executable, arguments: CommandLine.arguments, complain: complain))
+    }
+
+    private static func work(_ link: RankLink) {
+        guard let isFinished = RankJob.join(link, catalogue: .offered, executable: Terminal.executable) else {
+            atexit { RankJob.current?.exchange.closeServices() }
+            return
+        }
+        if !isFinished { Terminal.note("Error: rank \(link.rank) gives up, since rank 0 has died or stalled") }
+        exit(isFinished ? ExitStatus.done.rawValue : Messenger.lossCode)
+    }
+
+    /// The status with which the command ends. A run that was stopped by the loss of a rank says so.
+    static func status(for status: ExitStatus) -> ExitStatus {
+        guard status == .interrupted, let trouble = RankJob.current?.exchange.trouble else { return status }
+        Terminal.note("Error: \(trouble)")
+        return .unavailable
+    }
+}
