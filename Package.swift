@@ -103,7 +103,7 @@ let package = Package(
             dependencies: [
                 "ByteCoding", "LoopbackRuntime", "Measurement", "Migration", "Placement", "ProtocolKit", "RESP",
                 "Ranks", "Records",
-                "Simulation", "Statistics", "ThreadLocks", "UserText", "Verification", "Workload",
+                "Simulation", "ThreadLocks", "UserText", "Verification", "Workload",
                 .product(name: "Yams", package: "Yams"),
             ]),
 

@@ -1,4 +1,5 @@
 import ByteCoding
+import Foundation
 import Glibc
 import LoopbackRuntime
 import Measurement
@@ -61,6 +62,8 @@ final class RankHost: RankService {
         var folder: String?
         var port: ClockPort?
         var clock: ReferenceClock?
+        /// The port of rank 0.
+        var reference: SocketAddress?
         var folders = 0
     }
 
@@ -130,7 +133,7 @@ final class RankHost: RankService {
             return RankMessage(try settle(at: address, under: parent, token))
         case .follow(let reference):
             let clock = ReferenceClock(try settled(\.port), following: reference?.socket, ranks: try exchange.size)
-            state.withLock { $0.clock = clock }
+            state.withLock { ($0.clock, $0.reference) = (clock, reference?.socket) }
             return .empty
         case .roundTrip(let other):
             let probes = try settled(\.port).probe(other.socket, count: 200, misses: 40)
@@ -143,6 +146,13 @@ final class RankHost: RankService {
     }
 
     func close() { if let folder = state.withLock({ $0.folder }) { FileTree.remove(folder) } }
+
+    /// Tells rank 0 that this rank has been killed, before the launcher ends the others.
+    func sayFarewell(as rank: Int) {
+        if case (let port?, let reference?) = state.withLock({ ($0.port, $0.reference) }) {
+            port.sayFarewell(to: reference, as: rank)
+        }
+    }
 
     private func greeting() throws -> Greeting {
         let program = try AtomicFile.read("/proc/self/exe")
@@ -170,7 +180,9 @@ final class RankHost: RankService {
         }
         let folder = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
         state.withLock { $0.folder = folder }
-        let port = try ClockPort(host: address, token: token)
+        let port = try ClockPort(host: address, token: token) { [exchange = try exchange] rank in
+            Thread.detachNewThread { exchange.noteDeparture(of: rank) }
+        }
         state.withLock { $0.port = port }
         return Settlement(
             clock: ClockAddress(host: address, port: port.address.port), facts: try HostFacts.current(folder: folder),

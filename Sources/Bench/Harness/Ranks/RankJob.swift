@@ -35,9 +35,10 @@ package final class RankJob: @unchecked Sendable {  // constant during trials, a
     /// Takes this process's part in a job.
     ///
     /// - Returns: nil on rank 0, which goes on with the command. Another rank serves until the job has ended, and returns
-    ///   whether rank 0 has ended it.
+    ///   false if it has given rank 0 up.
     package static func join(_ link: RankLink, catalogue: SystemCatalogue, executable: String) -> Bool? {
-        let exchange = RankHost(catalogue: catalogue, executable: executable).makeExchange(link)
+        let host = RankHost(catalogue: catalogue, executable: executable)
+        let exchange = host.makeExchange(link)
         exchange.start()
         guard link.rank != 0 else {
             stored.withLock { $0 = RankJob(exchange, executable: executable) }
@@ -46,7 +47,9 @@ package final class RankJob: @unchecked Sendable {  // constant during trials, a
         // A batch system signals every process, and rank 0 still needs this one's results.
         for number in [SIGINT, SIGTERM, SIGHUP] { signal(number) { _ in } }
         defer { exchange.closeServices() }
-        return exchange.waitForEnd()
+        let end = exchange.waitForEnd()
+        if end == .killed { host.sayFarewell(as: link.rank) }
+        return end != .abandoned
     }
 
     private init(_ exchange: RankExchange, executable: String) {

@@ -22,8 +22,12 @@ package final class ClockPort: Sendable {
     package let address: SocketAddress
     private let token: ClusterSecret
 
+    private let onFarewell: @Sendable (Int) -> Void
+
     /// Answers at a free port of an IPv4 address until the process ends.
-    package init(host: String, token: ClusterSecret) throws(RankError) {
+    ///
+    /// - Parameter onFarewell: called with a rank that says that it has left the job.
+    package init(host: String, token: ClusterSecret, onFarewell: @escaping @Sendable (Int) -> Void) throws(RankError) {
         let socket = try Self.makeSocket()
         var (bound, length) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
         guard SocketAddress(host: host, port: 0).withSockaddr({ bind(socket, $0, $1) }) == 0 else {
@@ -32,7 +36,7 @@ package final class ClockPort: Sendable {
         }
         Self.withAddress(&bound) { _ = getsockname(socket, $0, &length) }
         address = SocketAddress(host: host, port: UInt16(bigEndian: bound.sin_port))
-        self.token = token
+        (self.token, self.onFarewell) = (token, onFarewell)
         Thread.detachNewThread { self.answer(on: socket) }
     }
 
@@ -61,10 +65,22 @@ package final class ClockPort: Sendable {
                 guard recvfrom(socket, packet.baseAddress, Self.bytes, 0, sender, &length) == Self.bytes,
                     hasToken(packet)
                 else { return }
+                guard packet.load(as: UInt64.self) != 0 else {
+                    return onFarewell(packet.load(fromByteOffset: 8, as: Int.self))
+                }
                 packet.storeBytes(of: MonotonicClock.now(), toByteOffset: 8, as: UInt64.self)
                 sendto(socket, packet.baseAddress, Self.bytes, 0, sender, length)
             }
         }
+    }
+
+    /// Tells another rank that this one has left the job, which MPI can't carry any more. The packet has no time.
+    package func sayFarewell(to other: SocketAddress, as rank: Int) {
+        guard let socket = try? Self.makeSocket() else { return }
+        defer { close(socket) }
+        let start = [0, rank].withUnsafeBytes { Array($0) } + token.text.utf8
+        let packet = start + repeatElement(0, count: Self.bytes - start.count)
+        _ = other.withSockaddr { Int32(sendto(socket, packet, packet.count, 0, $0, $1)) }
     }
 
     /// Probes another rank's port a number of times, one after the other. It ends early after `misses` probes without

@@ -23,6 +23,8 @@ package final class RankExchange: Sendable {
         var names: [String] = []
         var isStopping = false
         var isEnded = false
+        /// Whether rank 0 has said that the job is done.
+        var isFinished = false
         var onStop: [@Sendable () -> Void] = []
     }
 
@@ -186,10 +188,22 @@ package final class RankExchange: Sendable {
         for handler in handlers { handler() }
     }
 
-    /// Waits until the job has ended, and returns whether rank 0 has ended it.
-    package func waitForEnd() -> Bool {
+    /// How a job has ended for a rank other than 0.
+    package enum End {
+        case finished
+        /// The process that the launcher had started is gone.
+        case killed
+        case abandoned
+    }
+
+    package func waitForEnd() -> End {
         ended.wait()
-        return trouble == nil
+        return state.withLock { $0.isFinished ? .finished : $0.trouble == nil ? .killed : .abandoned }
+    }
+
+    /// Notes that a rank has left the job. That is no trouble of its own once the job is stopping.
+    package func noteDeparture(of other: Int) {
+        if (1..<size).contains(other) { lose(other, "was killed or has crashed", isTrouble: !isStopping) }
     }
 
     private func receive() {
@@ -208,7 +222,7 @@ package final class RankExchange: Sendable {
         // A rank that has been silent for a while is probably why the launcher has ended the job.
         if rank == 0 { loseSilentRanks(after: 3 * beatNanoseconds) }
         let wasAsked = state.withLock { state in
-            state.isEnded = true
+            (state.isEnded, state.isFinished) = (true, isFinished)
             return state.isStopping
         }
         for other in 0..<size where other != rank {

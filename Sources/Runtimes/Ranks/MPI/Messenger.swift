@@ -33,6 +33,7 @@ package final class Messenger {
     /// How the worker has ended; nil while it runs.
     private var workerStatus: Int32?
     private var isFinished = false
+    private var finishedPeers = 0
 
     /// Runs a rank to the job's end.
     ///
@@ -92,8 +93,10 @@ package final class Messenger {
             writeWorker()
             pause()
         }
-        let deadline = MonotonicClock.now() + 1_000_000_000
-        while !sends.isEmpty, MonotonicClock.now() < deadline {
+        // Each rank's last message is this one. MPI complains of any that is still unreceived when it finishes.
+        for other in rank == 0 ? 1..<size : 0..<1 { send(RankFrame(kind: .finished, peer: other)) }
+        let deadline = MonotonicClock.now() + 2_000_000_000
+        while !sends.isEmpty || finishedPeers < (rank == 0 ? size - 1 : 1), MonotonicClock.now() < deadline {
             progress()
             usleep(1_000)
         }
@@ -111,7 +114,6 @@ package final class Messenger {
         let status = worker.end()
         workerStatus = status
         if rank == 0 {
-            for other in 1..<size { send(RankFrame(kind: .finished, peer: other)) }
             isFinished = true
         } else if status == Self.lossCode {
             // The worker has given rank 0 up, so only the launcher can end the job.
@@ -151,7 +153,7 @@ package final class Messenger {
                 unfinished.insert(transfer.peer)
                 return true
             }
-            if transfer.kind == .finished { isFinished = true }
+            if transfer.kind == .finished { (isFinished, finishedPeers) = (true, finishedPeers + 1) }
             RankFrame(kind: transfer.kind, peer: transfer.peer, bytes: Bytes(copying: .init(transfer.bytes)))
                 .append(to: &toWorker)
             release(transfer)

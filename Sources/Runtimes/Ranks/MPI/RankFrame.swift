@@ -13,7 +13,7 @@ struct RankFrame {
         case signalled
         /// The peer's worker has ended too early; the bytes say how.
         case workerEnded
-        /// Rank 0 is done.
+        /// Rank 0 is done, or another rank has heard that.
         case finished
     }
 

@@ -73,7 +73,8 @@ struct SplitLoadTests {
             let sent = now - UInt64(1 + random.below(client == 0 ? 40_000_000 : 100_000))
             for (place, share) in shares.enumerated() where share.clients.contains(client) {
                 recorders[place].ended(
-                    kind: kind, client: client - share.clients.lowerBound, ending: .answered, intended: sent,
+                    kind: kind, client: client - share.clients.lowerBound, user: client - share.clients.lowerBound,
+                    ending: .answered, intended: sent,
                     sent: sent, received: now)
             }
         }

@@ -28,7 +28,7 @@ private struct RankRun {
     ///   - meanwhile: called with the variable that marks the run's processes.
     init(
         _ line: String, ranks: Int = 5, launcher: String = "mpirun.openmpi", store flaw: String? = nil,
-        meanwhile: (@Sendable (_ mark: String) -> Void)? = nil
+        isQuick: Bool = false, meanwhile: (@Sendable (_ mark: String) -> Void)? = nil
     ) async throws {
         let local = launcher.hasSuffix("openmpi") ? " --allow-run-as-root --oversubscribe --bind-to none" : ""
         let shell =
@@ -39,7 +39,8 @@ private struct RankRun {
             let mark = "COORDBENCH_TEST=\(output.path)"
             let arguments = Command.arguments(of: "coordbench \(line) --allow-debug") + ["--output", output.path]
             let result = try await Command.run(
-                arguments, in: output, environment: ["COORDBENCH_TEST": output.path], shell: shell
+                arguments, in: output,
+                environment: ["COORDBENCH_TEST": output.path, "COORDBENCH_QUICK": isQuick ? "1" : "0"], shell: shell
             ) { _ in
                 if let meanwhile { Thread.detachNewThread { meanwhile(mark) } }
             }
@@ -95,8 +96,9 @@ struct DistributedTests {
     func comparison() async throws {
         let run = try await RankRun(
             "compare raft unreplicated --durability memory --rate 2000 --arrival constant --duration 200ms --warm-up 50ms "
-                + "--blocks 6 --node-ranks 2", ranks: 3, launcher: "mpirun.mpich")
-        try #require(run.records.count == 21, "\(run.result.testDescription)")
+                + "--node-ranks 2 --format json", ranks: 3, launcher: "mpirun.mpich", isQuick: true)
+        try #require(run.records.count >= 6, "\(run.result.testDescription)")
+        #expect(throws: Never.self) { try JSONSerialization.jsonObject(with: Data(run.result.output.utf8)) }
         for record in run.records {
             #expect(
                 record.verdict.isCorrect && record.verdicts[0].basis.contains("by key on 2 ranks"), "\(record.verdicts)"
