@@ -39,7 +39,9 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
         self.driver = driver
         judged =
             seat.history as? ServiceHistory
-            ?? ServiceHistory(plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: promise) : nil)
+            ?? ServiceHistory(
+                plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: promise) : nil,
+                judgesParts: seat.recording == .packed)
         super.init(
             seat, history: judged, kinds: ProvidedService.kinds, followUpKinds: ProvidedService.followUpKinds,
             loop: loop)
@@ -143,9 +145,12 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
     @inline(__always)
     private func record(
         client own: Int, user: Int, _ note: ProvidedService.Note, _ completion: Completion<ProvidedService.Result>,
-        sent: UInt64, _ received: UInt64
+        sent started: UInt64, _ received: UInt64
     ) {
         let client = firstClient + own
+        // An operation is often started with the time of the answer before it, and sent a moment later. Checkers take
+        // equal times as concurrent, and would let a user miss its own last write. A lock's hold must not grow by this.
+        let sent = ProvidedService.holdsLocks ? started : min(started &+ 1, received)
         switch recording {
         case .off: break
         case .own:
