@@ -13,7 +13,8 @@ ENTRYPOINT ["coordbench"]
 # The same with what Packaging/mpijob.yaml needs: docker build --target mpi
 FROM program AS mpi
 # The operator mounts its keys read-only, and pods have new names in every job.
-RUN apt-get update && apt-get install -y --no-install-recommends openmpi-bin openssh-client openssh-server && \
+RUN apt-get update && apt-get install -y --no-install-recommends openmpi-bin openssh-client openssh-server \
+    libnghttp2-14 libpq5 && \
     rm -rf /var/lib/apt/lists && mkdir -p /run/sshd && \
     printf 'StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\n' >>/etc/ssh/ssh_config && \
     echo 'StrictModes no' >>/etc/ssh/sshd_config

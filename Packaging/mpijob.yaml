@@ -5,6 +5,7 @@ metadata:
   name: coordbench
 spec:
   slotsPerWorker: 1
+  launcherCreationPolicy: WaitForWorkersReady
   runPolicy:
     cleanPodPolicy: Running
     # A violation or an invalid row is a result, and no reason to run again.
@@ -12,6 +13,8 @@ spec:
   mpiReplicaSpecs:
     Launcher:
       replicas: 1
+      # Otherwise the pod and its log are deleted after an exit code other than 0.
+      restartPolicy: Never
       template:
         spec:
           containers:
@@ -37,6 +40,9 @@ spec:
             - name: worker
               image: coordbench-mpi
               command: [/usr/sbin/sshd, -De]
+              readinessProbe:
+                tcpSocket:
+                  port: 22
               resources:
                 limits:
                   cpu: "2"

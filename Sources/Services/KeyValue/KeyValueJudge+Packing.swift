@@ -22,6 +22,29 @@ extension KeyValueJudge {
         return note.key ?? 0
     }
 
+    /// Judges the writes of values, and the reads that have found one of these.
+    public func violationsOfPart(budgetNanoseconds: UInt64) -> [JudgedProperty] {
+        // Sequential consistency implies the guarantees of sessions, which need no search.
+        violationsOfPart(promise == .sequential ? .session : promise, budgetNanoseconds: budgetNanoseconds)
+    }
+
+    /// Written values are distinct. So a history still keeps its promise without some writes and the reads of their
+    /// values, if conditions are dropped from the writes that stay.
+    package func violationsOfPart(_ model: ConsistencyModel, budgetNanoseconds: UInt64) -> [JudgedProperty] {
+        var part = history.filter {
+            $0.kind == .get || (($0.kind == .put || $0.kind == .compareAndSet) && $0.outcome == .ok)
+        }
+        for place in part.indices where part[place].kind == .compareAndSet {
+            (part[place].kind, part[place].result) = (.put, 0)
+        }
+        let written = Set(part.lazy.filter { $0.kind == .put }.map(\.argument))
+        part.removeAll { $0.kind == .get && ($0.outcome != .ok || !written.contains($0.result)) }
+        let verdict = ConsistencyChecker.check(
+            history: part, model: model, budget: .init(time: .nanoseconds(Int64(clamping: budgetNanoseconds))))
+        return verdict.isViolated
+            ? [JudgedProperty(property: promise.rawValue, verdict: verdict, basis: "\(part.count) operations")] : []
+    }
+
     /// Records a packed operation.
     public mutating func record(
         client: Int, user: Int, packed: inout ByteReader, sent: UInt64, received: UInt64

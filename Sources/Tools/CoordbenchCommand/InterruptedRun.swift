@@ -1,4 +1,5 @@
 import Harness
+import Ranks
 import Records
 
 /// An interrupted run that is to be resumed.
@@ -15,6 +16,12 @@ struct InterruptedRun {
         }
         if results.run.isComplete {
             throw ScenarioError("the run in \(folder) is complete; there is nothing to resume", at: place)
+        }
+        guard results.run.ranks == RankJob.current?.exchange.size else {
+            let how =
+                results.run.ranks.map { "as \($0) ranks; resume it with mpirun -n \($0)" }
+                ?? "without MPI; resume it so"
+            throw ScenarioError("the run in \(folder) was started \(how)", at: place)
         }
         guard var former = try? RunCommand.parse(Array(words.dropFirst(2))) else {
             throw ScenarioError(

@@ -8,7 +8,7 @@ enum Launch {
     /// The commands that ranks do together. Most others run on each rank by themselves.
     private static let shared = ["run", "compare", "gate"]
     /// The commands whose copies would disturb each other's results.
-    private static let solitary = ["calibrate", "torture", "baseline", "history"]
+    private static let solitary = ["calibrate", "torture", "baseline", "history", "floor"]
 
     /// Takes this process's part in a job. It returns only in the process that is to run the command.
     static func takePart(in command: String?) throws {
@@ -20,6 +20,14 @@ enum Launch {
                 at: .commandLine("under MPI"))
         }
         guard shared.contains(command) else { return }
+        // Open MPI would otherwise try every address of a host, also that of a container bridge, which all hosts share.
+        let words = CommandLine.arguments.flatMap { $0.split(separator: "=", maxSplits: 1) }
+        if let name = words.drop(while: { $0 != "--interface" }).dropFirst().first,
+            getenv("OMPI_MCA_btl_tcp_if_exclude") == nil,
+            name.contains("/") || if_nametoindex(String(name)) != 0
+        {
+            setenv("OMPI_MCA_btl_tcp_if_include", String(name), 0)
+        }
         let complain: @Sendable (String) -> Void = { Terminal.note("Error: \($0)") }
         exit(
             try Messenger.run(

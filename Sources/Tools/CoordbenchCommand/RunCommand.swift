@@ -187,7 +187,10 @@ struct RunCommand: ParsableCommand {
             for note in record.validity.gravest { Terminal.note("trial \(record.plan.number) is not valid: \(note)") }
         }
         Terminal.note(report.map { "report: \($0)" } ?? "nothing was measured, and nothing was written")
-        if outcome.isInterrupted, report != nil { Terminal.note("to resume: coordbench run --resume \(folder)") }
+        if outcome.isInterrupted, report != nil {
+            let words = outcome.results.run.launcher + ["coordbench", "run", "--resume", folder]
+            Terminal.note("to resume: \(words.joined(separator: " "))")
+        }
         let judged = outcome.results.records.flatMap { record in thresholds.map { $0.judge(record, as: .failIf) } }
         for result in judged where !result.hasPassed { Terminal.note("failed: \(result.words)") }
         if let failure = outcome.failure {

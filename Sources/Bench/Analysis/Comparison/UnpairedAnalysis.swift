@@ -13,7 +13,9 @@ struct UnpairedAnalysis {
             let difference = a.records.first.flatMap { first in
                 b.records.first.flatMap { first.plan.difference(from: $0.plan, ignoring: [.seed]) }
             }
-            throw .noCommonCells(a.path, b.path, difference: difference?.flag)
+            throw .noCommonCells(
+                a.path, b.path,
+                difference: difference == .threads ? "threads, or the ranks that made the load" : difference?.flag)
         }
         let cells = pairs.map { first, second in
             var soundness = TrialSoundness()

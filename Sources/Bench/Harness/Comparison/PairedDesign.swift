@@ -72,7 +72,9 @@ package struct PairedDesign: Sendable, Codable {
         guard first.count == second.count else { throw .otherCells(a.label, first.count, b.label, second.count) }
         guard !first.isEmpty else { throw .nothing }
         if case .blocks(let blocks) = length, !(1...Self.mostBlocks).contains(blocks) { throw .blocks(blocks) }
-        for (one, other) in zip(first, second) {
+        var trials = first + second
+        RankPlan.equalise(&trials, isLocal: a.server != nil || b.server != nil)
+        for (one, other) in zip(trials, trials.dropFirst(first.count)) {
             if let setting = one.difference(from: other) { throw .otherLoad(one.line, other.line, setting.flag) }
             guard one.connect.isEmpty || a.server != nil else { throw .elsewhere }
             guard one.search == nil, other.search == nil else { throw .search }
@@ -81,8 +83,6 @@ package struct PairedDesign: Sendable, Codable {
         }
         self.a = a
         self.b = b
-        var trials = first + second
-        RankPlan.equalise(&trials, isLocal: a.server != nil || b.server != nil)
         cells = zip(trials, trials.dropFirst(first.count)).map { Cell(a: $0, b: $1) }
         self.length = length
         self.seed = seed

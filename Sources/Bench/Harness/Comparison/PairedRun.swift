@@ -45,9 +45,10 @@ package struct PairedRun {
     package func run(interruption: Interruption, progress: some PairedProgress) throws -> BenchmarkRun.Outcome {
         let place = try place ?? RunPlace(at: folder)
         defer { if self.place == nil { place.leave() } }
-        let run = RunRecord(
+        var run = RunRecord(
             programVersion: ProgramVersion.current, commandLine: commandLine, plannedTrials: design.estimatedTrials,
             started: .now())
+        run.ranks = RankJob.current?.exchange.size
         var results = try ResultsFolder.reserve(place, run: run)
         let data = try DataFolder(in: folder)
         defer { data.remove() }

@@ -91,6 +91,18 @@ struct LoadStatus: Sendable, Codable {
                 "\(unused.joined(separator: ", ")) got no load: the addresses of --connect are the nodes of one "
                     + "system, and its clients needed only the others")
         }
+        if plan.generators > 1, plan.requests != nil, plan.population != nil {
+            warnings.append(
+                "each generator makes its share of --requests, so fast groups of clients stop before slow ones; use --duration"
+            )
+        }
+        if plan.generators > 1, !plan.isClosedLoop,
+            plan.faults.contains(where: { $0.separatedClients?.isEmpty == false })
+        {
+            warnings.append(
+                "arrivals wait only for the users of their own generator, so what each side of the partition was served "
+                    + "depends on the number of generators")
+        }
         if plan.isDurabilityUnknown == true, plan.durability != .memory {
             warnings.append(
                 "--durability has no effect: it can't be set on servers that run elsewhere, nor checked here")
@@ -120,6 +132,8 @@ struct ClockReport: Sendable, Codable {
     var count: UInt64 = 0
     /// Whether the clock has drifted more than is assumed, so that nothing was sent.
     var isContradicted = false
+    /// What the rank has found in its own operations, by its own clock.
+    var violations: [JudgedProperty] = []
 
     var meanNanoseconds: UInt64 { sumNanoseconds / max(1, count) }
 }

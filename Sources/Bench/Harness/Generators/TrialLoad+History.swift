@@ -85,6 +85,13 @@ extension TrialLoad {
         }
         let words = "clocks known to ±\(Quantity.describe(nanoseconds: (longest + 999) / 1_000 * 1_000))"
         for place in judgement.verdicts.indices { judgement.verdicts[place].basis += "; \(words)" }
+        for (rank, report) in zip(plan.ranks?.load ?? [], history.clocks) {
+            for var found in report.violations {
+                found.basis += " of rank \(rank), by its own clock"
+                let place = judgement.verdicts.firstIndex { $0.property == found.property && !$0.verdict.isViolated }
+                if let place { judgement.verdicts[place] = found }
+            }
+        }
         // Such a time would mostly measure the uncertainty.
         judgement.figures.removeAll { $0.name.hasSuffix("_ns") && $0.value < 20 * Double(meanUncertainty) }
         return judgement

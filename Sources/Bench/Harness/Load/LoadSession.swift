@@ -346,7 +346,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
         if issued >= mostIssued {
             if busyUsers == 0, phase <= .window {
                 // The window includes the moment of the last answer.
-                recorder.windowEnd = min(recorder.windowEnd, now + 1)
+                recorder.windowEnd = min(recorder.windowEnd, max(recorder.windowStart, now + 1))
                 beginDrain(now)
             }
             return
@@ -443,7 +443,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
             if issued >= mostIssued {
                 open.schedule = nil
                 // The last operations may have arrived at this same moment, in one burst.
-                recorder.windowEnd = min(recorder.windowEnd, arrival + 1)
+                recorder.windowEnd = min(recorder.windowEnd, max(recorder.windowStart, arrival + 1))
                 return
             }
             let isCounted = recorder.isCounted(arrival)

@@ -24,15 +24,19 @@ class TrialHistory: @unchecked Sendable {  // guarded by `exclusively`
     /// Lets the judge settle on the calling thread, while the load is paused. Unlike the others, it needs no guard.
     func settle(budgetNanoseconds: UInt64) {}
     func finished() -> FinishedHistory { .none }
+    /// What a new judge finds in this process's journals alone. It needs no guard.
+    func violations(inPart pieces: [Bytes], budgetNanoseconds: UInt64) throws -> [JudgedProperty] { [] }
 }
 
 final class ServiceHistory<Judge: HistoryJudge>: TrialHistory, @unchecked Sendable {
     var judge: Judge?
+    /// A judge that has recorded nothing; nil unless it is needed for parts.
+    private let blank: Judge?
     /// How many operations had been recorded when the history became too long to be held; nil if it didn't.
     private var givenUpAfter: Int?
 
-    init(_ judge: Judge?) {
-        self.judge = judge
+    init(_ judge: Judge?, judgesParts: Bool = false) {
+        (self.judge, blank) = (judge, judgesParts ? judge : nil)
         super.init()
         recordPacked = { [unowned(unsafe) self] (bytes) throws(WireError) in
             var entries = ByteReader(bytes)
@@ -56,6 +60,12 @@ final class ServiceHistory<Judge: HistoryJudge>: TrialHistory, @unchecked Sendab
         guard var judge = exclusively({ self.judge.take() }) else { return }
         judge.settle(budgetNanoseconds: budgetNanoseconds)
         exclusively { self.judge = judge }
+    }
+
+    override func violations(inPart pieces: [Bytes], budgetNanoseconds: UInt64) throws -> [JudgedProperty] {
+        let part = ServiceHistory(blank)
+        for piece in pieces { try piece.withUnsafeBytes { try part.recordPacked($0) } }
+        return part.judge?.violationsOfPart(budgetNanoseconds: budgetNanoseconds) ?? []
     }
 
     override func finished() -> FinishedHistory {

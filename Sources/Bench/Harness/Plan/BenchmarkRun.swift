@@ -111,11 +111,11 @@ extension BenchmarkRun {
     /// The results folder: a new one, or that of the resumed run.
     private func results(in place: RunPlace) throws(RecordError) -> ResultsFolder {
         guard var run = earlier?.run else {
-            return try ResultsFolder.reserve(
-                place,
-                run: RunRecord(
-                    programVersion: ProgramVersion.current, commandLine: commandLine, plannedTrials: plan.trials.count,
-                    started: .now()))
+            var run = RunRecord(
+                programVersion: ProgramVersion.current, commandLine: commandLine, plannedTrials: plan.trials.count,
+                started: .now())
+            run.ranks = RankJob.current?.exchange.size
+            return try ResultsFolder.reserve(place, run: run)
         }
         (run.ended, run.isInterrupted, run.plannedTrials) = (nil, false, plan.trials.count)
         return try ResultsFolder.resume(place, run: run)

@@ -197,6 +197,9 @@ final class RankHost: RankService {
         guard bytes.withUnsafeBytes({ write(file, $0.baseAddress, $0.count) }) == bytes.count else {
             throw RankError("can't write a build into \(folder): \(String(cString: strerror(errno)))")
         }
+        guard access("\(folder)/coordbench", X_OK) == 0 else {
+            throw RankError("programs can't be run in \(folder); name another folder with --rank-folder")
+        }
         return "\(folder)/coordbench"
     }
 }

@@ -137,8 +137,16 @@ extension TrialRecord {
             own.clockUncertaintyNanoseconds = load.history.clocks.dropFirst(place).first?.longestNanoseconds
             ranks?[position] = own
         }
+        leaveOutClients(ofLost: reports.prefix(load.loadParts).map { $0 == nil })
         addFindings(of: reports.compactMap(\.self))
         if let trouble = RankJob.current?.exchange.trouble { warnings.append("the run ended early: \(trouble)") }
+    }
+
+    /// Keeps the clients of lost load ranks out of the fairness, where they would count as starved.
+    private mutating func leaveOutClients(ofLost isLost: [Bool]) {
+        guard isLost.contains(true), !completedPerClient.isEmpty else { return }
+        let areKnown = isLost.enumerated().flatMap { repeatElement(!$1, count: plan.clients(ofLoadRank: $0)) }
+        setCompletedPerClient(zip(completedPerClient, areKnown).filter(\.1).map(\.0))
     }
 
     /// Adds what the drivers of an outside system have found on the ranks.

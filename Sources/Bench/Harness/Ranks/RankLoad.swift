@@ -101,7 +101,12 @@ final class RankLoad: RankService {
     private func sendHistory() throws -> ClockReport {
         var pieces = group.sessions.flatMap { session in session.loop.ask { session.journal.removeAll() } }[...]
         guard let bounds = clock?.closedBounds() else { return ClockReport() }
-        var sorter = HistorySorter(judges: setup.judges, bounds, moved.withLock { $0 })
+        var earlier = moved.withLock { $0 }
+        if exchange.rank != 0, earlier.violations.isEmpty {
+            earlier.violations =
+                try group.history?.violations(inPart: Array(pieces), budgetNanoseconds: .seconds(20)) ?? []
+        }
+        var sorter = HistorySorter(judges: setup.judges, bounds, earlier)
         let judges = (setup.plan.ranks?.load ?? []).prefix(setup.judges).map { exchange.service(number, on: $0) }
         // A judge gets its next parcel only when it has taken the last, which keeps each user's operations in order.
         var underWay = [PendingAnswer?](repeating: nil, count: judges.count)

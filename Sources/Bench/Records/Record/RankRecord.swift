@@ -84,10 +84,12 @@ extension TrialRecord {
 }
 
 extension PlannedTrial {
-    /// Where the load is made, in words; nil for one thread without MPI.
-    package var generatorText: String? {
-        let loops = threads.map { "\($0) threads" }
-        guard let count = ranks?.load.count else { return loops.map { "load from \($0)" } }
-        return "load from \(count) \(count == 1 ? "rank" : "ranks")" + (loops.map { " of \($0)" } ?? "")
+    /// What makes the load, in words: `2 threads`, `3 ranks`.
+    package var generatorWords: String {
+        guard let count = ranks?.load.count else { return threads.map { "\($0) threads" } ?? "1 thread" }
+        return "\(count) \(count == 1 ? "rank" : "ranks")" + (threads.map { " of \($0) threads" } ?? "")
     }
+
+    /// The same as a phrase; nil for one thread without MPI.
+    package var generatorText: String? { threads == nil && ranks == nil ? nil : "load from \(generatorWords)" }
 }

@@ -11,6 +11,8 @@ public struct RunRecord: RecordFile {
     public var programVersion: String
     /// The command line that reproduces the run.
     public var commandLine: [String]
+    /// The number of MPI ranks that the command was started as; nil without a launcher.
+    package var ranks: Int?
     /// The number of planned trials.
     public var plannedTrials: Int
     /// The machine and build.
@@ -42,6 +44,9 @@ public struct RunRecord: RecordFile {
         self.floor = floor
         self.started = started
     }
+
+    /// The words that start a command as this run's was.
+    package var launcher: [String] { ranks.map { ["mpirun", "-n", "\($0)"] } ?? [] }
 
     /// Whether every planned trial ended.
     public var isComplete: Bool { !isInterrupted && ended != nil && trials.count >= plannedTrials }

@@ -22,6 +22,8 @@ public struct TrialRecord: Sendable, Codable {
     public var subjectVersion: String?
     /// The settings of an outside program's servers that bear on the figures.
     package var serverSettings: [String]?
+    /// The entry of ``serverSettings`` for servers that were started with TLS.
+    package static let tlsSetting = "mutual TLS"
     /// The machine and build.
     public var host: HostFacts?
     /// The ranks of a trial under MPI; nil for one in a single process.

@@ -103,7 +103,7 @@ extension TrialSetting {
         case .threads:
             SettingFacts(
                 help:
-                    "Threads that make the load, on each rank. They share the clients; those without one are left out.",
+                    "Threads that make the load, on each rank; fewer if not every one would have a client.",
                 usual: "1", example: "1, 4", isLoad: true, values: { $0.threads.map { ["\($0)"] } ?? [] },
                 cell: { $0.generatorText.map { [$0] } ?? [] })
         case .think:

@@ -83,7 +83,8 @@ extension PlannedTrial {
     package func difference(from other: PlannedTrial, ignoring ignored: Set<TrialSetting> = []) -> TrialSetting? {
         TrialSetting.allCases.first { setting in
             setting.facts.isLoad && !ignored.contains(setting)
-                && setting.facts.values(self) != setting.facts.values(other)
+                && (setting.facts.values(self) != setting.facts.values(other)
+                    || (setting == .threads && ranks?.load.count != other.ranks?.load.count))
         }
     }
 }

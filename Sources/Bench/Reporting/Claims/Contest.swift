@@ -98,7 +98,8 @@ struct Contest {
             { !$0.plan.subject.startsNodes ? nil : $0.plan.nodes == 1 ? "1 node" : "\($0.plan.nodes) nodes" },
             { $0.plan.subject.hasConnections ? $0.records[0].storage.words : nil },
         ]
-        return table.settings(tellingApart: row)
+        let usesTLS = row.records[0].serverSettings?.contains(TrialRecord.tlsSetting) == true
+        return table.settings(tellingApart: row) + (usesTLS ? ["with \(TrialRecord.tlsSetting)"] : [])
             + traits.filter { trait in Set(rows.compactMap(trait)).count > 1 }.compactMap { $0(row) }
     }
 

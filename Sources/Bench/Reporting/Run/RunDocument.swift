@@ -133,7 +133,7 @@ enum RunDocument {
         let end = run.ended.map { " to \($0)" } ?? ", never ended"
         var blocks: [Block] = [
             .paragraph("Run from \(run.started)\(end), coordbench \(run.programVersion):"),
-            .code(ShellText.text(of: run.commandLine)),
+            .code(ShellText.text(of: run.launcher + run.commandLine)),
         ]
         if let host = run.host ?? results.records.lazy.compactMap(\.host).first {
             let governor = host.frequencyGovernor.map { ", governor \($0)" } ?? ""

@@ -104,7 +104,7 @@ struct Setting: Sendable {
                 number: { $0.subject.hasConnections ? Double($0.inFlight) : nil })
         case .threads:
             Setting(
-                "generators", cell: { $0.subject.hasConnections ? "\($0.generators)" : nil }, phrase: \.generatorText,
+                "load from", cell: { $0.subject.hasConnections ? $0.generatorWords : nil }, phrase: \.generatorText,
                 number: { $0.subject.hasConnections ? Double($0.generators) : nil })
         case .arrival:
             Setting(

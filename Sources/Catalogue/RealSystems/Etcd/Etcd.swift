@@ -56,7 +56,7 @@ struct Etcd: Product {
             "--listen-client-urls=\(client)", "--advertise-client-urls=\(client)",
             "--listen-peer-urls=\(scheme)://\(host):\(layout.ports[member][1])",
             "--initial-advertise-peer-urls=\(peers[member])", "--initial-cluster=\(cluster)",
-            "--initial-cluster-token=\(layout.secret.prefix(12))",
+            "--initial-cluster-token=\(layout.ports.joined().map { "\($0)" }.joined(separator: "-"))",
         ]
         return Launch(commands: ["exec " + ShellText.text(of: words + tls + settings(in: layout))])
     }

@@ -35,7 +35,7 @@ final class RealDeployment<Program: Product>: Deployment, InvitingDeployment, @u
         control = try Control(names: cluster.layout.members.map { "node \($0)" }) { request.isCancelled }
         settings = product.settings(in: cluster.layout)
         if cluster.layout.isRelayed { settings.append("members reach each other through a relay") }
-        if cluster.layout.certificate != nil { settings.append("mutual TLS between members and with clients") }
+        if cluster.layout.certificate != nil { settings.append(TrialRecord.tlsSetting) }
         try waitUntilReady(cluster, isNew: kept == nil)
         if kept == nil { try product.warmUp(servers, control) }
     }

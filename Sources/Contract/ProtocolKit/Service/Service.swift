@@ -235,6 +235,10 @@ public protocol HistoryJudge: Sendable {
     mutating func record(
         client: Int, user: Int, packed: inout ByteReader, sent: UInt64, received: UInt64) throws(WireError)
 
+    /// The violations in one host's operations that no operations of other hosts could explain. Its own clock orders
+    /// them more exactly than the joined history does.
+    func violationsOfPart(budgetNanoseconds: UInt64) -> [JudgedProperty]
+
     /// Whether a history keeps the promise exactly if the operations on each key do, so that keys can be judged apart.
     static func isLocalToKeys(options: WorkloadOptions, promise: Promise) -> Bool
 }
@@ -261,6 +265,9 @@ extension HistoryJudge {
     public mutating func record(
         client: Int, user: Int, packed: inout ByteReader, sent: UInt64, received: UInt64
     ) throws(WireError) { throw .invalid(what: "packed operation") }
+
+    /// By default only the joined history is judged.
+    public func violationsOfPart(budgetNanoseconds: UInt64) -> [JudgedProperty] { [] }
 
     /// By default one judge needs all keys.
     public static func isLocalToKeys(options: WorkloadOptions, promise: Promise) -> Bool { false }

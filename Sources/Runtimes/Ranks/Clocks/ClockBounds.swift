@@ -1,8 +1,8 @@
 /// What is known of a reference clock at each time of the local one, from probes (Cristian 1989).
 ///
 /// A probe's answer was made between its sending and its arrival, whatever the delays in each direction. Between probes
-/// the bounds widen by the most that two clocks drift: NTP may slew each by 500 ppm. Probes that need more drift than
-/// that are noticed.
+/// the bounds widen by the most that two clocks are taken to drift: ntpd slews each by at most 500 ppm. Probes
+/// that need more drift than that are noticed.
 package struct ClockBounds: Sendable {
     /// The reference clock minus the local one lies in `low...high` at a local time.
     private struct Sample {

@@ -22,6 +22,9 @@ package final class RankExchange: Sendable {
         var trouble: String?
         var names: [String] = []
         var isStopping = false
+        /// Whether the trouble is a rank's own word that it has left. The launcher may have killed it because of another.
+        var blamesDeparture = false
+        var wasHeard: Set<Int> = []
         var isEnded = false
         /// Whether rank 0 has said that the job is done.
         var isFinished = false
@@ -203,13 +206,18 @@ package final class RankExchange: Sendable {
 
     /// Notes that a rank has left the job. That is no trouble of its own once the job is stopping.
     package func noteDeparture(of other: Int) {
-        if (1..<size).contains(other) { lose(other, "was killed or has crashed", isTrouble: !isStopping) }
+        guard (1..<size).contains(other) else { return }
+        state.withLock { if $0.trouble == nil, !$0.isStopping { $0.blamesDeparture = true } }
+        lose(other, "was killed or has crashed", isTrouble: !isStopping)
     }
 
     private func receive() {
         var isFinished = false
         while !isFinished, let frame = link.receive() {
-            state.withLock { $0.heard[frame.peer] = MonotonicClock.now() }
+            state.withLock { state in
+                state.heard[frame.peer] = MonotonicClock.now()
+                state.wasHeard.insert(frame.peer)
+            }
             switch frame.kind {
             case .bytes:
                 if !isLost(frame.peer), let envelope = Envelope(frame.bytes) { handle(envelope, from: frame.peer) }
@@ -258,12 +266,23 @@ package final class RankExchange: Sendable {
         let silent = (rank == 0 ? 1..<size : 0..<1).filter { now - heard[$0] > limit && !isLost($0) }
         // If all fell silent at once, the cause is more likely on this side.
         let times = silent.map { heard[$0] }
-        if silent.count > 1, silent.count == size - 1, (times.max() ?? 0) - (times.min() ?? 0) < 2 * beatNanoseconds {
-            state.withLock { $0.trouble = $0.trouble ?? "rank 0 has lost contact with all other ranks" }
+        let (left, wasHeard) = state.withLock { (size - 1 - $0.losses.count, $0.wasHeard) }
+        let areAll =
+            silent.count > 1 && silent.count == left && (times.max() ?? 0) - (times.min() ?? 0) < 2 * beatNanoseconds
+        state.withLock { state in
+            if areAll, !wasHeard.isDisjoint(with: silent) {
+                state.trouble = state.trouble ?? "rank 0 has lost contact with all other ranks"
+            }
+            // A host that dies says nothing, and the launcher then kills the others.
+            if !areAll, !silent.isEmpty, state.blamesDeparture { (state.trouble, state.blamesDeparture) = (nil, false) }
         }
         for other in silent.sorted(by: { heard[$0] < heard[$1] }) {
             let tenths = (now - heard[other]) / 100_000_000
-            lose(other, "has died or stalled: it was silent for \(tenths / 10).\(tenths % 10) s")
+            lose(
+                other,
+                wasHeard.contains(other)
+                    ? "has died or stalled: it was silent for \(tenths / 10).\(tenths % 10) s"
+                    : "can't be reached over MPI; if the hosts have several networks, name one with --interface")
             if rank != 0 { link.end() }
         }
     }

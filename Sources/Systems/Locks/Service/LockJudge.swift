@@ -189,7 +189,8 @@ public struct LockJudge: HistoryJudge {
             ($0.lock, $0.granted, $0.ended) < ($1.lock, $1.granted, $1.ended)
         }
         var (lock, end, exclusiveEnd) = (UInt32(0), UInt64(0), UInt64(0))
-        for hold in new {
+        // An uncertain clock may leave nothing of a hold.
+        for hold in new where hold.granted <= hold.ended {
             if hold.lock != lock { (lock, end, exclusiveEnd) = (hold.lock, 0, 0) }
             if hold.granted < (hold.isShared ? exclusiveEnd : end) { count += 1 }
             end = max(end, hold.ended)

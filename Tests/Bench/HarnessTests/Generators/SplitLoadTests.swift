@@ -127,6 +127,10 @@ struct SplitLoadTests {
             try await Self.run("systems: unreplicated, duration: 300ms, rate: 1000, arrival: constant").arrivals.offered
                 == 300)
         #expect(try await Self.run("systems: unreplicated, duration: 1m, requests: 101").arrivals.offered == 101)
+        for rate in ["", ", rate: 100"] {
+            let record = try await Self.run("systems: unreplicated, duration: 1m, requests: 1\(rate)")
+            #expect(record.arrivals.offered == 1 && record.windowNanoseconds <= .seconds(60))
+        }
     }
 
     @Test("a history that threads share is discarded when memory is full")

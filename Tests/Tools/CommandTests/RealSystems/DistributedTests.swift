@@ -116,6 +116,22 @@ struct DistributedTests {
         #expect(run.result.status == (flaw == "stale" ? 4 : 0), "\(run.result.testDescription)")
     }
 
+    @Test("a user that misses its own last write is caught, on one host and on ranks with uncertain clocks")
+    func ownWrite() async throws {
+        let line = "run --connect ADDRESS --clients 2 --key-count 100 --requests 10000 --duration 2m --warm-up 0s"
+        let run = try await RankRun("\(line) --load-ranks 1,2", ranks: 3, store: "forgetful")
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+        #expect(try await Self.alone(line, store: "forgetful").status == 4)
+    }
+
+    private static func alone(_ line: String, store flaw: String) async throws -> Command.Result {
+        try await TemporaryFolder.with { folder in
+            try await Command.run(
+                Command.arguments(of: "coordbench \(line) --allow-debug --allow-invalid"), in: folder,
+                shell: "exec python3 '\(RankRun.store)' \(flaw) 127.0.0.1 \"$0\" \"$@\"")
+        }
+    }
+
     @Test("a rank that dies ends the run, which names it and keeps what was measured")
     func death() async throws {
         let run = try await RankRun("run unreplicated --clients 64 --duration 5m --warm-up 0s", ranks: 3) { mark in
@@ -169,14 +185,8 @@ struct DistributedTests {
 
     @Test("an error of a server that has done the write is no violation")
     func errorAfterWrite() async throws {
-        try await TemporaryFolder.with { folder in
-            let result = try await Command.run(
-                Command.arguments(
-                    of:
-                        "coordbench run --connect ADDRESS --requests 5000 --key-count 20 --warm-up 0s --allow-debug --allow-invalid"
-                ),
-                in: folder, shell: "exec python3 '\(RankRun.store)' errors 127.0.0.1 \"$0\" \"$@\"")
-            #expect(result.status == 0, "\(result.testDescription)")
-        }
+        let result = try await Self.alone(
+            "run --connect ADDRESS --requests 5000 --key-count 20 --warm-up 0s", store: "errors")
+        #expect(result.status == 0, "\(result.testDescription)")
     }
 }

@@ -3,6 +3,7 @@
 small_store.py FLAW HOST COMMAND..., where the command's word ADDRESS becomes the store's address.
 honest: no flaw.
 stale: one read in 1,000 gets the value before the last, and only if its host can't know the last.
+forgetful: a read gets the value before the last if it directly follows that write on its connection.
 errors: one write in 100 is done, and answered with an error, as a proxy may do.
 """
 
@@ -15,7 +16,7 @@ values = {}
 counts = {"reads": 0, "writes": 0}
 
 
-def answer(words, client):
+def answer(words, client, before):
     name = words[0].upper()
     if name == b"SET":
         values[words[1]] = (words[2], values.get(words[1], [None])[0], {client})
@@ -26,6 +27,8 @@ def answer(words, client):
         counts["reads"] += 1
         if flaw == "stale" and counts["reads"] >= 1000 and former and client not in knowing:
             counts["reads"], value = 0, former
+        elif flaw == "forgetful" and former and before[2:] == [value]:
+            value = former
         else:
             knowing.add(client)
         return b"$%d\r\n%s\r\n" % (len(value), value)
@@ -37,12 +40,13 @@ def answer(words, client):
 async def serve(reader, writer):
     client = writer.get_extra_info("peername")[0]
     with contextlib.closing(writer), contextlib.suppress(OSError, EOFError):
+        words = []
         while header := await reader.readline():
-            words = []
+            before, words = words, []
             for _ in range(int(header[1:])):
                 length = int((await reader.readline())[1:])
                 words.append((await reader.readexactly(length + 2))[:-2])
-            writer.write(answer(words, client))
+            writer.write(answer(words, client, before))
 
 
 async def main():
