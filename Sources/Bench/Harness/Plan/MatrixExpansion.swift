@@ -118,6 +118,7 @@ struct MatrixExpansion {
         try setArrivals(of: &trial, one)
         try setPopulation(of: &trial, one, entry)
         trial.ignore(entry.service.ignoredSettings)
+        if !TrialSetting.transaction.matters(to: trial) { trial.workload.transaction = nil }
         trial.faults = try faults(trial, entry, name.value.options)
         try normalise(&trial, one, entry)
         let threads = min(one.threads.first?.value ?? 1, trial.clients)

@@ -69,6 +69,8 @@ extension TrialSetting {
         case .keyCount: .each(\.keyCount, read, read.count(1...100_000_000), into: \.workload.keyCount)
         case .mix: .each(\.mix, read, read.mix)
         case .valueSize: .each(\.valueSize, read, read.size, into: \.workload.valueSize)
+        case .transaction:
+            .each(\.transaction, read, read.workload(Self.transactionShape), into: \.workload.transaction)
         case .hold: .each(\.hold, read, read.duration(0...60_000_000_000), into: \.workload.holdNanoseconds)
         case .lease:
             .each(\.lease, read, read.duration(1_000_000...3_600_000_000_000), into: \.workload.leaseNanoseconds)
@@ -86,5 +88,9 @@ extension TrialSetting {
         case .seed: .each(\.seed, read, read.seed, into: \.seed)
         case .group: .one(\.group, read) { $0 }
         }
+    }
+
+    private static func transactionShape(_ text: String) throws(WorkloadError) -> TransactionShape? {
+        try TransactionShape(parsing: text)
     }
 }

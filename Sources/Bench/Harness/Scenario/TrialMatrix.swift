@@ -32,6 +32,7 @@ package struct TrialMatrix: Sendable {
     /// Shares of the kinds of operation, as text, since its names depend on the system.
     package var mix: [Placed<String>] = []
     package var valueSize: [Placed<SizeDistribution>] = []
+    package var transaction: [Placed<TransactionShape?>] = []
     /// How long a lock is held, nanoseconds.
     package var hold: [Placed<UInt64>] = []
     /// How long a lease lasts, nanoseconds.

@@ -1,3 +1,5 @@
+import Workload
+
 extension PlannedTrial.Subject {
     /// What tells the kinds of system apart. Other code asks for a trait, and not for the kind.
     private struct Traits {
@@ -9,7 +11,8 @@ extension PlannedTrial.Subject {
         let any: Set<TrialSetting> = [.systems, .mix, .keyCount, .duration, .judge, .seed, .repetitions, .group]
         let users = any.union([.population, .clients, .think, .arrival, .keys, .valueSize, .hold, .warmUp, .requests])
         let sockets = users.union([
-            .durability, .inFlight, .threads, .rate, .shape, .lease, .timeout, .findMax, .findMaxTolerance,
+            .durability, .inFlight, .threads, .rate, .shape, .lease, .transaction, .timeout, .findMax,
+            .findMaxTolerance,
         ])
         return [
             .cluster: Traits(runtime: "sockets", settings: sockets.union([.nodes, .isolation, .faults])),
@@ -46,8 +49,12 @@ extension PlannedTrial {
     }
 
     func ignores(_ setting: TrialSetting) -> Bool {
-        ignoredSettings?.contains(setting.rawValue) ?? usuallyIgnored.contains(setting)
+        if setting == .transaction { return !transactionKinds.contains(where: \.takesShape) }
+        return ignoredSettings?.contains(setting.rawValue) ?? usuallyIgnored.contains(setting)
     }
+
+    /// The kinds of transaction in the load; empty for the loads of other services.
+    package var transactionKinds: [TransactionKind] { workload.mix.kinds.compactMap(TransactionKind.init) }
 
     /// The ignored settings of a record that lists none, as those of released revisions do.
     private var usuallyIgnored: [TrialSetting] {

@@ -9,7 +9,7 @@ extension TrialSetting {
                 keepsCommas: true)
         case .nodes, .isolation, .durability, .connect, .keyPrefix: place
         case .population, .clients, .inFlight, .threads, .think, .rate, .arrival, .shape: arrivals
-        case .mix, .keys, .keyCount, .valueSize, .hold, .lease: operations
+        case .mix, .keys, .keyCount, .valueSize, .transaction, .hold, .lease: operations
         case .timeout, .warmUp, .duration, .requests, .faults: course
         case .findMax, .findMaxTolerance, .judge, .seed, .repetitions, .group: purpose
         }
@@ -225,6 +225,14 @@ extension TrialSetting {
                 column: .text("value_bytes", .setting, "Sizes of written values, bytes.") {
                     $0.plan.workload.valueSize.description
                 })
+        case .transaction:
+            SettingFacts(
+                help:
+                    "The steps of list-append and ycsb transactions, the share of steps that read, and the share of "
+                    + "transactions that cross shards, such as steps=8,reads=90%,cross=10%.",
+                usual: "steps=1..4,reads=50%", example: "steps=8,reads=90%,cross=10%", keepsCommas: true, isLoad: true,
+                values: { $0.workload.transaction.map { ["\($0)"] } ?? [] },
+                cell: { $0.workload.transaction.map { ["\($0)".replacing(",", with: " ")] } ?? [] })
         case .hold:
             SettingFacts(
                 help: "How long a lock is held, such as 500us.", usual: "100us, or 100ns for threads",

@@ -25,6 +25,8 @@ package enum TrialSetting: String, Sendable, CaseIterable {
     case keys
     case keyCount = "key-count"
     case valueSize = "value-size"
+    /// The steps of a transaction.
+    case transaction
     case hold
     case lease
     /// The time after which an operation counts as timed out.

@@ -148,6 +148,10 @@ struct Setting: Sendable {
                     $0.subject.hasConnections && $0.family == .consensus
                         ? "values of \($0.workload.valueSize) bytes" : nil
                 })
+        case .transaction:
+            Setting(
+                "transaction", cell: { $0.workload.transaction.map { "\($0)" } },
+                phrase: { $0.workload.transaction.map { "transactions of \($0)" } })
         case .hold:
             time("hold", \.workload.holdNanoseconds) {
                 let isOverridden = $0.population?.allSatisfy { $0.holdNanoseconds != nil } == true

@@ -94,6 +94,8 @@ public struct WorkloadOptions: Sendable, Hashable, Codable {
     public var seed: UInt64
     /// The prefix of all keys; nil if the load has the servers to itself.
     public var keyPrefix: String?
+    /// The steps of transactions; nil for the usual ones.
+    public var transaction: TransactionShape?
 
     /// Creates a load.
     public init(
