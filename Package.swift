@@ -7,13 +7,16 @@ let layers: KeyValuePairs = [
         "CLinux", "CJemalloc", "CZlib", "CClientLibraries", "ByteCoding", "Measurement", "Statistics", "UserText",
         "Workload", "RESP",
     ],
-    "Contract": ["Variants", "Verification", "ProtocolKit"],
+    "Contract": ["Variants", "Verification", "Isolation", "ProtocolKit"],
     "Services": ["KeyValue"],
-    "Systems": ["Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit"],
+    "Systems": [
+        "Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit", "Transactions",
+    ],
     "Runtimes": ["Simulation", "LoopbackRuntime", "Migration", "Ranks"],
     "Bench": ["Records", "Harness", "Analysis", "Reporting", "Gates"],
     "Catalogue": [
-        "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "RealSystems", "Systems",
+        "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "TransactionRuntimes",
+        "RealSystems", "Systems",
     ],
     "Tools": ["Torture", "CoordbenchCommand", "coordbench", "FuzzTargets"],
 ]
@@ -28,7 +31,7 @@ let package = Package(
             targets: [
                 "ByteCoding", "Measurement", "Statistics", "Workload", "Verification", "RESP", "ProtocolKit",
                 "KeyValue", "Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit",
-                "Simulation", "LoopbackRuntime",
+                "Isolation", "Transactions", "Simulation", "LoopbackRuntime",
                 "Harness", "Analysis", "Reporting",
             ]),
         // Only the thread locks. The second product was released with `ProtocolKit` below it, which its users may import.
@@ -59,6 +62,7 @@ let package = Package(
         .target(name: "UserText"),
         .target(name: "Workload", dependencies: ["UserText"]),
         .target(name: "Verification", dependencies: ["UserText"]),
+        .target(name: "Isolation", dependencies: ["UserText", "Verification"]),
         .target(name: "RESP", dependencies: ["ByteCoding"]),
         .target(name: "Variants"),
         .target(
@@ -82,6 +86,9 @@ let package = Package(
                 "Workload",
             ]),
         .target(name: "Commit", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"]),
+        .target(
+            name: "Transactions",
+            dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "RESP", "Verification", "Workload"]),
         .target(
             name: "Simulation",
             dependencies: ["RESP", "ByteCoding", "Measurement", "ProtocolKit", "Workload", "Verification"]),
@@ -127,13 +134,13 @@ let package = Package(
         .target(
             name: "Reporting",
             dependencies: [
-                "Analysis", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText",
+                "Analysis", "Isolation", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText",
                 "Verification",
             ]),
         .target(
             name: "CoordbenchCommand",
             dependencies: [
-                "Analysis", "CJemalloc", "Gates", "Harness", "LoopbackRuntime", "Measurement", "Placement",
+                "Analysis", "CJemalloc", "Gates", "Harness", "Isolation", "LoopbackRuntime", "Measurement", "Placement",
                 "ProtocolKit",
                 "Ranks", "Records", "Reporting", "Simulation", "ThreadLocks", "Torture", "UserText", "Verification",
                 "Workload",
@@ -145,20 +152,22 @@ let package = Package(
         .target(name: "LockRuntimes", dependencies: ["Harness", "Locks"]),
         .target(name: "LockServiceRuntimes", dependencies: ["Harness", "LockServices"]),
         .target(name: "CommitRuntimes", dependencies: ["Commit", "Harness"]),
+        .target(name: "TransactionRuntimes", dependencies: ["Harness", "Transactions"]),
         // The drivers and deployments of etcd, ZooKeeper, Consul, PostgreSQL and Redis.
         .target(
             name: "RealSystems",
             dependencies: [
                 "ByteCoding", "CClientLibraries", "CLinux", "Commit", "Harness", "KeyValue", "LockServices", "Locks",
                 "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "Ranks", "Records", "UserText",
-                "Verification", "Workload",
+                "Isolation", "Transactions", "Verification", "Workload",
             ]),
         .target(
             name: "Systems",
             dependencies: [
                 "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Harness", "LockRuntimes",
                 "LockServiceRuntimes", "LockServices",
-                "Locks", "Placement", "ProtocolKit", "RealSystems", "ThreadLocks",
+                "Locks", "Placement", "ProtocolKit", "RealSystems", "ThreadLocks", "TransactionRuntimes",
+                "Transactions",
             ]),
         .executableTarget(
             name: "coordbench", dependencies: ["CoordbenchCommand", "Harness", "Systems"], plugins: ["Distribute"]),
@@ -166,7 +175,7 @@ let package = Package(
         .target(
             name: "FuzzTargets",
             dependencies: [
-                "Analysis", "ByteCoding", "Gates", "Harness", "KeyValue", "LoopbackRuntime", "Measurement",
+                "Analysis", "ByteCoding", "Gates", "Harness", "Isolation", "KeyValue", "LoopbackRuntime", "Measurement",
                 "ProtocolKit",
                 "RESP", "RealSystems", "Records", "Simulation", "Systems", "UserText", "Verification", "Workload",
             ]),
@@ -178,6 +187,7 @@ let package = Package(
         .testTarget(name: "UserTextTests", dependencies: ["UserText"]),
         .testTarget(name: "WorkloadTests", dependencies: ["Workload"]),
         .testTarget(name: "VerificationTests", dependencies: ["Verification", "Workload"]),
+        .testTarget(name: "IsolationTests", dependencies: ["Isolation", "Verification", "Workload"]),
         .testTarget(name: "RESPTests", dependencies: ["ByteCoding", "RESP"]),
         .testTarget(name: "ProtocolKitTests", dependencies: ["ProtocolKit"]),
         .testTarget(
@@ -207,6 +217,12 @@ let package = Package(
         .testTarget(
             name: "CommitTests",
             dependencies: ["Workload", "RESP", "ByteCoding", "Commit", "ProtocolKit", "Simulation", "Verification"]),
+        .testTarget(
+            name: "TransactionsTests",
+            dependencies: [
+                "ByteCoding", "Isolation", "ProtocolKit", "RESP", "Simulation", "Transactions", "Verification",
+                "Workload",
+            ]),
         .testTarget(
             name: "SimulationTests",
             dependencies: ["Simulation", "ByteCoding", "ProtocolKit", "RESP", "Verification", "Workload"]),
@@ -251,7 +267,7 @@ let package = Package(
         .testTarget(
             name: "CommandTests",
             dependencies: [
-                "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Harness", "KeyValue",
+                "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Harness", "Isolation", "KeyValue",
                 "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics",
                 "Systems", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ],

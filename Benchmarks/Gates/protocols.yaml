@@ -40,3 +40,10 @@ checks:
     seeds: 113..120
     operations: 20
     require: verdict == correct
+
+  - name: safety of transactions
+    kind: exact
+    systems: [2pl, occ, mvcc, percolator]
+    seeds: 101..110
+    operations: 100
+    require: verdict == correct

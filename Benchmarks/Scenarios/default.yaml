@@ -69,6 +69,15 @@ trials:
     clients: 16
     key-count: 1000
 
+  # What the weak isolation levels let through. Scenarios/transactions.yaml has more.
+  - group: isolation levels
+    systems: ["mvcc[level=read-committed]", "mvcc[level=snapshot-isolation]", "mvcc[level=serializable]", 2pl]
+    nodes: 1
+    durability: synced
+    clients: 16
+    duration: 1s
+    warm-up: 300ms
+
   # Which protocol blocks when its coordinator dies. Scenarios/commit.yaml has all steps of each.
   - group: the coordinator is killed
     systems: ["2pc[vote-timeout=200]", "3pc[vote-timeout=200]", "paxos-commit[vote-timeout=200]"]

@@ -19,5 +19,6 @@ extension SystemCatalogue {
         add(RedisServerLockSystem.self)
         add(RedisServerRedlockSystem.self)
         add(PostgreSQLBankSystem.self)
+        add(PostgreSQLTransactionSystem.self)
     }
 }

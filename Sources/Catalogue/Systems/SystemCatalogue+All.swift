@@ -11,6 +11,8 @@ import Placement
 import ProtocolKit
 import RealSystems
 import ThreadLocks
+import TransactionRuntimes
+import Transactions
 
 extension SystemCatalogue {
     /// Every system that comes with this project.
@@ -20,6 +22,7 @@ extension SystemCatalogue {
         catalogue.addLocks()
         catalogue.addLockServices()
         catalogue.addCommit()
+        catalogue.addTransactions()
         for lock in ThreadLockCatalogue.entries { catalogue.add(CatalogueEntry(threadLock: lock)) }
         catalogue.add(.threadStack)
         for function in PlacementCatalogue.entries { catalogue.add(CatalogueEntry(placement: function)) }
@@ -37,5 +40,6 @@ public enum ClusterFamilies {
         registerLocks(&registry)
         registerLockServices(&registry)
         registerCommit(&registry)
+        registerTransactions(&registry)
     }
 }

@@ -27,6 +27,23 @@ public struct Counterexample: Sendable, Hashable, Codable {
         }
     }
 
+    /// A transaction of a dependency cycle, and why it must come before the next one.
+    public struct Link: Sendable, Hashable, Codable {
+        /// The transaction's name and steps.
+        public var transaction: String
+        /// The kind of dependency: `ww`, `wr`, `rw` or `real time`.
+        public var dependency: String
+        /// The observation that puts the transaction before the next one.
+        public var reason: String
+
+        /// Creates a link.
+        public init(transaction: String, dependency: String, reason: String) {
+            self.transaction = transaction
+            self.dependency = dependency
+            self.reason = reason
+        }
+    }
+
     /// One line that names the broken property and the place.
     public var summary: String
     /// The events of the smallest window found, in order of their start; may be empty if the summary is sufficient.
@@ -35,6 +52,8 @@ public struct Counterexample: Sendable, Hashable, Codable {
     public var notes: [String]
     /// The unit of the times, if not nanoseconds.
     public var unit: String?
+    /// Transactions that must each come before the next, and the last before the first; nil without such a cycle.
+    public var cycle: [Link]?
 
     /// A counter-example; the events are put in order of start, then end, then actor.
     public init(summary: String, events: [Event] = [], notes: [String] = [], unit: String? = nil) {
@@ -51,10 +70,11 @@ public struct Counterexample: Sendable, Hashable, Codable {
     ///
     /// The axis is ordinal: one column for each distinct instant, so that order and overlap, which are what matters, show
     /// whatever the durations are. `[` begins, `]` ends, `>` never ended. The event that can't be explained has an
-    /// exclamation mark.
+    /// exclamation mark. A cycle takes the table's place.
     public var text: String {
-        ([summary] + EventTable(events: events, unit: unit ?? "ns").lines + notes).map(Printable.line)
-            .joined(separator: "\n")
+        let links = cycle?.flatMap { ["  \($0.transaction)", "    ↓ \($0.dependency): \($0.reason)"] }
+        return ([summary] + (links ?? EventTable(events: events, unit: unit ?? "ns").lines) + notes)
+            .map(Printable.line).joined(separator: "\n")
     }
 }
 

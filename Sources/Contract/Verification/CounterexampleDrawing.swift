@@ -3,11 +3,13 @@ extension Counterexample {
     /// highlighted. It is readable on light and dark backgrounds; no script, no font and no other file is needed.
     ///
     /// Instants are in order but not to scale: long pauses are drawn short, so that order and overlap show.
-    public var svg: String { CounterexampleDrawing(self).text }
+    ///
+    /// A cycle is drawn as boxes and arrows instead.
+    public var svg: String { cycle.map { CycleDrawing(self, $0).text } ?? CounterexampleDrawing(self).text }
 }
 
 /// Lays out a counter-example as lanes and bars.
-private struct CounterexampleDrawing {
+struct CounterexampleDrawing {
     private struct Bar {
         var event: Counterexample.Event
         var left: Double
@@ -24,10 +26,10 @@ private struct CounterexampleDrawing {
         var rows: Int
     }
 
-    private static let characterWidth = 7.3
+    static let characterWidth = 7.3
     private static let rowHeight = 40.0
-    private static let margin = 16.0
-    private static let lineHeight = 18.0
+    static let margin = 16.0
+    static let lineHeight = 18.0
     private static let narrowest = 640.0
 
     private let example: Counterexample
@@ -123,6 +125,11 @@ private struct CounterexampleDrawing {
     }
 
     private func opening(height: Double) -> String {
+        Self.opening(title: example.summary, headline: headline, width: width, height: height)
+    }
+
+    /// The start of a drawing: its size, styles, background and headline.
+    static func opening(title: String, headline: [String], width: Double, height: Double) -> String {
         let size = "\(width.short) \(height.short)"
         let lines = headline.enumerated().map {
             Self.text(
@@ -130,7 +137,7 @@ private struct CounterexampleDrawing {
         }
         return """
             <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 \(size)" width="\(width.short)" height="\(height.short)" role="img">
-            <title>\(XMLText.escaped(example.summary))</title>
+            <title>\(XMLText.escaped(title))</title>
             <style>
             text { font: 12px ui-monospace, SFMono-Regular, Menlo, Consolas, "DejaVu Sans Mono", monospace; fill: #1f2328; }
             .ground { fill: #ffffff; } .lane { fill: #f4f6f8; } .head { font-weight: bold; } .note, .tick { fill: #59636e; }
@@ -179,11 +186,11 @@ private struct CounterexampleDrawing {
         return lines
     }
 
-    private static func text(_ text: String, x: Double, y: Double, style: String) -> String {
+    static func text(_ text: String, x: Double, y: Double, style: String) -> String {
         "<text class=\"\(style)\" x=\"\(x.short)\" y=\"\(y.short)\" xml:space=\"preserve\">\(XMLText.escaped(text))</text>"
     }
 
-    private static func wrapped(_ text: String, to columns: Int) -> [String] {
+    static func wrapped(_ text: String, to columns: Int) -> [String] {
         var lines: [String] = []
         var line = ""
         for word in text.split(separator: " ") {
@@ -199,7 +206,7 @@ private struct CounterexampleDrawing {
 
 extension Double {
     /// The number with at most one decimal.
-    fileprivate var short: String {
+    var short: String {
         let tenths = Int((self * 10).rounded())
         return tenths % 10 == 0 ? "\(tenths / 10)" : "\(Double(tenths) / 10)"
     }

@@ -1,6 +1,7 @@
 import Records
 import ArgumentParser
 import Harness
+import Isolation
 import Verification
 
 /// `coordbench check`
@@ -15,9 +16,14 @@ struct CheckCommand: ParsableCommand {
               coordbench check history.edn --model cas-register
               coordbench check etcd.log --model cas-register --failed-cas mismatch
               coordbench check kv.txt --model kv --consistency sequential --svg violation.svg
+              coordbench check history.edn --model list-append --consistency snapshot-isolation
               jq -c '.[]' history.json | coordbench check - --model register --format json
 
             Models: \(HistoryModel.listing)
+
+            Models of transactions, in EDN or JSON: list-append (steps [:append key element] and [:r key list]); \
+            rw-register ([:w key value] and [:r key value]); bank (:transfer, and :read of all balances). They are \
+            checked against an isolation level.
 
             An event is {:process 0, :type :invoke, :f :read, :value nil}, in EDN or JSON; types are invoke, ok, fail \
             (it certainly had no effect) and info (the outcome is unknown). With several keys, the value is [key \
@@ -34,11 +40,14 @@ struct CheckCommand: ParsableCommand {
     @Argument(help: "The file; '-' is standard input.", completion: .file())
     var file: String
 
-    @Option(help: "The data model: \(HistoryModel.allCases.map(\.rawValue).joined(separator: ", ")).")
-    var model: HistoryModel
+    @Option(help: "The data model: \(CheckedModel.allValueStrings.joined(separator: ", ")).")
+    var model: CheckedModel
 
-    @Option(help: "The consistency model: \(ConsistencyModel.allCases.map(\.rawValue).joined(separator: ", ")).")
-    var consistency = ConsistencyModel.linearizable
+    @Option(
+        help:
+            "The consistency model, or the isolation level of transactions, for which linearizable means strict-serializable."
+    )
+    var consistency = CheckedConsistency.operations(.linearizable)
 
     @Option(help: "The output format: text or json.")
     var format = ListFormat.text
@@ -61,6 +70,12 @@ struct CheckCommand: ParsableCommand {
     @Option(help: "The maximum number of operations to read. A longer history gets the verdict unknown.")
     var mostOperations = 10_000_000
 
+    @Option(help: "The money in a bank. The default is the total of the first read.")
+    var total: Int64?
+
+    @Flag(help: "A bank's transfers may overdraw accounts.")
+    var negativeBalances = false
+
     func run() throws {
         guard let budget = Quantity.duration(budget), budget > 0 else {
             throw ScenarioError(
@@ -70,15 +85,11 @@ struct CheckCommand: ParsableCommand {
             throw ScenarioError(
                 "\(mostOperations) operations; 1 to 100000000 are possible", at: .commandLine("--most-operations"))
         }
-        guard initial == nil || (model != .append && model != .mutex) else {
-            throw ScenarioError("model \(model.rawValue) has no initial value", at: .commandLine("--initial"))
+        guard model == .bank || (total == nil && !negativeBalances) else {
+            throw ScenarioError(
+                "only model bank has balances", at: .commandLine(total == nil ? "--negative-balances" : "--total"))
         }
-        var reader = HistoryReader(
-            model: model, failedCompareAndSet: failedCas, limit: mostOperations, ignoresTimes: ignoreTimes)
-        reader.initial = initial
-        let check = HistoryCheck(
-            reader: reader, consistency: consistency, budget: .nanoseconds(Int64(clamping: budget)))
-        let finding = try check.run(file)
+        let finding = try finding(within: .nanoseconds(Int64(clamping: budget)))
         if let svg, let counterexample = finding.verdict.counterexample {
             try AtomicFile.write(counterexample.svg, to: svg)
         }
@@ -88,6 +99,32 @@ struct CheckCommand: ParsableCommand {
         }
         if !finding.verdict.isCorrect {
             throw EndedWith(status: finding.verdict.isViolated ? .violated : .inconclusive)
+        }
+    }
+
+    private func finding(within budget: Duration) throws -> CheckFinding {
+        guard initial == nil || model.takesInitialValue else {
+            throw ScenarioError("model \(model.name) has no initial value", at: .commandLine("--initial"))
+        }
+        let input = try HistoryInput(file)
+        var model = model
+        if model == .operations(.append), TransactionReader.holdsTransactions(try input.start()) {
+            model = .transactions(.listAppend)
+        }
+        let transactions = {
+            TransactionCheck(
+                input: input, level: try consistency.level(for: model), limit: mostOperations, ignoresTimes: ignoreTimes
+            )
+        }
+        switch model {
+        case .transactions(let model): return try transactions().run(model, budget: budget)
+        case .bank: return try transactions().runBank(total: total, allowsNegative: negativeBalances)
+        case .operations(let operations):
+            var reader = HistoryReader(
+                model: operations, failedCompareAndSet: failedCas, limit: mostOperations, ignoresTimes: ignoreTimes)
+            reader.initial = initial
+            return try HistoryCheck(reader: reader, consistency: try consistency.model(for: model), budget: budget).run(
+                input)
         }
     }
 }
@@ -102,6 +139,4 @@ extension HistoryModel {
     }
 }
 
-extension HistoryModel: ExpressibleByArgument {}
-extension ConsistencyModel: ExpressibleByArgument {}
 extension HistoryReader.FailedCompareAndSet: ExpressibleByArgument {}

@@ -1,4 +1,3 @@
-import Records
 import UserText
 import Verification
 
@@ -8,29 +7,18 @@ struct HistoryCheck {
     var consistency: ConsistencyModel
     var budget: Duration
 
-    func run(_ file: String) throws -> CheckFinding {
-        let input = try TextFile(file, limit: nil)
+    func run(_ input: HistoryInput) throws -> CheckFinding {
         let start = ContinuousClock.now
-        var history: ReadHistory
-        var failure: RecordError?
-        do {
-            history = try reader.read { () throws(HistoryError) -> [UInt8] in
-                do throws(RecordError) {
-                    return try input.next()
-                } catch {
-                    failure = error
-                    throw HistoryError(line: 0, "\(error)", remedy: "")
-                }
-            }
-        } catch {
-            throw failure ?? UnreadableHistory(file: file, error: error)
-        }
+        var history = try input.read(reader.read)
         let read = ContinuousClock.now
         let verdict = judge(history)
         if verdict.isViolated, let hint = initialHint(history) { history.notes.insert(hint, at: 0) }
         return CheckFinding(
-            file: file, history: history, model: reader.model, consistency: consistency, verdict: verdict,
-            reading: read - start, judging: ContinuousClock.now - read)
+            file: input.file, form: history.format.rawValue, model: reader.model.rawValue,
+            consistency: consistency.rawValue, verdict: verdict, operations: history.operations.count,
+            keys: history.names.keys.count, processes: history.names.actors.count,
+            readNanoseconds: (read - start).wholeNanoseconds,
+            judgeNanoseconds: (ContinuousClock.now - read).wholeNanoseconds, notes: history.notes)
     }
 
     private func judge(_ history: ReadHistory) -> Verdict {
@@ -71,55 +59,5 @@ struct UnreadableHistory: Error, CustomStringConvertible {
         let name = file == "-" ? "standard input" : file
         return error.line > 0
             ? "\(name):\(error.line): \(error.what); \(error.remedy)" : "\(name): \(error.what); \(error.remedy)"
-    }
-}
-
-/// The result of a check, printable as text or JSON.
-struct CheckFinding: Codable {
-    let file: String
-    let form: String
-    let model: String
-    let consistency: ConsistencyModel
-    let verdict: Verdict
-    let operations: Int
-    let keys: Int
-    let processes: Int
-    let readNanoseconds: UInt64
-    let judgeNanoseconds: UInt64
-    /// What was skipped or assumed.
-    let notes: [String]
-
-    init(
-        file: String, history: ReadHistory, model: HistoryModel, consistency: ConsistencyModel, verdict: Verdict,
-        reading: Duration, judging: Duration
-    ) {
-        self.file = file
-        form = history.format.rawValue
-        self.model = model.rawValue
-        self.consistency = consistency
-        self.verdict = verdict
-        operations = history.operations.count
-        keys = history.names.keys.count
-        processes = history.names.actors.count
-        readNanoseconds = Self.nanoseconds(reading)
-        judgeNanoseconds = Self.nanoseconds(judging)
-        notes = history.notes
-    }
-
-    private static func nanoseconds(_ duration: Duration) -> UInt64 {
-        let (seconds, attoseconds) = duration.components
-        return UInt64(clamping: seconds) * 1_000_000_000 + UInt64(clamping: attoseconds / 1_000_000_000)
-    }
-
-    var text: String {
-        let basis =
-            "\(operations) operations of \(processes) processes on \(keys) keys (\(form)), "
-            + "read in \(Quantity.describe(nanoseconds: readNanoseconds)), "
-            + "judged in \(Quantity.describe(nanoseconds: judgeNanoseconds))" + notes.map { "\nnote: \($0)" }.joined()
-        switch verdict {
-        case .correct: return "correct: \(consistency.rawValue), model \(model)\n\(basis)"
-        case .unknown(let reason): return "unknown: \(reason)\n\(basis)"
-        case .violated(let counterexample): return "violated: \(counterexample.text)\n\(basis)"
-        }
     }
 }

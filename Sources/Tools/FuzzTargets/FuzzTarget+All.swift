@@ -4,7 +4,8 @@ import ProtocolKit
 
 extension FuzzTarget {
     /// The targets for all parsers of external input. Systems in a family's catalogue are included automatically.
-    public static let all: [FuzzTarget] = wire + ProtocolTargets.all + states + disks + files + histories + texts
+    public static let all: [FuzzTarget] =
+        wire + ProtocolTargets.all + states + disks + files + histories + transactionHistories + texts
 
     /// State machine snapshots, which arrive in chunks from peers and disks.
     private static let states = [

@@ -14,6 +14,7 @@ extension FuzzTarget {
         text("text/operation-mix") { try OperationMix(parsing: $0) },
         text("text/keys") { try KeyDistribution(parsing: $0) },
         text("text/value-size") { try SizeDistribution(parsing: $0) },
+        text("text/transaction") { try TransactionShape(parsing: $0) },
         text("text/rate-shape") { try RateShape(parsing: $0) },
         text("text/population") { try UserGroup(parsing: $0) },
         FuzzTarget("text/address") { region throws(FuzzFailure) in

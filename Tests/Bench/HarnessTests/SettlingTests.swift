@@ -48,6 +48,13 @@ struct SettlingTests {
         #expect(record.verdicts.first?.verdict == .correct, "\(record.verdicts)")
     }
 
+    @Test("histories of transactions are judged in pieces", arguments: ["2pl", "'mvcc[level=read-committed]'"])
+    func transactions(system: String) async throws {
+        let load = "key-count: 16, mix: 'list-append=2,ycsb=1,bank=1'"
+        let record = try await Self.run("systems: \(system), duration: 300ms, warm-up: 20ms, \(load)", piece: 300)
+        #expect(record.verdicts.first?.verdict == .correct, "\(record.verdicts)")
+    }
+
     @Test("an indivisible history is discarded when memory is full, and the verdict says so")
     func givenUp() async throws {
         let record = try await Self.run("systems: zab, duration: 400ms, warm-up: 20ms", piece: 100, most: 150)

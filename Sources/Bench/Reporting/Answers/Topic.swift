@@ -14,7 +14,7 @@ struct Topic: Sendable {
     var overview: @Sendable ([Contest]) -> [Block] = { _ in [] }
 
     /// The topics in the report's order. A new family adds its own here.
-    static let all: [Topic] = [.replication, .threadLocks, .distributedLocks, .placement, .commit]
+    static let all: [Topic] = [.replication, .threadLocks, .distributedLocks, .placement, .transactions, .commit]
 
     /// The records by topic; topics without any are left out.
     static func sorting(_ records: [TrialRecord]) -> [(topic: Topic, records: [TrialRecord])] {

@@ -69,6 +69,7 @@ struct ResultCharts {
 
     private static func unit(of rows: [ResultRow]) -> String {
         let isOfLocks = rows.allSatisfy { $0.plan.workload.mix.kinds.contains { $0.contains("acquire") } }
+        if rows.allSatisfy({ !$0.plan.transactionKinds.isEmpty }) { return "commits a second" }
         return isOfLocks ? "grants a second" : "useful operations a second"
     }
 

@@ -41,6 +41,8 @@ struct PostgreSQL: Product {
         let connections = 2 * layout.connections + 20
         return ["fsync=\(layout.durability == .synced ? "on" : "off")", "max_connections=\(connections)"]
             + (schema == .accounts ? ["max_prepared_transactions=\(connections)"] : [])
+            // By default each deadlock would stop its transactions for a second.
+            + (schema == .lists ? ["deadlock_timeout=10ms"] : [])
     }
 
     func launch(_ member: Int, in layout: Layout) -> Launch {

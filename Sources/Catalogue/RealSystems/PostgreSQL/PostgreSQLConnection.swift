@@ -115,7 +115,15 @@ final class PostgreSQLConnection: Connection {
 
     /// Runs a prepared statement, with arguments and results in binary form. An error fails the work.
     func execute(_ statement: StaticString, _ arguments: [Bytes], _ work: Pending, then: @escaping (Rows) -> Void) {
-        expect(work, failing(work, then))
+        attempt(prepared: statement, arguments, work, then: failing(work, then))
+    }
+
+    /// Runs a prepared statement likewise, and hands an error to `then` too.
+    func attempt(
+        prepared statement: StaticString, _ arguments: [Bytes], _ work: Pending,
+        then: @escaping (Result<Rows, Refusal>) -> Void
+    ) {
+        expect(work, then)
         var joined: [UInt8] = []
         joined.reserveCapacity(arguments.reduce(1) { $0 + $1.count })
         for argument in arguments { argument.withUnsafeBytes { joined += $0 } }

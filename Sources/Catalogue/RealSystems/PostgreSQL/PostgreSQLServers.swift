@@ -15,6 +15,8 @@ final class PostgreSQLServers: ServerGroup {
         case locks
         /// Accounts, a share on each server.
         case accounts
+        /// The lists and registers of transactions, on the one server that takes writes.
+        case lists
     }
 
     let endpoints: [Endpoint]
@@ -81,8 +83,11 @@ final class PostgreSQLServers: ServerGroup {
         for server in writable { try checkRoom(on: server, control) }
         holders.value = writable
         let columns =
-            schema == .rows
-            ? "key bytea PRIMARY KEY, value bytea NOT NULL" : "id int PRIMARY KEY, balance bigint CHECK (balance >= 0)"
+            switch schema {
+            case .rows: "key bytea PRIMARY KEY, value bytea NOT NULL"
+            case .lists: "key bigint PRIMARY KEY, length bigint NOT NULL, elements bigint[] NOT NULL"
+            case .accounts, .locks: "id int PRIMARY KEY, balance bigint CHECK (balance >= 0)"
+            }
         for server in writable where schema != .locks {
             // With room in its page, a row's next version needs no change of the index.
             try run(
@@ -96,7 +101,9 @@ final class PostgreSQLServers: ServerGroup {
     /// Refuses a load that would take the connections that others need, and notes the settings of a running server.
     private func checkRoom(on server: Int, _ control: Control) throws {
         guard !plan.connect.isEmpty else { return }
-        let shown = ["fsync", "synchronous_commit", "default_transaction_isolation"]
+        let shown =
+            ["fsync", "synchronous_commit", "default_transaction_isolation"]
+            + (schema == .lists ? ["deadlock_timeout"] : [])
         let free = [
             """
             least(

@@ -49,7 +49,7 @@ public enum HistoryModel: String, Sendable, Hashable, CaseIterable {
         let others = HistoryModel.allCases.filter { model in model.verbs.contains { $0.rawValue == word } }
         let remedy =
             word == "txn"
-            ? "histories of transactions are not judged here"
+            ? "--model list-append or rw-register knows transactions"
             : others.isEmpty
                 ? "it knows \(known)"
                 : "it knows \(known); --model \(others.map(\.rawValue).joined(separator: " or ")) knows '\(word)'"

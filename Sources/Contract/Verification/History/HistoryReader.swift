@@ -87,7 +87,10 @@ public struct HistoryReader {
         return try history.finished(format)
     }
 
-    private static func decoded(_ source: @escaping HistoryBytes.Source) -> HistoryBytes.Source {
+    /// Wraps a source, so that it gives UTF-8 with uniform line ends.
+    package static func decoded(
+        _ source: @escaping () throws(HistoryError) -> [UInt8]
+    ) -> () throws(HistoryError) -> [UInt8] {
         var decoder = TextDecoder()
         var hasEnded = false
         return { () throws(HistoryError) -> [UInt8] in
@@ -106,7 +109,7 @@ public struct HistoryReader {
     }
 
     /// The format that a text begins in. The lines of a log may begin with a bracket too: `[2024-05-01 ...`.
-    private static func format(ofStart start: ArraySlice<UInt8>) -> HistoryFormat {
+    package static func format(ofStart start: ArraySlice<UInt8>) -> HistoryFormat {
         func skippingSpace(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
             var rest = text.drop { $0 <= 32 || $0 == UInt8(ascii: ",") }
             while rest.first == UInt8(ascii: ";") { rest = rest.drop { $0 != UInt8(ascii: "\n") }.drop { $0 <= 32 } }

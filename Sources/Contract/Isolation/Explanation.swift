@@ -1,0 +1,130 @@
+import Verification
+
+/// Makes counter-examples of what the checker has found.
+struct Explanation {
+    private static let mostTransactions = 12
+
+    private let versions: Versions
+    private let words: HistoryWords
+    private var history: TransactionHistory { versions.history }
+
+    init(_ versions: Versions) {
+        self.versions = versions
+        words = HistoryWords(versions.history)
+    }
+
+    private func owner(_ step: Int) -> Int { Int(versions.owner[step]) }
+    private func name(of step: Int) -> String { words.name(owner(step)) }
+
+    private func example(_ summary: String, _ transactions: [Int], on keys: Set<Int32>) -> Counterexample {
+        let events = Set(transactions).map { number in
+            let transaction = history.transactions[number]
+            return Counterexample.Event(
+                actor: words.actor(number), label: words.steps(of: number, on: keys),
+                startNanoseconds: transaction.invoked,
+                endNanoseconds: transaction.outcome == .unknown ? nil : transaction.returned)
+        }
+        return Counterexample(
+            summary: summary, events: events, notes: history.naming.map { [$0] } ?? [], unit: history.unit)
+    }
+
+    // MARK: Without a cycle
+
+    func example(of anomaly: Anomaly, _ evidence: Versions.Evidence) -> Counterexample {
+        func example(_ text: String, _ steps: Int...) -> Counterexample {
+            self.example(
+                "\(anomaly.rawValue), \(anomaly.meaning): \(text)", steps.map(owner), on: [history.steps[steps[0]].key])
+        }
+        switch evidence {
+        case .value(let read, let value):
+            let times = anomaly == .duplicateElement ? " twice" : ""
+            return example("\(name(of: read)) saw \(words.value(value))\(times) in \(words.key(of: read))", read)
+        case .write(let read, let write):
+            let seen = "\(name(of: read)) saw \(name(of: write))'s \(words.write(write))"
+            let own = "\(name(of: read)) \(words.read(read)) \(write < read ? "after" : "before") its own"
+            let text =
+                switch anomaly {
+                case .abortedRead: "\(seen), and \(name(of: write)) aborted"
+                case .intermediateRead: "\(seen), but not its next one"
+                default: "\(own) \(words.write(write))"
+                }
+            return example(text, read, write)
+        case .swapped(let read, let earlier, let later):
+            return example(
+                "\(name(of: read)) saw \(name(of: later))'s \(words.write(later)) without its earlier "
+                    + "\(words.write(earlier)) before it", read, later)
+        case .strayRead(let read):
+            let (key, stray) = (Int(history.steps[read].key), history.strayReads[Int(history.steps[read].value)])
+            let pairs = zip(stray.elements, history.lists[key].dropFirst(stray.omitted))
+            let offset = Array(pairs).firstIndex { $0 != $1 && $1 != TransactionHistory.gap } ?? 0
+            let place = stray.omitted + offset
+            let other = history.shortestRead(of: key, reaching: place + 1)
+            return example(
+                "at the same place of \(words.key(of: read)), \(name(of: other)) saw "
+                    + "\(words.value(history.lists[key][place])) and \(name(of: read)) saw "
+                    + words.value(stray.elements[offset]), read, other)
+        case .reads(let first, let second):
+            let edges = [(first, second), (second, first)].map {
+                DependencyGraph.Edge(
+                    source: versions.owner[$0], target: versions.owner[$1], step: Int32($0), dependency: .readWrite)
+            }
+            var example = self.example(of: Cycle(edges: edges))
+            example.summary =
+                "\(anomaly.rawValue), \(anomaly.meaning): \(name(of: first)) and \(name(of: second)) both "
+                + "\(words.read(first)), and both changed it"
+            return example
+        }
+    }
+
+    /// The counter-example of a search that has found no execution.
+    func example(refuting level: IsolationLevel, _ transactions: [Int]) -> Counterexample {
+        let shown = Array(transactions.prefix(Self.mostTransactions))
+        var example = example(
+            "not \(level.rawValue): every order of the writes of \(transactions.count) transactions leads to a cycle",
+            shown, on: Set(shown.flatMap { history.steps[history.transactions[$0].steps].map(\.key) }))
+        if shown.count < transactions.count { example.notes.append("the first \(shown.count) of them are shown") }
+        return example
+    }
+
+    // MARK: Cycles
+
+    func example(of cycle: Cycle) -> Counterexample {
+        let first = cycle.edges.indices.min { cycle.edges[$0].source < cycle.edges[$1].source } ?? 0
+        let edges = cycle.edges[first...] + cycle.edges[..<first]
+        let members = edges.map { Int($0.source) }
+        let keys = Set(edges.filter { $0.dependency != .realTime }.map { history.steps[Int($0.step)].key })
+        let title = cycle.anomaly == .realTime ? "\(cycle.shape.rawValue)-realtime" : cycle.anomaly.rawValue
+        let order = members.count > Self.mostTransactions ? ["\(members.count) transactions"] : members.map(words.name)
+        var example = example(
+            "\(title), \(cycle.anomaly.meaning): \(order.joined(separator: ", ")) must each come before the next, and "
+                + "the last before the first", Array(members.prefix(Self.mostTransactions)), on: keys)
+        example.cycle = edges.map { edge in
+            let source = Int(edge.source)
+            return Counterexample.Link(
+                transaction: "\(words.actor(source)): \(words.steps(of: source, on: keys))",
+                dependency: [.writeWrite: "ww", .writeRead: "wr", .readWrite: "rw"][edge.dependency] ?? "real time",
+                reason: reason(for: edge))
+        }
+        return example
+    }
+
+    private func reason(for edge: DependencyGraph.Edge) -> String {
+        let (source, target, step) = (words.name(Int(edge.source)), words.name(Int(edge.target)), Int(edge.step))
+        func write(by transaction: Int32) -> String {
+            let own = history.transactions[Int(transaction)].steps.filter {
+                history.steps[$0].isWriting && history.steps[$0].key == history.steps[step].key
+            }
+            return own.last.map(words.write) ?? "write"
+        }
+        switch edge.dependency {
+        case .writeWrite:
+            let how = versions.position[step] == 0 ? ", since a read shows that one and not this" : ""
+            return "\(target)'s \(words.write(step)) came after an append of \(source)\(how)"
+        case .writeRead:
+            return "\(target) \(words.read(step)), and so saw \(source)'s \(write(by: edge.source))"
+        case .readWrite:
+            return "\(source) \(words.read(step)), and so missed \(target)'s \(write(by: edge.target))"
+        default: return "\(source) had committed before \(target) began"
+        }
+    }
+}

@@ -1,0 +1,186 @@
+import UserText
+import Verification
+
+/// Reads the events of a Jepsen history in EDN or JSON, one map after the other, and gives them ascending times.
+struct EventStream {
+    typealias Source = () throws(HistoryError) -> [UInt8]
+
+    enum EventType { case invoke, ok, fail, info }
+
+    /// A client's event. Its spans are valid until the next event is read.
+    struct Event {
+        var type: EventType
+        var process: ValueScanner.Span
+        var function: ValueScanner.Span?
+        /// A scanner at the start of the value; nil if there is none.
+        var value: ValueScanner?
+        var time: UInt64
+        var line: Int
+    }
+
+    private let source: Source
+    private let ignoresTimes: Bool
+    private var buffer: [UInt8] = []
+    private var place = 0
+    private var line = 1
+    private var hasEnded = false
+    private var isInList = false
+    private var clock = HistoryClock()
+    private var (skipped, early) = (0, 0)
+    private(set) var format = HistoryFormat.edn
+
+    init(_ source: @escaping Source, ignoresTimes: Bool) throws(HistoryError) {
+        (self.source, self.ignoresTimes) = (HistoryReader.decoded(source), ignoresTimes)
+        try fill()
+        (place, line) = buffer.withUnsafeBufferPointer { bytes in
+            var scanner = ValueScanner(bytes: bytes, isJSON: false, place: 0, line: 1)
+            try? scanner.skipSpace()
+            return (min(scanner.place, bytes.count), scanner.line)
+        }
+        guard place < buffer.count else {
+            throw HistoryError(line: 0, "the file is empty", remedy: "a history has at least one operation")
+        }
+        format = HistoryReader.format(ofStart: buffer[place...])
+        guard format != .log else { throw Self.notAnEvent(line) }
+        isInList = "[(".utf8.contains(buffer[place])
+        if isInList { place += 1 }
+    }
+
+    /// The unit of the events' times, if it isn't nanoseconds.
+    var unit: String? { clock.hasTimes ? nil : "events" }
+
+    /// What was skipped or assumed.
+    var notes: [String] {
+        (skipped > 0 ? ["events of the nemesis: \(skipped); skipped"] : [])
+            + (early > 0 ? ["events whose time is before an earlier event's: \(early); taken by their indices"] : [])
+    }
+
+    /// Makes sure that the longest event fits between the place and the buffer's end.
+    private mutating func fill() throws(HistoryError) {
+        guard !hasEnded, buffer.count - place <= InputLimit.line.bytes else { return }
+        buffer.removeFirst(place)
+        place = 0
+        while !hasEnded, buffer.count <= 4 * InputLimit.line.bytes {
+            let piece = try source()
+            hasEnded = piece.isEmpty
+            buffer += piece
+        }
+    }
+
+    /// Hands each event of a client to `body`, until that returns false.
+    mutating func read(_ body: (Event, ValueScanner) throws(HistoryError) -> Bool) throws(HistoryError) {
+        var goesOn = true
+        while goesOn {
+            try fill()
+            let (bytes, end) = (buffer, hasEnded ? buffer.count : buffer.count - InputLimit.line.bytes)
+            try bytes.withUnsafeBufferPointer { region throws(HistoryError) in
+                var scanner = ValueScanner(bytes: region, isJSON: format == .json, place: place, line: line)
+                while goesOn, scanner.place < end {
+                    if let event = try next(&scanner) { goesOn = try body(event, scanner) }
+                }
+                (place, line) = (min(scanner.place, region.count), scanner.line)
+            }
+            guard hasEnded else { continue }
+            guard isInList, goesOn else { return }
+            throw HistoryError(
+                line: line, "the file ends before its outer list is closed",
+                remedy: "it was cut off: copy it again, or close the list after the last event")
+        }
+    }
+
+    private struct Fields {
+        var type, process, function, time, index: ValueScanner.Span?
+        var value: ValueScanner?
+    }
+
+    /// Reads one item at the top level; nil if it is no event of a client.
+    private mutating func next(_ scanner: inout ValueScanner) throws(HistoryError) -> Event? {
+        var (fields, start) = (Fields(), scanner.line)
+        do throws(ValueScanner.Stuck) {
+            let before = scanner.place
+            try scanner.skipSpace()
+            start = scanner.line
+            if scanner.isAtEnd, !hasEnded { throw ValueScanner.Stuck() }
+            if scanner.place > before { return nil }
+            if isInList, "])".utf8.contains(scanner.next) {
+                (scanner.place, isInList) = (scanner.place + 1, false)
+                return nil
+            }
+            guard let closing = scanner.enter(map: true) else { throw ValueScanner.Stuck() }
+            while try scanner.hasElement(before: closing) { try Self.readField(&scanner, into: &fields) }
+        } catch {
+            guard scanner.isAtEnd else { throw Self.notAnEvent(start) }
+            throw hasEnded
+                ? HistoryError(
+                    line: start, "the file ends inside the value that starts here",
+                    remedy: "it was cut off: copy it again, or drop the unfinished rest")
+                : HistoryError(line: start, "an event that is too long", remedy: InputLimit.line.sentence)
+        }
+        return try event(of: fields, scanner, line: start)
+    }
+
+    @inline(__always)
+    private static func readField(_ scanner: inout ValueScanner, into fields: inout Fields) throws(ValueScanner.Stuck) {
+        let name = try scanner.skipValue()
+        try scanner.skipSpace()
+        let before = scanner
+        let span = try scanner.skipValue()
+        let isRepeated: Bool
+        func set(_ field: inout ValueScanner.Span?) -> Bool {
+            defer { field = span }
+            return field != nil
+        }
+        switch true {
+        case scanner.spells(name, "value"):
+            isRepeated = fields.value != nil
+            fields.value = scanner.isNull(span) ? nil : before
+        case scanner.spells(name, "type"): isRepeated = set(&fields.type)
+        case scanner.spells(name, "process"): isRepeated = set(&fields.process)
+        case scanner.spells(name, "f"): isRepeated = set(&fields.function)
+        case scanner.spells(name, "time"): isRepeated = set(&fields.time)
+        case scanner.spells(name, "index"): isRepeated = set(&fields.index)
+        default: isRepeated = false
+        }
+        if isRepeated { throw ValueScanner.Stuck() }
+    }
+
+    private mutating func event(of fields: Fields, _ scanner: ValueScanner, line: Int) throws(HistoryError) -> Event? {
+        guard let word = fields.type, let process = fields.process else {
+            throw HistoryError(
+                line: line, "an event without '\(fields.type == nil ? "type" : "process")'", remedy: Self.example)
+        }
+        let (time, index) = (fields.time.flatMap(scanner.shortInteger), fields.index.flatMap(scanner.shortInteger))
+        if ignoresTimes {
+            clock.tick()
+        } else if try clock.advance(to: (time ?? Self.longInteger(fields.time, scanner), index, line)) {
+            early += 1
+        }
+        guard !scanner.spells(process, "nemesis") else {
+            skipped += 1
+            return nil
+        }
+        let type: EventType =
+            switch true {
+            case scanner.spells(word, "invoke"): .invoke
+            case scanner.spells(word, "ok"): .ok
+            case scanner.spells(word, "fail"): .fail
+            case scanner.spells(word, "info"): .info
+            default:
+                throw HistoryError(
+                    line: line, "no type of event \(scanner.excerpt(word))", remedy: "there are invoke, ok, fail, info")
+            }
+        return Event(
+            type: type, process: process, function: fields.function, value: fields.value, time: clock.now, line: line)
+    }
+
+    /// Nanoseconds since 1970 have 19 digits.
+    private static func longInteger(_ span: ValueScanner.Span?, _ scanner: ValueScanner) -> Int64? {
+        span.flatMap { Int64(String(decoding: scanner.bytes[$0], as: UTF8.self)) }
+    }
+
+    private static let example = "each is a map with each field once, such as {:process 0, :type :invoke, :value [...]}"
+
+    private static func notAnEvent(_ line: Int) -> HistoryError {
+        HistoryError(line: line, "something other than an event in EDN or JSON", remedy: example)
+    }
+}

@@ -1,0 +1,130 @@
+import Isolation
+import ProtocolKit
+import Synchronization
+import Verification
+import Workload
+
+/// Judges a run by the dependencies between its transactions, and counts their attempts.
+///
+/// Its figures say which anomalies the history had, whether or not the promised level allows them.
+public struct TransactionJudge: HistoryJudge {
+    /// What the pieces of a history have shown.
+    private struct Summary: Sendable {
+        /// Nil before the first piece.
+        var verdict: Verdict?
+        var anomalies: Set<Anomaly> = []
+        var unsettled: Set<Anomaly> = []
+        var committed = 0
+        var dependencies = 0
+    }
+
+    /// Keeps the summary of the history at a count, since verdicts and figures both need it.
+    private final class Cache: Sendable {
+        let summary = Mutex<(count: Int, summary: Summary)?>(nil)
+    }
+
+    private static let mostSettledKeys = 1_000_000
+    /// The steps of a search for an order of writes, for each record.
+    private static let workPerRecord = 50
+
+    private let level: IsolationLevel
+    private var piece = HistoryPiece()
+    private var settled = Summary()
+    private var attempts = AttemptCounts()
+    private var audits = BranchAudits()
+    private var cache = Cache()
+    /// Number of operations recorded.
+    public private(set) var count = 0
+
+    /// A judge of a run on a store that promises a level.
+    public init(options: WorkloadOptions, promise: IsolationPromise) { level = promise.level }
+
+    /// Records a transaction with all its attempts.
+    public mutating func record(
+        client: Int, user: Int, note plan: TransactionPlan, completion: Completion<TransactionResult>, sent: UInt64,
+        received: UInt64
+    ) {
+        if !isKnownUniquelyReferenced(&cache) { cache = Cache() }
+        count += 1
+        piece.add(plan, completion, user: user, during: (sent, received))
+        guard case .answered(let result) = completion else { return }
+        if !plan.isScan { attempts.add(result, isLong: plan.kind == .long) }
+        if result.isCommitted { audits.add(plan, result.answers, user: user, during: (sent, received)) }
+    }
+
+    /// The transactions and their steps in memory. Each takes about as much as another service's operation.
+    public var heldCount: Int { piece.records }
+
+    /// Whether the keys are few enough to be read in a pause.
+    public static func canSettle(options: WorkloadOptions, promise: IsolationPromise) -> Bool {
+        options.keyCount <= mostSettledKeys
+    }
+
+    /// Judges the transactions in memory, and goes on from the values that the scans have read.
+    public mutating func settle(budgetNanoseconds: UInt64) {
+        guard let next = piece.successor(), case let summary = summary, summary.verdict?.isUnknown == false else {
+            return
+        }
+        (piece, settled, cache) = (next, summary, Cache())
+    }
+
+    /// The verdict at the promised level, and on the bank's money if that level conserves it.
+    ///
+    /// The work is linear in the history's length, so it needs no budget.
+    public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
+        let summary = summary
+        let isolation = JudgedProperty(
+            property: level.rawValue, verdict: summary.verdict ?? .unknown(reason: "nothing was checked"),
+            basis: "\(summary.committed) committed transactions with \(summary.dependencies) dependencies; "
+                + "no reads by a predicate, so no phantoms")
+        guard level > .readCommitted, let money = audits.verdict else { return [isolation] }
+        return [
+            isolation,
+            JudgedProperty(property: BranchAudits.property, verdict: money, basis: "\(audits.audits) audits"),
+        ]
+    }
+
+    /// The attempts, the wrong audits, and for each anomaly 1 if it was seen and 0 if it was looked for in vain.
+    public var figures: [(name: String, value: Double)] {
+        let summary = summary
+        let seen = Anomaly.allCases.compactMap { anomaly -> (String, Double)? in
+            if summary.anomalies.contains(anomaly) { return (anomaly.figureName, 1) }
+            let isAbsent = summary.verdict?.isUnknown == false && !summary.unsettled.contains(anomaly)
+            return isAbsent ? (anomaly.figureName, 0) : nil
+        }
+        let wrong = audits.verdict == nil ? [] : [("dirty_audits_share", Double(audits.wrong) / Double(audits.audits))]
+        return attempts.figures + seen + wrong
+    }
+
+    private var summary: Summary {
+        cache.summary.withLock { known in
+            if let known, known.count == count { return known.summary }
+            let summary = summarise()
+            known = (count, summary)
+            return summary
+        }
+    }
+
+    private func summarise() -> Summary {
+        var summary = settled
+        let most = 1_000_000 + Self.workPerRecord * piece.records
+        guard let findings = try? IsolationFindings(of: piece.history, searching: [level], until: { $1 > most }) else {
+            summary.verdict = .unknown(reason: "the load wrote a value twice").combined(
+                with: settled.verdict ?? .correct)
+            return summary
+        }
+        summary.anomalies.formUnion(findings.anomalies)
+        summary.unsettled.formUnion(findings.unsettled)
+        summary.committed += findings.committed
+        summary.dependencies += findings.dependencies
+        var verdict = findings.verdict(at: level)
+        if verdict.isUnknown, findings.isVacuous, settled.verdict != nil { verdict = .correct }
+        for (anomaly, text) in [(Anomaly.incompatibleOrder, piece.contradiction), (.realTime, piece.staleRead)] {
+            guard let text, anomaly.forbiddenFrom <= level else { continue }
+            summary.anomalies.insert(anomaly)
+            verdict = verdict.combined(with: .violated(Counterexample(summary: "\(anomaly.rawValue): \(text)")))
+        }
+        summary.verdict = settled.verdict?.combined(with: verdict) ?? verdict
+        return summary
+    }
+}

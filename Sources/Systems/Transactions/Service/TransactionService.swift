@@ -1,0 +1,55 @@
+import Isolation
+import ProtocolKit
+import Workload
+
+/// Interactive transactions on lists and registers: each step waits for the answer to the one before.
+///
+/// An operation is a whole transaction with its retries, so its latency runs from the first attempt to the commit.
+public enum TransactionService: Service {
+    /// A transaction to perform.
+    public typealias Operation = TransactionPlan
+    /// What its attempts came to.
+    public typealias Result = TransactionResult
+    /// The isolation level.
+    public typealias Promise = IsolationPromise
+    /// Generates the load.
+    public typealias Source = TransactionSource
+    /// Judges the history.
+    public typealias Judge = TransactionJudge
+
+    /// `transactions`.
+    public static let name = "transactions"
+    /// Its values have a fixed size.
+    public static var writesValues: Bool { false }
+    /// Its users hold no locks of their own.
+    public static var holdsLocks: Bool { false }
+    /// The kinds of transaction.
+    public static let kinds = TransactionKind.allCases.map(\.rawValue)
+    /// Lists, whose reads show the order of all writes, with enough write skew and long transactions to see both.
+    public static let defaultMix = "list-append=80,write-skew=15,long=5"
+    /// Few enough keys for the weak levels to show their anomalies.
+    public static var loadDefaults: LoadDefaults { LoadDefaults(keyCount: 64) }
+
+    private static let order = TransactionKind.allCases
+
+    /// The position in ``kinds``.
+    public static func kind(of operation: TransactionPlan) -> Int { order.firstIndex(of: operation.kind) ?? 0 }
+
+    /// `committed`, or `aborted` if the last retry aborted too.
+    public static func outcome(of result: TransactionResult) -> String? { result.isCommitted ? "committed" : "aborted" }
+
+    /// Whether the last retry aborted too.
+    public static func isDeclined(_ result: TransactionResult) -> Bool { !result.isCommitted }
+}
+
+/// The isolation level that a store promises for single keys.
+public struct IsolationPromise: ServicePromise {
+    /// The level.
+    public let level: IsolationLevel
+
+    /// Creates a promise.
+    public init(_ level: IsolationLevel) { self.level = level }
+
+    /// `snapshot isolation`.
+    public var name: String { level.rawValue.replacing("-", with: " ") }
+}

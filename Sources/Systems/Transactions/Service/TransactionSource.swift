@@ -1,0 +1,118 @@
+import ProtocolKit
+import Workload
+
+/// A user that runs one transaction after the other.
+public struct TransactionSource: OperationSource {
+    private static let longSteps = 16
+    private static let largestAmount = 100
+    /// The keys that one scan reads.
+    private static let scanLength = 32
+    /// The keys of each space that are read after a run.
+    private static let mostFinalReads = 256
+
+    private struct Space {
+        var first: Int64
+        var count: Int
+        var sampler: KeySampler
+    }
+
+    private let mix: OperationMix
+    private let kinds: [TransactionKind]
+    private let shape: TransactionShape
+    private var spaces: [Space?]
+    private var random: SeededGenerator
+    private var origin: (user: Int, serial: Int)
+
+    /// The source of one user.
+    ///
+    /// - Precondition: the mix and the key distribution are valid, which the plan has checked.
+    public init(user: Int, users: Int, options: WorkloadOptions) {
+        (mix, shape, origin) = (options.mix, options.transaction ?? TransactionShape(), (user, 0))
+        kinds = options.mix.kinds.compactMap(TransactionKind.init)
+        precondition(kinds.count == options.mix.kinds.count, "'\(options.mix)' has other operations than transactions")
+        random = SeededGenerator(seed: options.seed).split(UInt64(user))
+        let used = KeySpace.all(in: options)
+        spaces = KeySpace.allCases.map { space in
+            guard used.contains(space) else { return nil }
+            let count = space.count(in: options)
+            do {
+                let sampler = try KeySampler(options.keys, keyCount: count, clientIndex: user, clientCount: users)
+                return Space(first: space.firstKey(in: options), count: count, sampler: sampler)
+            } catch {
+                preconditionFailure("keys can't be chosen: \(error)")
+            }
+        }
+    }
+
+    /// The next transaction.
+    public mutating func next() -> TransactionPlan {
+        let kind = kinds[mix.next(&random)]
+        let place = Int(KeySpace(kind).rawValue)
+        guard var space = spaces[place].take() else { preconditionFailure("each kind of the mix has its keys") }
+        defer { spaces[place] = space }
+        origin.serial += 1
+        let steps = steps(of: kind, in: &space).map { TransactionPlan.Step(action: $0, key: space.first + Int64($1)) }
+        let amount = kind == .bank ? Int64(1 + random.below(Self.largestAmount)) : 0
+        return TransactionPlan(kind: kind, steps: steps, origin: origin, amount: amount)
+    }
+
+    private mutating func steps(of kind: TransactionKind, in space: inout Space) -> [(TransactionPlan.Action, Int)] {
+        let first = space.sampler.next(&random)
+        let partition = first % Partitions.count
+        switch kind {
+        case .writeSkew: return [(.read, first), (.read, first ^ 1), (.append, first ^ random.below(2))]
+        case .bankAudit: return (0..<Partitions.count).map { (.read, first - partition + $0) }
+        case .bank:
+            let goesUp = partition == 0 || (partition < Partitions.count - 1 && random.chance(0.5))
+            let second = goesUp ? first + 1 : first - 1
+            return [(.read, first), (.read, second), (.write, first), (.write, second)]
+        case .listAppend, .long, .ycsb:
+            let count = kind == .long ? Self.longSteps : shape.steps.lowerBound + random.below(shape.steps.count)
+            let crosses = shape.crossPercent.map { random.below(100) < $0 }
+            var steps: [(TransactionPlan.Action, Int)] = []
+            steps.reserveCapacity(2 * count)
+            for place in 0..<count {
+                var index = place == 0 ? first : space.sampler.next(&random)
+                // Neighbouring partitions are at different shards in every cluster that has several.
+                if let crosses {
+                    index = Self.move(index, to: crosses && place == 1 ? partition ^ 1 : partition, space)
+                }
+                let reads = random.below(100) < shape.readPercent
+                if reads || kind == .ycsb { steps.append((.read, index)) }
+                if !reads { steps.append((kind == .ycsb ? .write : .append, index)) }
+            }
+            return steps
+        }
+    }
+
+    /// The key near `index` that is in a partition; `index` itself if the partition has none.
+    private static func move(_ index: Int, to partition: Int, _ space: Space) -> Int {
+        let near = index - index % Partitions.count + partition
+        return near < space.count ? near : near >= Partitions.count ? near - Partitions.count : index
+    }
+
+    /// Returns nil, because an operation is a whole transaction.
+    public mutating func followUp(
+        _ operation: TransactionPlan, _ completion: Completion<TransactionResult>
+    ) -> (operation: TransactionPlan, delayNanoseconds: UInt64)? { nil }
+
+    /// Nothing: lists begin empty, and an account that was never written has its opening balance.
+    public static func prologue(options: WorkloadOptions) -> [TransactionPlan] { [] }
+
+    /// Reads every key.
+    public static func pins(options: WorkloadOptions) -> [TransactionPlan] { scans(of: .max, options) }
+
+    /// Reads the first keys of each space.
+    public static func epilogue(options: WorkloadOptions) -> [TransactionPlan] { scans(of: mostFinalReads, options) }
+
+    private static func scans(of most: Int, _ options: WorkloadOptions) -> [TransactionPlan] {
+        KeySpace.all(in: options).flatMap { space in
+            let (first, count) = (space.firstKey(in: options), min(most, space.count(in: options)))
+            let kind: TransactionKind = space == .list ? .listAppend : space == .register ? .ycsb : .bankAudit
+            return stride(from: 0, to: count, by: scanLength).map { start in
+                let keys = (start..<min(count, start + scanLength)).map { first + Int64($0) }
+                return TransactionPlan(kind: kind, steps: keys.map { .init(action: .read, key: $0) }, isScan: true)
+            }
+        }
+    }
+}

@@ -1,0 +1,62 @@
+import Isolation
+import Verification
+
+/// Reads a history of transactions and judges it against an isolation level.
+struct TransactionCheck {
+    var input: HistoryInput
+    var level: IsolationLevel
+    var limit: Int
+    var ignoresTimes: Bool
+
+    /// The steps of a search for a level other than the one that was asked for, for each step of the history.
+    private static let workForOtherLevels = 200
+
+    func run(_ model: TransactionReader.Model, budget: Duration) throws -> CheckFinding {
+        let start = ContinuousClock.now
+        let reader = try input.read {
+            try TransactionReader(model, limit: limit, ignoresTimes: ignoresTimes, source: $0)
+        }
+        let read = ContinuousClock.now
+        let findings: IsolationFindings
+        let most = 1_000_000 + Self.workForOtherLevels * reader.history.steps.count
+        do {
+            findings = try IsolationFindings(
+                of: reader.history, searching: [level] + IsolationLevel.allCases.reversed().filter { $0 != level }
+            ) {
+                ContinuousClock.now - read > budget || ($0 != level && $1 > most)
+            }
+        } catch {
+            throw UnreadableHistory(
+                file: input.file,
+                error: HistoryError(
+                    line: error.second, "the \(error.words) is also in the transaction of line \(error.first)",
+                    remedy: "a read must tell whose write it saw, so write each value to a key only once"))
+        }
+        let open = IsolationLevel.allCases.filter { $0 != level && findings.verdict(at: $0).isUnknown }.map(\.rawValue)
+        let notes = open.isEmpty ? [] : ["neither proved nor refuted: \(open.joined(separator: ", "))"]
+        return CheckFinding(
+            file: input.file, form: reader.format.rawValue, model: model.rawValue, consistency: level.rawValue,
+            verdict: findings.verdict(at: level), operations: reader.history.transactions.count,
+            keys: reader.history.keys.count, processes: reader.processes,
+            readNanoseconds: (read - start).wholeNanoseconds,
+            judgeNanoseconds: (ContinuousClock.now - read).wholeNanoseconds,
+            notes: reader.notes + notes + ["reads by a predicate, and so phantoms, aren't covered"],
+            anomalies: findings.anomalies.map(\.rawValue), strongestLevel: findings.strongestLevel?.rawValue)
+    }
+
+    func runBank(total: Int64?, allowsNegative: Bool) throws -> CheckFinding {
+        let start = ContinuousClock.now
+        let bank = try input.read {
+            try BankCheck(
+                total: total, allowsNegative: allowsNegative, limit: limit, ignoresTimes: ignoresTimes, source: $0)
+        }
+        let read = ContinuousClock.now
+        let verdict = bank.verdict(at: level)
+        return CheckFinding(
+            file: input.file, form: bank.format.rawValue, model: "bank", consistency: level.rawValue, verdict: verdict,
+            operations: bank.operations, keys: bank.accounts, processes: bank.processes,
+            readNanoseconds: (read - start).wholeNanoseconds,
+            judgeNanoseconds: (ContinuousClock.now - read).wholeNanoseconds, notes: bank.notes,
+            proved: verdict.isCorrect ? "money-conserved" : nil)
+    }
+}

@@ -1,0 +1,118 @@
+import ByteCoding
+import Isolation
+import ProtocolKit
+import Testing
+import Verification
+import Workload
+
+@testable import Transactions
+
+@Suite("The judge and the loads of transactions")
+struct TransactionJudgeTests {
+    /// Performs a load's transactions one after the other, and tells a judge.
+    struct SerialRun {
+        let options: WorkloadOptions
+        var judge: TransactionJudge
+        var source: TransactionSource
+        var values: [Int64: StoredValue] = [:]
+        var time: UInt64 = 0
+
+        init(_ mix: String, level: IsolationLevel = .strictSerializable) throws {
+            options = WorkloadOptions(mix: try OperationMix(parsing: mix), keyCount: 8)
+            judge = TransactionJudge(options: options, promise: IsolationPromise(level))
+            source = TransactionSource(user: 0, users: 1, options: options)
+        }
+
+        mutating func perform(_ plan: TransactionPlan, isAnswered: Bool = true) {
+            var result = TransactionResult()
+            while let (step, elements) = plan.next(after: result.answers, attempt: 0) {
+                if step.action == .write { values[step.key] = nil }
+                for element in elements { values[step.key] = values[step.key, default: .init()].appending(element) }
+                result.answers.append(values[step.key] ?? StoredValue())
+            }
+            result.isCommitted = true
+            time += 10
+            // Every record takes the way of one from another host.
+            var writer = ByteWriter()
+            _ = TransactionJudge.pack(
+                plan, isAnswered ? .answered(result) : .indeterminate(.timedOut), options: options, into: &writer)
+            var reader = ByteReader(writer.readable)
+            do {
+                try judge.record(client: 0, user: 0, packed: &reader, sent: time, received: time + 5)
+            } catch {
+                Issue.record(error)
+            }
+            #expect(reader.remaining == 0 && !writer.isEmpty)
+        }
+
+        mutating func run(_ count: Int) { for _ in 0..<count { perform(source.next()) } }
+
+        mutating func settle() {
+            for plan in TransactionSource.pins(options: options) { perform(plan) }
+            judge.settle(budgetNanoseconds: .max)
+        }
+
+        var verdict: Verdict { .combined(judge.verdicts(budgetNanoseconds: .max).map(\.verdict)) }
+    }
+
+    static let mixes = ["list-append=9,long=1,write-skew=5", "ycsb", "bank=9,bank-audit=1"]
+
+    @Test("a history is judged in pieces, and a loss between two pieces is still a violation", arguments: mixes)
+    func pieces(mix: String) throws {
+        var run = try SerialRun(mix)
+        run.run(200)
+        let early = run.values
+        for _ in 0..<3 {
+            run.run(200)
+            run.settle()
+            #expect(run.judge.heldCount == 0 && run.verdict == .correct)
+        }
+        run.values = early
+        run.run(20)
+        #expect(run.verdict.isViolated)
+    }
+
+    @Test(
+        "the judge keeps a piece whose scans are stale, or that has a transaction without an answer", arguments: mixes)
+    func keeps(mix: String) throws {
+        var run = try SerialRun(mix, level: .serializable)
+        run.run(100)
+        var unanswered = run
+        let early = run.values
+        run.run(100)
+        run.values = early
+        run.settle()
+        #expect(run.judge.heldCount > 0 && run.verdict == .correct)
+        for _ in 0..<5 { unanswered.perform(unanswered.source.next(), isAnswered: false) }
+        unanswered.settle()
+        #expect(unanswered.judge.heldCount > 0 && unanswered.verdict == .correct)
+    }
+
+    @Test("a run in which nothing committed proves nothing, and claims no anomaly to be absent")
+    func vacuous() throws {
+        var run = try SerialRun("list-append")
+        run.judge.record(
+            client: 0, user: 0, note: run.source.next(), completion: .failed(.timedOut), sent: 0, received: 1)
+        run.settle()
+        #expect(run.verdict.isUnknown && run.judge.figures.isEmpty)
+    }
+
+    @Test("a shape sets the steps, the reads and the transactions that cross shards", arguments: [2, 3, 9])
+    func shape(shards: Int) throws {
+        var options = WorkloadOptions(mix: try OperationMix(parsing: "list-append"), keyCount: 100)
+        options.transaction = try TransactionShape(parsing: "steps=5, reads=0.8, cross=30%")
+        var source = TransactionSource(user: 0, users: 1, options: options)
+        let plans = (0..<2_000).map { _ in source.next() }
+        let partitions = Partitions(nodes: shards + 1)
+        #expect(plans.allSatisfy { $0.steps.count == 5 && $0.steps.allSatisfy { $0.key < 100 } })
+        #expect((7_800...8_200).contains(plans.flatMap(\.steps).count { $0.action == .read }))
+        #expect((520...680).contains(plans.count { Set($0.steps.map { partitions.shard(of: $0.key) }).count > 1 }))
+    }
+
+    @Test(
+        "a wrong shape is refused",
+        arguments: ["", "steps=0", "steps=65", "steps=3..2", "reads=90", "cross=1%,cross=2%", "size=1"])
+    func wrongShape(text: String) {
+        #expect(throws: WorkloadError.self) { try TransactionShape(parsing: text) }
+    }
+}
