@@ -51,10 +51,11 @@ struct StoreSimulationTests {
     }
 
     @Test(
-        "transfers and audits cost exactly what is declared", arguments: ["2pl", "occ", "mvcc", "percolator"],
+        "transfers and audits cost exactly what is declared", arguments: variants,
         [1, 2, 4])
-    func costs(name: String, nodes: Int) throws {
-        let rows = try CostAudit.run(try #require(Self.systems[name]), nodes: [nodes])
+    func costs(variant: String, nodes: Int) throws {
+        let (system, options) = try setting(variant, [])
+        let rows = try CostAudit.run(system, variant: options.variant, nodes: [nodes])
         #expect(rows.count == 2)
         for row in rows { #expect(row.isEqual, "\(row)") }
     }

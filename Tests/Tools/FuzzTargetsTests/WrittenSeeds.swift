@@ -166,7 +166,7 @@ enum WrittenSeeds {
     // MARK: Files
 
     private static func files() throws -> [String: Bytes] {
-        let top = Corpus.folder.deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+        let top = (0..<4).reduce(Corpus.folder) { folder, _ in folder.deletingLastPathComponent() }
         func file(_ path: String) throws -> Bytes { Bytes(Array(try Data(contentsOf: top.appending(path: path)))) }
         var latency = LatencyHistogram()
         for value in [900, 1_000, 1_000, 250_000] as [UInt64] { latency.record(value) }

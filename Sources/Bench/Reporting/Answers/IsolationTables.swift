@@ -54,7 +54,10 @@ enum IsolationTables {
                 ]
             }
         }
-        let titles = [Table.Column(title: "system"), Figure.throughput.column, Table.Column(title: "price")]
+        let titles = [
+            Table.Column(title: "system"), Table.Column(title: "throughput", isNumber: true),
+            Table.Column(title: "price"),
+        ]
         return rows.isEmpty
             ? nil : Table(caption: "the price of each level, in commits\(place)", columns: titles, rows: rows)
     }

@@ -26,15 +26,15 @@ extension StoreClient {
     }
 
     private func commit(_ run: inout Run, in slot: Int, _ effects: inout ClientEffects<Self>) -> Ending {
+        if run.written.isEmpty, settings.releasesReaders {
+            release(run, at: run.joined.union(NodeSet(Partitions.coordinator)), &effects)
+            return committed(&run)
+        }
         guard settings.isCommittedByClients else {
             run.stage = .committing(at: Partitions.coordinator, timestamp: 0)
             let request = StoreRequest.commit(run.id, isReadOnly: run.written.isEmpty, shards: run.joined)
             effects.request(request, id: run.request(in: slot), to: Partitions.coordinator)
             return nil
-        }
-        guard !run.written.isEmpty else {
-            release(run, at: run.joined.union(NodeSet(Partitions.coordinator)), &effects)
-            return committed(&run)
         }
         release(run, at: run.joined.subtracting(run.written), &effects)
         let awaited = settings.fault == .commitBeforePrewrites ? NodeSet(run.primary) : run.written

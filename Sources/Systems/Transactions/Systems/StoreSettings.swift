@@ -44,6 +44,8 @@ struct StoreSettings: Sendable {
     var inquiryInterval: UInt64 { patience / 4 }
     /// Whether snapshots need a ``Certifier``.
     var certifies: Bool { level == .serializable && fault != .skipCertification }
+    /// Whether a transaction without writes needs no commit, since nothing is left to check about its reads.
+    var releasesReaders: Bool { level < .serializable }
     var roleOfFirstNode: String { isCommittedByClients ? "oracle" : "coordinator" }
 }
 

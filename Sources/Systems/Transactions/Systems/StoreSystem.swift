@@ -103,15 +103,19 @@ extension StoreSystem {
     /// both records at once.
     ///
     /// **A client's commit** takes three round trips: the prewrites, the timestamp and the primary. The other shards learn
-    /// it afterwards. A reader only releases its snapshot, and doesn't wait for that.
+    /// it afterwards.
+    ///
+    /// **A reader below serializable** only releases its snapshot, and doesn't wait for that.
     public func costs(nodes: Int) -> [OperationCost] {
         let isAlone = nodes == 1
         func cost(_ kind: TransactionKind, steps: Int, shards: Int, writes: Bool) -> OperationCost {
             let remote = isAlone ? 0 : shards
             var (delays, requests, messages) = (2 * steps + (isAlone ? 0 : 2), 1 + remote + steps, 0)
             var syncs: (delays: Int, all: Int) = writes ? (2, shards + 1) : (0, 0)
-            if design.settings.isCommittedByClients {
-                (delays, requests) = writes ? (delays + 6, requests + 2 * shards + 1) : (delays, requests + remote + 1)
+            if !writes, design.settings.releasesReaders {
+                requests += remote + 1
+            } else if design.settings.isCommittedByClients {
+                (delays, requests) = (delays + 6, requests + 2 * shards + 1)
             } else {
                 (delays, requests, messages) = (delays + (isAlone ? 2 : 4), requests + 1, remote * (writes ? 3 : 2))
                 if writes, isAlone { syncs = (1, 1) }
