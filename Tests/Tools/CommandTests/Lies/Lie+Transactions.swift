@@ -7,26 +7,20 @@ extension Lie {
 
     private static let levels: Set = ["read-committed", "snapshot-isolation", "serializable", "strict-serializable"]
 
-    /// The node only reads the list, and the answer gets the element.
+    /// The other list is in the same partition, and no transaction reads it.
     private static let lostAppend = Lie(
-        name: "loses an append of a transaction", breaks: levels, kind: "list-append", commands: ["BEGIN", "APPEND"],
+        name: "appends to another list", breaks: levels, kind: "list-append", commands: ["BEGIN", "APPEND"],
         request: { words, liar in
-            guard liar.lies(if: words.first == "APPEND") else { return }
-            liar.memory[[words[3]]] = "lost"
-            words = ["READ", words[1], words[2]]
-        },
-        answer: { value, words, liar in
-            guard words.first == "APPEND", liar.memory.removeValue(forKey: [words[3]]) != nil,
-                case .array(let parts) = value, case .integer(let length)? = parts.first,
-                let element = Int64(words[3].text)
-            else { return }
-            value = .array([.integer(length + 1)] + parts.dropFirst().suffix(7) + [.integer(element)])
+            guard liar.lies(if: words.first == "APPEND"), let key = Int64(words[2].text) else { return }
+            words[2] = Bytes("\(key + 1 << 20)")
         })
 
+    /// Readers still commit, or the history would have no evidence.
     private static let abortedCommit = Lie(
         name: "aborts a transaction and applies it", breaks: levels, kind: "list-append", commands: ["BEGIN"],
-        answer: { value, _, liar in
-            if liar.lies(if: value == .simple("COMMITTED")) { value = .simple("ABORTED validation") }
+        answer: { value, words, liar in
+            guard liar.lies(if: value == .simple("COMMITTED") && !words.contains("READONLY")) else { return }
+            value = .simple("ABORTED validation")
         })
 
     /// A serial order may put the reader into the past, so only real time is sure to refute it.
