@@ -62,7 +62,7 @@ def throughput(program: str, port: int, threads: int) -> float:
         ended = subprocess.run(words, capture_output=True, text=True, check=False)
         if not Path(folder, "results.json").exists():
             sys.exit(ended.stderr)
-        record = json.loads(Path(folder, "results.json").read_text())["trials"][0]
+        record = json.loads(Path(folder, "results.json").read_text())["records"][0]
     return float(record["arrivals"]["completed"] / record["windowNanoseconds"] * 1e9)
 
 

@@ -12,6 +12,8 @@ package struct IsolationFindings: Sendable {
     package let committed: Int
     /// The number of dependencies by reads and writes.
     package let dependencies: Int
+    /// The number of reads that found another transaction's write.
+    package let observedWrites: Int
     /// Whether no read depended on another transaction, and nothing else keeps the history from proving a level.
     package let isVacuous: Bool
     private var verdicts: [IsolationLevel: Verdict] = [:]
@@ -27,15 +29,27 @@ package struct IsolationFindings: Sendable {
         let versions = try Versions(history)
         let (graph, counts, openLevels) = {
             let inferred = Dependencies(versions)
-            return (inferred.graph, (all: inferred.count, byReads: inferred.countByReads), inferred.openLevels)
+            return (
+                inferred.graph,
+                (all: inferred.count, byReads: inferred.countByReads, observed: inferred.observedWrites),
+                inferred.openLevels
+            )
         }()
         (committed, dependencies) = (versions.hasCommitted.count { $0 }, counts.all)
+        observedWrites = counts.observed
         isVacuous = counts.byReads == 0 && history.obstacle == nil && history.gaps == 0
         let (search, explanation) = (CycleSearch(graph), Explanation(versions))
         for (anomaly, evidence) in versions.evidence { examples[anomaly] = explanation.example(of: anomaly, evidence) }
         for (anomaly, cycle) in search.cycles { examples[anomaly] = explanation.example(of: cycle) }
         if examples.count > 1 { examples[.realTime] = nil }
         unsettled = search.unsettled
+        // Two updates of one version miss each other while their order is unknown, but that is no write skew.
+        if examples[.lostUpdate] != nil, let cycle = search.cycles[.writeSkew],
+            cycle.edges.allSatisfy({ $0.dependency != .readWrite || versions.isFollowedByWrite[Int($0.step)] })
+        {
+            examples[.writeSkew] = nil
+            unsettled.insert(.writeSkew)
+        }
         if examples.keys.contains(where: { $0 != .realTime }) { unsettled.insert(.realTime) }
 
         let obstacle =

@@ -15,7 +15,7 @@ package struct TransactionHistory: Sendable {
         package var outcome: Outcome
         var process: Int64
         var invoked: UInt64
-        var returned: UInt64
+        package var returned: UInt64
         /// The number by which messages name it.
         var name: Int
     }
@@ -37,7 +37,7 @@ package struct TransactionHistory: Sendable {
         package var key: Int32
         package var value: Int64
 
-        var isWriting: Bool { kind == .append || kind == .write }
+        package var isWriting: Bool { kind == .append || kind == .write }
     }
 
     struct StrayRead: Sendable {
@@ -140,6 +140,15 @@ package struct TransactionHistory: Sendable {
             Transaction(
                 steps: (transactions.last?.steps.upperBound ?? 0)..<steps.count, outcome: outcome, process: process,
                 invoked: invoked, returned: max(invoked, returned), name: name ?? transactions.count + 1))
+    }
+
+    /// Names the transactions from 1, in the order in which they began.
+    mutating func numberByInvocation() {
+        for (number, place) in transactions.indices.sorted(by: { transactions[$0].invoked < transactions[$1].invoked })
+            .enumerated()
+        {
+            transactions[place].name = number + 1
+        }
     }
 
     /// A new number that stands for a key, value or process that is no number.

@@ -104,7 +104,9 @@ struct CheckCommand: ParsableCommand {
 
     private func finding(within budget: Duration) throws -> CheckFinding {
         guard initial == nil || model.takesInitialValue else {
-            throw ScenarioError("model \(model.name) has no initial value", at: .commandLine("--initial"))
+            let advice =
+                model == .transactions(.register) ? "; begin the history with a transaction that writes it" : ""
+            throw ScenarioError("model \(model.name) has no initial value\(advice)", at: .commandLine("--initial"))
         }
         let input = try HistoryInput(file)
         var model = model

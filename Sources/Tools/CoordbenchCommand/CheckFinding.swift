@@ -29,7 +29,7 @@ struct CheckFinding: Codable {
             + "(\(form)), read in \(Quantity.describe(nanoseconds: readNanoseconds)), "
             + "judged in \(Quantity.describe(nanoseconds: judgeNanoseconds))"
         let found = anomalies.map { names in
-            "strongest level met: \(strongestLevel ?? "none"); anomalies found: "
+            "strongest level met: \(strongestLevel ?? "none that could be proved"); anomalies found: "
                 + (names.isEmpty ? "none" : names.joined(separator: ", "))
         }
         let headline =

@@ -38,7 +38,9 @@ enum CheckedConsistency: Hashable, CaseIterable, ExpressibleByArgument {
     static var allValueStrings: [String] { allCases.map(\.defaultValueDescription) }
 
     init?(argument: String) {
-        guard let known = Self.allCases.first(where: { $0.defaultValueDescription == argument }) else { return nil }
+        // Elle has both names for it.
+        let name = argument == "strong-serializable" ? IsolationLevel.strictSerializable.rawValue : argument
+        guard let known = Self.allCases.first(where: { $0.defaultValueDescription == name }) else { return nil }
         self = known
     }
 

@@ -26,13 +26,16 @@ struct TransactionCheck {
                 ContinuousClock.now - read > budget || ($0 != level && $1 > most)
             }
         } catch {
+            let places =
+                reader.areNamedByLine
+                ? "also in the transaction of line \(error.first)" : "in invocations \(error.first) and \(error.second)"
             throw UnreadableHistory(
                 file: input.file,
                 error: HistoryError(
-                    line: error.second, "the \(error.words) is also in the transaction of line \(error.first)",
+                    line: reader.areNamedByLine ? error.second : 0, "the \(error.words) is \(places)",
                     remedy: "a read must tell whose write it saw, so write each value to a key only once"))
         }
-        let open = IsolationLevel.allCases.filter { $0 != level && findings.verdict(at: $0).isUnknown }.map(\.rawValue)
+        let open = IsolationLevel.allCases.filter { findings.verdict(at: $0).isUnknown }.map(\.rawValue)
         let notes = open.isEmpty ? [] : ["neither proved nor refuted: \(open.joined(separator: ", "))"]
         return CheckFinding(
             file: input.file, form: reader.format.rawValue, model: model.rawValue, consistency: level.rawValue,

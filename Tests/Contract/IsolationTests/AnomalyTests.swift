@@ -28,6 +28,7 @@ struct AnomalyTests {
     func names(anomaly: Anomaly, transactions: [String]) throws {
         let found = try findings(concurrent(transactions))
         #expect(found.anomalies.first == anomaly)
+        #expect(anomaly != .lostUpdate || !found.anomalies.contains(.writeSkew))
         for level in IsolationLevel.allCases {
             #expect(found.verdict(at: level).isViolated == (level >= anomaly.forbiddenFrom))
         }

@@ -68,6 +68,15 @@ struct ReadingTests {
         #expect(error?.first == 1 && error?.second == 2 && error?.words == "append of 1 to key 1")
     }
 
+    @Test("transactions on one line are numbered by their invocations, and an observer's events are skipped")
+    func naming() throws {
+        let text = concurrent(["[:r :x []] [:append :y 1]", "[:r :y []] [:append :x 1]"])
+        #expect(try read(text).areNamedByLine)
+        let reader = try read(text.replacing("\n", with: " ") + "{:process :clock :type :info :f :skew :value 3}")
+        #expect(!reader.areNamedByLine && reader.history.transactions.count == 2)
+        #expect(reader.notes.contains { $0.hasSuffix("observers: 1; skipped") })
+    }
+
     private func bank(_ reads: String..., total: Int64? = nil, allowsNegative: Bool = false) throws -> BankCheck {
         let transfer = "{:process 0 :type :invoke :f :transfer} {:process 0 :type :ok :f :transfer}\n"
         let text = reads.map { "{:process 1 :type :invoke :f :read} {:process 1 :type :ok :f :read :value \($0)}\n" }
@@ -85,6 +94,8 @@ struct ReadingTests {
         #expect(try bank("{0 6, 1 4}", total: 11).verdict(at: .serializable).isViolated)
         #expect(try bank("{0 11, 1 -1}", total: 10).verdict(at: .serializable).isViolated)
         #expect(try bank("{0 11, 1 -1}", total: 10, allowsNegative: true).verdict(at: .serializable).isCorrect)
+        #expect(try bank("{0 10, 1 nil}", total: 10).verdict(at: .serializable).isViolated)
+        #expect(try bank("{}", "{}").verdict(at: .serializable).isUnknown)
         #expect(throws: HistoryError.self) { try bank("[6 4]") }
     }
 }

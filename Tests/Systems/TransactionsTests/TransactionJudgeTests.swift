@@ -17,8 +17,8 @@ struct TransactionJudgeTests {
         var values: [Int64: StoredValue] = [:]
         var time: UInt64 = 0
 
-        init(_ mix: String, level: IsolationLevel = .strictSerializable) throws {
-            options = WorkloadOptions(mix: try OperationMix(parsing: mix), keyCount: 8)
+        init(_ mix: String, level: IsolationLevel = .strictSerializable, keys: Int = 8) throws {
+            options = WorkloadOptions(mix: try OperationMix(parsing: mix), keyCount: keys)
             judge = TransactionJudge(options: options, promise: IsolationPromise(level))
             source = TransactionSource(user: 0, users: 1, options: options)
         }
@@ -46,6 +46,8 @@ struct TransactionJudgeTests {
         }
 
         mutating func run(_ count: Int) { for _ in 0..<count { perform(source.next()) } }
+
+        mutating func finish() { for plan in TransactionSource.epilogue(options: options) { perform(plan) } }
 
         mutating func settle() {
             for plan in TransactionSource.pins(options: options) { perform(plan) }
@@ -82,10 +84,37 @@ struct TransactionJudgeTests {
         run.run(100)
         run.values = early
         run.settle()
-        #expect(run.judge.heldCount > 0 && run.verdict == .correct)
+        #expect(run.judge.heldCount > 0 && run.verdict.isUnknown)
         for _ in 0..<5 { unanswered.perform(unanswered.source.next(), isAnswered: false) }
         unanswered.settle()
         #expect(unanswered.judge.heldCount > 0 && unanswered.verdict == .correct)
+    }
+
+    @Test("a store that keeps no write isn't correct at any level", arguments: mixes, [8, 1_000_000])
+    func forgetful(mix: String, keys: Int) throws {
+        var honest = try SerialRun(mix, level: .readCommitted, keys: keys)
+        var forgetful = honest
+        honest.run(100)
+        for _ in 0..<100 {
+            forgetful.run(1)
+            forgetful.values = [:]
+        }
+        honest.finish()
+        forgetful.finish()
+        #expect(honest.verdict == .correct && !forgetful.verdict.isCorrect)
+    }
+
+    @Test("a balance or a list's length that nobody wrote is a violation at every level", arguments: [0, 2])
+    func invented(mix: Int) throws {
+        var run = try SerialRun(Self.mixes[mix], level: .readCommitted)
+        run.run(200)
+        run.values = try run.values.mapValues { value in
+            var (length, elements) = (value.length, value.elements)
+            if mix == 2 { elements[1] += 5 << 16 } else if length > StoredValue.keptElements { length += 10_000 }
+            return try #require(StoredValue(length: length, elements: elements))
+        }
+        run.finish()
+        #expect(run.verdict.isViolated && run.judge.figures.contains { $0 == (Anomaly.garbageRead.figureName, 1) })
     }
 
     @Test("a run in which nothing committed proves nothing, and claims no anomaly to be absent")

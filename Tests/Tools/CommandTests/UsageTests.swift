@@ -129,7 +129,7 @@ enum Snapshots {
         same run.
 
         Consensus, locks, placement on hash rings and atomic commit, over real sockets
-        and real logs on this machine. Start with:
+        and real logs, on this machine or on several under MPI. Start with:
 
           coordbench list                            list the systems
           coordbench run default                     measure a few of each family

@@ -77,6 +77,10 @@ package struct Plan: Sendable, Codable {
         }
         var systems: [String] = []
         for trial in trials where !systems.contains(trial.systemName) { systems.append(trial.systemName) }
+        if idle.value == .transaction, trials.contains(where: { !$0.transactionKinds.isEmpty }) {
+            throw ScenarioError(
+                "it shapes only list-append, long and ycsb, and the mix has none of them", at: idle.place)
+        }
         throw ScenarioError(
             "\(idle.value.rawValue) has no effect on \(systems.joined(separator: ", ")); leave it out", at: idle.place)
     }

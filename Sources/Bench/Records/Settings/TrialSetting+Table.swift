@@ -202,7 +202,7 @@ extension TrialSetting {
         case .keyCount:
             SettingFacts(
                 help: "How many keys, locks or accounts, such as 10k.",
-                usual: "1000, 8 for locks with uniform keys, or 100k for placement",
+                usual: "1000, 8 for locks with uniform keys, 64 for transactions, or 100k for placement",
                 example: "1000, 10k, 1M",
                 isLoad: true, values: { $0.hasOneLock ? [] : ["\($0.workload.keyCount)"] },
                 cell: { trial in

@@ -69,7 +69,8 @@ enum IsolationTables {
         case .winner(let best, _, let lead) where best.plan == row.plan:
             "none: \(lead.words(than: weakest.level.rawValue))"
         case .winner(_, _, let lead): "\(weakest.level.rawValue) was \(lead.words(than: "this"))"
-        case .undecided: "no difference shown"
+        case .undecided(let close, let lead):
+            "not shown: the lead of \(close.first?.plan == row.plan ? "this" : weakest.level.rawValue) is \(lead.signedBounds)"
         case .notComparable(let reason): reason.isEmpty ? "not compared" : "not compared: \(reason)"
         }
     }

@@ -21,6 +21,7 @@ extension Topic {
             let contended = contests.mostContended
             return contended.map { .ranking($0) }
                 + contended.flatMap { contest in Condition.allowedAnomalies.map { .kept($0, contest) } }
+                + contended.map { .figures([.dirtyAudits], $0, among: .positive(.dirtyAudits)) }
                 + contended.map { .figures([retryFigures[0]], $0) }
                 + contests.filter { contest in !contended.contains { $0.place == contest.place } }.map { .ranking($0) }
         }, figures: retryFigures + [.dirtyAudits],

@@ -78,7 +78,8 @@ final class PostgreSQLServers: ServerGroup {
         guard writable.count == (schema == .accounts ? endpoints.count : 1) else {
             throw DeploymentError(
                 "\(writable.count) of the \(endpoints.count) servers take writes, and the load needs "
-                    + (schema == .accounts ? "all" : "exactly one"))
+                    + (schema == .accounts ? "all" : "exactly one")
+                    + "; a standby takes none, nor does a role with default_transaction_read_only")
         }
         for server in writable { try checkRoom(on: server, control) }
         holders.value = writable
@@ -123,6 +124,14 @@ final class PostgreSQLServers: ServerGroup {
                 "\(plan.connect[server]) has \(Int(value) ?? 0) of \(name) free, and the load needs \(users); raise "
                     + "that setting, or lower --clients or --in-flight")
         }
+    }
+
+    func review(_ record: inout TrialRecord, _ control: Control) {
+        guard let setting = notes.all.first(where: { $0.hasPrefix("deadlock_timeout=") }), !setting.hasSuffix("ms")
+        else { return }
+        record.warnings.append(
+            "with \(setting), each deadlock holds its transactions up for that long; use a higher --key-count, or "
+                + "have a superuser run ALTER ROLE ... SET deadlock_timeout = '10ms'")
     }
 
     func removeData(_ control: Control) throws {

@@ -38,7 +38,7 @@ struct PostgreSQLTransactionSystem: RealSystem {
         let (table, answer) = (servers.table(on: 0), "length || ' ' || array_to_string(elements, ' ')")
         // A scan of a small table would lock all of it at level serializable, and so abort more than need be.
         let statements = """
-            \(servers.timeLimit) SET enable_seqscan = off;
+            \(servers.timeLimit) SET enable_seqscan = off; SET lock_timeout = 0;
             SET default_transaction_isolation = '\(level.rawValue.replacing("-", with: " "))';
             PREPARE look (bigint) AS SELECT \(answer) FROM \(table) WHERE key = $1;
             PREPARE extend (bigint, bigint) AS INSERT INTO \(table) AS t VALUES ($1, 1, ARRAY[$2]) ON CONFLICT (key)

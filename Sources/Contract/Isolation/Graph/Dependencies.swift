@@ -15,6 +15,8 @@ struct Dependencies {
     private(set) var count = 0
     /// Those of them that a read shows.
     private(set) var countByReads = 0
+    /// Those of them in which a read has found another transaction's write.
+    private(set) var observedWrites = 0
     /// The levels for which the order of some writes is open, so that a graph without cycles proves nothing.
     private(set) var openLevels: Set<IsolationLevel> = []
 
@@ -46,6 +48,7 @@ struct Dependencies {
         if dependency == .realTime || dependency == .onward { return }
         count += 1
         if dependency != .writeWrite { countByReads += 1 }
+        if dependency == .writeRead { observedWrites += 1 }
     }
 
     private mutating func addJunction() -> Int32 {

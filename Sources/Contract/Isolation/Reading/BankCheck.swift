@@ -28,6 +28,8 @@ package struct BankCheck {
     private var lastRead: UInt64 = 0
     private var reads = 0
     private var isCut = false
+    /// An account that a read has found as nil.
+    private var emptied: String?
 
     /// Reads a history.
     ///
@@ -47,7 +49,7 @@ package struct BankCheck {
         guard operations > 0 else { throw HistoryError(line: 0, "no operation in it", remedy: Self.expected) }
         format = stream.format
         violation?.unit = stream.unit
-        notes = stream.notes + ["model bank shows wrong totals and overdrafts, and no other anomaly"]
+        notes = stream.notes + ["model bank shows wrong totals, overdrafts and nil balances, and no other anomaly"]
         if total == nil, let first { notes.append("the total is that of the first read, \(first.total) (--total)") }
     }
 
@@ -60,6 +62,7 @@ package struct BankCheck {
         guard let firstTransfer, firstTransfer < lastRead else {
             return .unknown(reason: "no read ended after a committed transfer had begun")
         }
+        if accounts == 0 { return .unknown(reason: "no read found an account") }
         return reads > 1 || total != nil
             ? .correct : .unknown(reason: "one read has no other total to be compared with")
     }
@@ -93,7 +96,7 @@ package struct BankCheck {
         judge(Reading(event: shown, total: sum, line: event.line), overdrawn: overdrawn)
     }
 
-    /// The sum of a read, and an account below zero. An account that is nil has no money.
+    /// The sum of a read, and an account below zero.
     private mutating func balances(of event: EventStream.Event) throws(HistoryError) -> (Int128, overdrawn: String?) {
         var (sum, overdrawn, count) = (Int128(0), String?.none, 0)
         do throws(ValueScanner.Stuck) {
@@ -102,6 +105,7 @@ package struct BankCheck {
                 let (account, text) = (try scanner.skipValue(), try scanner.element())
                 let known = scanner.isNull(text) ? 0 : scanner.shortInteger(text)
                 guard let balance = known ?? (try? scanner.value(text))?.integer else { throw ValueScanner.Stuck() }
+                if scanner.isNull(text) { emptied = "account \(scanner.excerpt(account)) without a balance" }
                 if balance < 0 { overdrawn = "account \(scanner.excerpt(account)) at \(balance)" }
                 (sum, count) = (sum + Int128(balance), count + 1)
             }
@@ -121,7 +125,9 @@ package struct BankCheck {
         var offender = reading.event
         offender.isOffender = true
         let found = "the read of line \(reading.line) found"
-        if let total, reading.total != total {
+        if let emptied {
+            violation = Counterexample(summary: "\(found) \(emptied)", events: [offender])
+        } else if let total, reading.total != total {
             violation = Counterexample(
                 summary: "\(found) a total of \(reading.total), not \(total)", events: [offender])
         } else if reading.total != reference.total {

@@ -26,6 +26,7 @@ struct EventStream {
     private var hasEnded = false
     private var isInList = false
     private var clock = HistoryClock()
+    private var namedClients: Set<[UInt8]> = []
     private var (skipped, early) = (0, 0)
     private(set) var format = HistoryFormat.edn
 
@@ -51,7 +52,7 @@ struct EventStream {
 
     /// What was skipped or assumed.
     var notes: [String] {
-        (skipped > 0 ? ["events of the nemesis: \(skipped); skipped"] : [])
+        (skipped > 0 ? ["events of the nemesis and other observers: \(skipped); skipped"] : [])
             + (early > 0 ? ["events whose time is before an earlier event's: \(early); taken by their indices"] : [])
     }
 
@@ -155,7 +156,7 @@ struct EventStream {
         } else if try clock.advance(to: (time ?? Self.longInteger(fields.time, scanner), index, line)) {
             early += 1
         }
-        guard !scanner.spells(process, "nemesis") else {
+        guard !scanner.spells(process, "nemesis"), isClient(process, type: word, scanner) else {
             skipped += 1
             return nil
         }
@@ -171,6 +172,15 @@ struct EventStream {
             }
         return Event(
             type: type, process: process, function: fields.function, value: fields.value, time: clock.now, line: line)
+    }
+
+    /// A process with a name in place of a number only reports, unless it has invoked something.
+    private mutating func isClient(_ process: ValueScanner.Span, type: ValueScanner.Span, _ scanner: ValueScanner)
+        -> Bool
+    {
+        guard scanner.shortInteger(process) == nil else { return true }
+        if scanner.spells(type, "invoke") { namedClients.insert(Array(scanner.bytes[process])) }
+        return !scanner.spells(type, "info") || namedClients.contains(Array(scanner.bytes[process]))
     }
 
     /// Nanoseconds since 1970 have 19 digits.

@@ -18,7 +18,11 @@ package struct TransactionReader {
     package private(set) var notes: [String] = []
     package var processes: Int { open.processes }
 
+    /// Whether each invocation has a line of its own, which then is the transaction's name.
+    package private(set) var areNamedByLine = true
+
     private let model: Model
+    private var lastInvocationLine = 0
     private var open = OpenOperations<[Write]>()
     private var symbols: [HistoryValue: Int64] = [:]
     private var spellings: [[UInt8]: Int64] = [:]
@@ -47,7 +51,11 @@ package struct TransactionReader {
             throw HistoryError(line: 0, "no transaction in it", remedy: "a client's event has \(expected)")
         }
         (format, history.unit) = (stream.format, stream.unit)
-        history.naming = "a transaction's number is the line of its invocation"
+        if !areNamedByLine { history.numberByInvocation() }
+        history.naming =
+            areNamedByLine
+            ? "a transaction's number is the line of its invocation"
+            : "transactions are numbered in the order of their invocations"
         let unanswered = history.transactions.count { $0.outcome == .unknown }
         notes = [model == .listAppend ? "every list starts empty" : "every register starts as nil"] + stream.notes
         if unanswered > 0 {
@@ -77,6 +85,8 @@ package struct TransactionReader {
     private mutating func add(_ event: EventStream.Event, _ scanner: ValueScanner) throws(HistoryError) {
         let process = try number(event.process, scanner)
         if event.type == .invoke {
+            if event.line == lastInvocationLine { areNamedByLine = false }
+            lastInvocationLine = event.line
             var writes: [Write] = []
             try readSteps(of: event, isAnswered: false) { writes.append($1) }
             return try open.begin(writes, by: process, event, scanner)

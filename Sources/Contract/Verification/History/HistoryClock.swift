@@ -27,7 +27,9 @@ package struct HistoryClock {
         func disorder(_ name: String, _ value: Int64, after former: (value: Int64, line: Int)) -> HistoryError {
             HistoryError(
                 line: event.line, "the event's \(name) \(value) comes after \(former.value) of line \(former.line)",
-                remedy: "sort the events by :\(name), or take them as they stand with --ignore-times")
+                remedy: name == "time" && event.index != nil && latestIndex != nil
+                    ? "the indices ascend; if theirs is the true order, as in Jepsen's histories, add --ignore-times"
+                    : "sort the events by :\(name), or take them as they stand with --ignore-times")
         }
         if let index = event.index, let latestIndex, index <= latestIndex.value {
             throw disorder("index", index, after: latestIndex)

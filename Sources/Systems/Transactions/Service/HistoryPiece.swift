@@ -8,6 +8,12 @@ struct HistoryPiece: Sendable {
     /// The values with which the piece begins, and those of the scans in it.
     private var start: [Int64: StoredValue] = [:]
     private var scanned: [Int64: StoredValue] = [:]
+    /// When the scans of these values began.
+    private var scanTimes: [Int64: UInt64] = [:]
+    private var appends = 0
+    /// The most elements that a list has gained in the piece, by an answer.
+    private var growth = (elements: 0, key: Int64(0))
+    private var wrongBalance: String?
     /// Each user's last transaction before the piece, and so far.
     private var earlierSerials: [Int] = []
     private var serials: [Int] = []
@@ -21,6 +27,13 @@ struct HistoryPiece: Sendable {
         history.keyWords = { KeySpace.words(for: $0) }
         history.valueWords = { WriteMark($0).description }
         history.naming = "a value is user.transaction.attempt.step"
+    }
+
+    /// A read of something that no transaction can have written.
+    var garbage: String? {
+        guard growth.elements > appends else { return wrongBalance }
+        return
+            "\(KeySpace.words(for: growth.key)) was read with \(growth.elements) new elements, after \(appends) appends in all"
     }
 
     var records: Int { history.steps.count + history.transactions.count }
@@ -50,8 +63,14 @@ struct HistoryPiece: Sendable {
         for (place, (step, answer)) in zip(plan.steps, result.answers).enumerated() {
             addWrite(place, of: plan, attempt: attempts)
             guard step.action != .write else { continue }
-            if KeySpace(plan.kind) == .list { addList(answer, at: step.key) } else { addValue(answer, at: step.key) }
-            if plan.isScan { scanned[step.key] = answer }
+            switch KeySpace(plan.kind) {
+            case .list: addList(answer, at: step.key, isAppended: step.action == .append)
+            case .account where !answer.isIntactAccount:
+                wrongBalance =
+                    wrongBalance ?? "\(KeySpace.words(for: step.key)) was read with a balance that was never written"
+            case .account, .register: addValue(answer, at: step.key)
+            }
+            if plan.isScan { (scanned[step.key], scanTimes[step.key]) = (answer, time.0) }
         }
         end(.committed)
     }
@@ -59,15 +78,19 @@ struct HistoryPiece: Sendable {
     private mutating func addWrite(_ place: Int, of plan: TransactionPlan, attempt: Int) {
         guard plan.steps[place].action != .read else { return }
         let (key, mark) = (history.place(ofKey: plan.steps[place].key), plan.mark(ofStep: place, attempt: attempt))
+        if plan.steps[place].action == .append { appends += 1 }
         plan.steps[place].action == .append ? history.append(mark, to: key) : history.write(mark, to: key)
     }
 
     /// A number that a history can hold. No mark is negative or as large as the bound.
     private static func bounded(_ element: Int64) -> Int64 { min(max(0, element), TransactionHistory.largestNumber) }
 
-    private mutating func addList(_ answer: StoredValue, at key: Int64) {
+    private mutating func addList(_ answer: StoredValue, at key: Int64, isAppended: Bool) {
         var (elements, omitted) = (answer.elements[...], answer.length - answer.elements.count)
         if !start.isEmpty, let before = start[key] {
+            if isAppended, answer.length <= before.length, contradiction == nil {
+                contradiction = "\(KeySpace.words(for: key)) was no longer after an append than it had been at a pause"
+            }
             guard answer.length >= before.length else { return noteStaleRead(of: key) }
             let overlap = max(0, before.length - omitted)
             if elements.prefix(overlap) != before.elements.suffix(overlap), contradiction == nil {
@@ -75,6 +98,7 @@ struct HistoryPiece: Sendable {
             }
             (elements, omitted) = (elements.dropFirst(overlap), max(0, omitted - before.length))
         }
+        if omitted + elements.count > growth.elements { growth = (omitted + elements.count, key) }
         if elements.contains(where: { Self.bounded($0) != $0 }) { elements = elements.map(Self.bounded)[...] }
         history.read(list: elements, after: omitted, at: history.place(ofKey: key))
     }
@@ -94,6 +118,28 @@ struct HistoryPiece: Sendable {
         guard staleRead == nil else { return }
         staleRead = "\(KeySpace.words(for: key)) was read as it was before a pause, during which a later value was read"
         history.obstacle = "a read reached back into a part of the history that was no longer in memory"
+    }
+
+    /// The number of committed writes that a later scan of their key didn't find, nor any that followed them.
+    var missedWrites: Int {
+        let finals = history.keys.map { key in scanned[key].map { (value: $0, time: scanTimes[key] ?? 0) } }
+        var missed = 0
+        for transaction in history.transactions where transaction.outcome == .committed {
+            let steps = history.steps[transaction.steps]
+            for write in steps where write.isWriting {
+                guard let (value, time) = finals[Int(write.key)], transaction.returned < time else { continue }
+                let before = start[history.keys[Int(write.key)]] ?? StoredValue()
+                // The loads read a register before they write it, and an append is answered with the list.
+                let isBehind = steps.contains { read in
+                    read.key == write.key
+                        && (read.kind == .readList && read.value > value.length - before.length
+                            || read.kind == .readValue && read.value == value.elements.first
+                                && !steps.contains { $0.isWriting && $0.value == read.value })
+                }
+                if value == before || isBehind { missed += 1 }
+            }
+        }
+        return missed
     }
 
     /// The piece that follows; nil unless all transactions have ended, and scans have read the final value of each key.

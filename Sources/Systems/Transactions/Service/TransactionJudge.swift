@@ -16,6 +16,7 @@ public struct TransactionJudge: HistoryJudge {
         var unsettled: Set<Anomaly> = []
         var committed = 0
         var dependencies = 0
+        var observedWrites = 0
     }
 
     /// Keeps the summary of the history at a count, since verdicts and figures both need it.
@@ -119,7 +120,21 @@ public struct TransactionJudge: HistoryJudge {
         summary.dependencies += findings.dependencies
         var verdict = findings.verdict(at: level)
         if verdict.isUnknown, findings.isVacuous, settled.verdict != nil { verdict = .correct }
-        for (anomaly, text) in [(Anomaly.incompatibleOrder, piece.contradiction), (.realTime, piece.staleRead)] {
+        summary.observedWrites += findings.observedWrites
+        // Below strict serializability a read may see any old state, so a store that keeps nothing has no anomaly.
+        if verdict.isCorrect, case let missed = piece.missedWrites, missed > 0 {
+            verdict = .unknown(
+                reason:
+                    "reads after the load didn't find \(missed) committed writes: the store has lost them, or shows an old state"
+            )
+        } else if verdict.isCorrect, summary.observedWrites == 0 {
+            verdict = .unknown(reason: "no committed transaction read another one's write")
+        }
+        let found = [
+            (Anomaly.garbageRead, piece.garbage), (.incompatibleOrder, piece.contradiction),
+            (.realTime, piece.staleRead),
+        ]
+        for (anomaly, text) in found {
             guard let text, anomaly.forbiddenFrom <= level else { continue }
             summary.anomalies.insert(anomaly)
             verdict = verdict.combined(with: .violated(Counterexample(summary: "\(anomaly.rawValue): \(text)")))

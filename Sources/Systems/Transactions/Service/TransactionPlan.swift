@@ -47,7 +47,8 @@ public struct TransactionPlan: Sendable {
         let mark = mark(ofStep: place, attempt: attempt)
         guard kind == .bank else { return (steps[place], [mark]) }
         guard answers[0].balance >= amount else { return nil }
-        return (steps[place], [mark, answers[place - 2].balance &+ (place == 2 ? -amount : amount)])
+        let balance = answers[place - 2].balance &+ (place == 2 ? -amount : amount)
+        return (steps[place], [mark, StoredValue.sealed(balance, by: mark)])
     }
 }
 
@@ -72,6 +73,14 @@ extension WriteMark {
 }
 
 extension StoredValue {
-    /// The money in an account, whose value is a mark and a balance.
-    var balance: Int64 { elements.count == 2 ? elements[1] : TransactionPlan.openingBalance }
+    /// The money in an account, whose value is a mark and a sealed balance.
+    var balance: Int64 { elements.count == 2 ? elements[1] >> 16 : TransactionPlan.openingBalance }
+
+    /// Whether an account is unwritten, or has the balance that was written with its mark.
+    var isIntactAccount: Bool { elements.isEmpty || elements == [elements[0], Self.sealed(balance, by: elements[0])] }
+
+    /// A balance with a checksum of 16 bits over it and its mark.
+    static func sealed(_ balance: Int64, by mark: Int64) -> Int64 {
+        balance &<< 16 | (((mark &* 0x2545_F491_4F6C_DD1D) ^ balance) &* 0x2545_F491_4F6C_DD1D) >> 48 & 0xFFFF
+    }
 }

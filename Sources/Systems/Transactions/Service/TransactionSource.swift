@@ -102,17 +102,37 @@ public struct TransactionSource: OperationSource {
     /// Reads every key.
     public static func pins(options: WorkloadOptions) -> [TransactionPlan] { scans(of: .max, options) }
 
-    /// Reads the first keys of each space.
-    public static func epilogue(options: WorkloadOptions) -> [TransactionPlan] { scans(of: mostFinalReads, options) }
+    /// Reads the first keys of each space, and those beyond them that the first user's first transactions write.
+    public static func epilogue(options: WorkloadOptions) -> [TransactionPlan] {
+        var written: [KeySpace: Set<Int64>] = [:]
+        var source = TransactionSource(user: 0, users: 1, options: options)
+        for _ in 0..<(options.keyCount > mostFinalReads ? mostFinalReads : 0) {
+            let plan = source.next()
+            let space = KeySpace(plan.kind)
+            for step in plan.steps where step.action != .read && written[space, default: []].count < mostFinalReads {
+                // An audit reads whole branches.
+                let unit = Int64(space == .account ? Partitions.count : 1)
+                let first = step.key / unit * unit
+                guard first - space.firstKey(in: options) >= mostFinalReads else { continue }
+                written[space, default: []].formUnion(first..<first + unit)
+            }
+        }
+        return scans(of: mostFinalReads, options)
+            + KeySpace.allCases.flatMap { scans(of: written[$0]?.sorted() ?? [], in: $0) }
+    }
 
     private static func scans(of most: Int, _ options: WorkloadOptions) -> [TransactionPlan] {
         KeySpace.all(in: options).flatMap { space in
-            let (first, count) = (space.firstKey(in: options), min(most, space.count(in: options)))
-            let kind: TransactionKind = space == .list ? .listAppend : space == .register ? .ycsb : .bankAudit
-            return stride(from: 0, to: count, by: scanLength).map { start in
-                let keys = (start..<min(count, start + scanLength)).map { first + Int64($0) }
-                return TransactionPlan(kind: kind, steps: keys.map { .init(action: .read, key: $0) }, isScan: true)
-            }
+            let first = space.firstKey(in: options)
+            return scans(of: Array(first..<first + Int64(min(most, space.count(in: options)))), in: space)
+        }
+    }
+
+    private static func scans(of keys: [Int64], in space: KeySpace) -> [TransactionPlan] {
+        let kind: TransactionKind = space == .list ? .listAppend : space == .register ? .ycsb : .bankAudit
+        return stride(from: 0, to: keys.count, by: scanLength).map { start in
+            let steps = keys[start...].prefix(scanLength).map { TransactionPlan.Step(action: .read, key: $0) }
+            return TransactionPlan(kind: kind, steps: steps, isScan: true)
         }
     }
 }
