@@ -56,7 +56,8 @@ struct RaftClusterTests {
         let (answer, ended) = try await withCluster { cluster, _ in
             let address = cluster.addresses[2].peer
             var openings: [[UInt8]] = [
-                [0xFF, 0xFF, 0xFF, 0xFF], [0, 0, 0, 4], [65, 0, 0, 0], [4, 0, 0, 0, 1, 2, 3, 4], [0, 0, 0, 0],
+                [0xFF, 0xFF, 0xFF, 0xFF], [0, 0, 0, 4], [4, 0, 0, 0, 1, 2, 3, 4], [0, 0, 0, 0],
+                withUnsafeBytes(of: UInt32(PeerFrame.greetingBound + 1).littleEndian) { Array($0) },
                 Array("GET / HTTP/1.1\r\n\r\n".utf8),
             ]
             for hello in [
