@@ -71,7 +71,7 @@ package struct TrialBlocks: Sendable {
         record.fairness = Fairness(completedByRank.map { Double($0) })
         record.verdicts = joinedVerdicts
         for (name, values) in extras.orderedGroups(by: \.name) {
-            record.setExtra(name, Self.joined(values.map(\.value), named: name))
+            record.setExtra(name, joined(values.map(\.value), named: name))
         }
         if record.extra("lookup_ns") != nil, record.usefulOperations > 0 {
             record.setExtra("lookup_ns", Double(record.windowNanoseconds) / record.usefulOperations)
@@ -96,15 +96,24 @@ package struct TrialBlocks: Sendable {
         }
     }
 
+    /// The extra that counts aborts, and the prefix of those that count them by cause.
+    private static let aborts = "aborts_per_commit"
+
     /// The extras that count events or add up times.
     private static let totals: Set<String> = [
         "contended_acquisitions", "contended_pops", "failed_attempts", "lock_idle_ns", "lock_overlaps", "overtakes",
         "stale_writes_accepted", "stale_writes_refused",
     ]
 
-    private static func joined(_ values: [Double], named name: String) -> Double? {
-        if totals.contains(name) { return values.reduce(0, +) }
+    private func joined(_ values: [Double], named name: String) -> Double? {
+        if Self.totals.contains(name) { return values.reduce(0, +) }
         if name.hasPrefix("longest_") { return values.max() }
+        // One block shows an anomaly, and it takes all to show that there was none.
+        if name.hasPrefix("anomaly_") { return values.contains(1) ? 1 : values.count == verdicts.count ? 0 : nil }
+        // A block lists only the causes that it had.
+        if name.hasPrefix(Self.aborts) {
+            return values.reduce(0, +) / Double(max(values.count, extras.count { $0.name == Self.aborts }))
+        }
         // A median would hide a share that is zero in most blocks.
         return name.hasSuffix("_share") ? mean(values) : median(values)
     }

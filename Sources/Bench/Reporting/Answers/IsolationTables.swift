@@ -70,7 +70,7 @@ enum IsolationTables {
             "none: \(lead.words(than: weakest.level.rawValue))"
         case .winner(_, _, let lead): "\(weakest.level.rawValue) was \(lead.words(than: "this"))"
         case .undecided(let close, let lead):
-            "not shown: the lead of \(close.first?.plan == row.plan ? "this" : weakest.level.rawValue) is \(lead.signedBounds)"
+            "not shown (\(close.first?.plan == row.plan ? "this one" : weakest.level.rawValue)'s lead: \(lead.signedBounds))"
         case .notComparable(let reason): reason.isEmpty ? "not compared" : "not compared: \(reason)"
         }
     }

@@ -106,6 +106,22 @@ struct InterleavingTests {
         #expect(record.extra("overtakes") == 9 && record.extra("longest_wait_ns") == 2_000)
     }
 
+    @Test("an anomaly or an abort in one block of three isn't lost")
+    func rareFindings() throws {
+        var blocks = TrialBlocks(.ownBlock)
+        let usual = ["anomaly_g0": 0.0, "anomaly_g1a": 0, "anomaly_g2_item": 0, "aborts_per_commit": 0]
+        let rare = ["anomaly_g0": 0.0, "anomaly_g2_item": 1, "aborts_per_commit": 6, "aborts_per_commit_wounded": 6]
+        for extras in [usual, rare, usual] {
+            var part = try Self.block([10, 10])
+            for (name, value) in extras { part.setExtra(name, value) }
+            blocks.add(part)
+        }
+        let plan = try Self.block([10, 10]).plan
+        let record = try #require(blocks.record(of: plan, firstTrial: 1, discarded: 0, isInterrupted: false))
+        #expect(["anomaly_g0", "anomaly_g1a", "anomaly_g2_item"].map(record.extra) == [0, nil, 1])
+        #expect(record.extra("aborts_per_commit") == 2 && record.extra("aborts_per_commit_wounded") == 2)
+    }
+
     @Test("a disturbed block is repeated, unless that would hide a failure")
     func disturbed() throws {
         let sums = [TrialBlocks(.ownBlock), TrialBlocks(.ownBlock)]
