@@ -11,12 +11,13 @@ let layers: KeyValuePairs = [
     "Services": ["KeyValue"],
     "Systems": [
         "Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit", "Transactions",
-        "Routing", "Ledgers",
+        "Routing", "Ledgers", "Database",
     ],
     "Runtimes": ["Simulation", "LoopbackRuntime", "Migration", "Ranks"],
     "Bench": ["Records", "Harness", "Analysis", "Reporting", "Gates"],
     "Catalogue": [
         "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "TransactionRuntimes",
+        "DatabaseRuntimes",
         "RoutingRuntimes", "LedgerRuntimes", "RealSystems", "Systems",
     ],
     "Tools": ["Torture", "CoordbenchCommand", "coordbench", "FuzzTargets"],
@@ -94,6 +95,12 @@ let package = Package(
         .target(
             name: "Transactions",
             dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "RESP", "Verification", "Workload"]),
+        .target(
+            name: "Database",
+            dependencies: [
+                "ByteCoding", "Isolation", "KeyValue", "ProtocolKit", "RESP", "Replication", "Transactions",
+                "Verification", "Workload",
+            ]),
         // Placement at work: load balancers, a store that moves its data, and distributed hash tables.
         .target(
             name: "Routing",
@@ -169,6 +176,7 @@ let package = Package(
         .target(name: "LockServiceRuntimes", dependencies: ["Harness", "LockServices"]),
         .target(name: "CommitRuntimes", dependencies: ["Commit", "Harness"]),
         .target(name: "TransactionRuntimes", dependencies: ["Harness", "Transactions"]),
+        .target(name: "DatabaseRuntimes", dependencies: ["Database", "Harness"]),
         .target(name: "RoutingRuntimes", dependencies: ["Harness", "Routing"]),
         .target(name: "LedgerRuntimes", dependencies: ["Harness", "Ledgers"]),
         // The drivers and deployments of etcd, ZooKeeper, Consul, PostgreSQL and Redis.
@@ -185,7 +193,7 @@ let package = Package(
             dependencies: [
                 "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Harness", "LedgerRuntimes", "Ledgers",
                 "LockRuntimes",
-                "LockServiceRuntimes", "LockServices",
+                "LockServiceRuntimes", "LockServices", "Database", "DatabaseRuntimes",
                 "Locks", "Placement", "ProtocolKit", "RealSystems", "Routing", "RoutingRuntimes", "ThreadLocks",
                 "TransactionRuntimes", "Transactions",
             ]),
@@ -243,6 +251,9 @@ let package = Package(
                 "ByteCoding", "Isolation", "ProtocolKit", "RESP", "Simulation", "Transactions", "Verification",
                 "Workload",
             ]),
+        .testTarget(
+            name: "DatabaseTests",
+            dependencies: ["ByteCoding", "Database", "KeyValue", "ProtocolKit", "Transactions", "Workload"]),
         .testTarget(
             name: "RoutingTests",
             dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "Routing", "Variants", "Workload"]),

@@ -63,6 +63,16 @@ checks:
     operations: 100
     require: verdict == correct
 
+  - name: safety of the sharded database
+    kind: exact
+    systems:
+      - "sharded-db[partitions=2,reshape-ms=100,reshapes=5]"
+      - "sharded-db-scan[split-keys=2]"
+      - "sharded-db-txn[partitions=2,reshape-ms=100,reshapes=5]"
+    seeds: 101..105
+    operations: 100
+    require: verdict == correct
+
   - name: safety of placement at work
     kind: exact
     systems:

@@ -2,6 +2,8 @@ import Commit
 import CommitRuntimes
 import Consensus
 import ConsensusRuntimes
+import Database
+import DatabaseRuntimes
 import Harness
 import LedgerRuntimes
 import Ledgers
@@ -28,6 +30,7 @@ extension SystemCatalogue {
         catalogue.addLockServices()
         catalogue.addCommit()
         catalogue.addTransactions()
+        catalogue.addDatabases()
         for lock in ThreadLockCatalogue.entries { catalogue.add(CatalogueEntry(threadLock: lock)) }
         catalogue.add(.threadStack)
         for function in PlacementCatalogue.entries { catalogue.add(CatalogueEntry(placement: function)) }
@@ -48,6 +51,7 @@ public enum ClusterFamilies {
         registerLockServices(&registry)
         registerCommit(&registry)
         registerTransactions(&registry)
+        registerDatabases(&registry)
         registerRouting(&registry)
     }
 }

@@ -22,7 +22,7 @@ public struct StoredValue: Sendable, Hashable {
         (self.length, self.elements) = (length, elements)
     }
 
-    func appending(_ element: Int64) -> StoredValue {
+    package func appending(_ element: Int64) -> StoredValue {
         var longer = StoredValue()
         longer.length = min(length + 1, Self.longest)
         longer.elements.reserveCapacity(Self.keptElements)

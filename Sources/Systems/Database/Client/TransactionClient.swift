@@ -1,0 +1,160 @@
+import ProtocolKit
+import Transactions
+import Workload
+
+/// Runs transactions on a sharded database, and tries aborted ones again. A ``PartitionClient`` carries its requests.
+public struct TransactionClient: ProtocolClient {
+    /// The nodes it talks to.
+    public typealias Node = DatabaseNode
+    /// A transaction to perform.
+    public typealias Operation = TransactionPlan
+    /// What its attempts came to.
+    public typealias Result = TransactionResult
+
+    private struct Step: PartitionCall {
+        let request: DatabaseRequest
+
+        init(_ action: DatabaseRequest.Action) { request = DatabaseRequest(action) }
+        func receive(_ response: DatabaseResponse) -> Completion<DatabaseResponse>? { .answered(response) }
+    }
+
+    private struct Slot: Sendable {
+        let operation: OperationID
+        let deadline: UInt64
+        var run: TransactionRun
+        var wake = UInt64.max
+    }
+
+    /// The origin of a request in flight.
+    private struct Sent: Sendable {
+        let slot: Int
+        let operation: OperationID
+        let generation: Int
+        let action: DatabaseRequest.Action
+    }
+
+    private typealias Courier = PartitionClient<Step>
+    /// The courier's timers have lower numbers.
+    private static let alarmTimer = TimerID(100)
+
+    private var courier: Courier
+    private let retries: RetryPolicy
+    private var slots: [Slot?] = []
+    private var freeSlots: [Int] = []
+    private var sent: [OperationID: Sent] = [:]
+    private var sentCount: UInt64 = 0
+    private var alarm = UInt64.max
+    private var random = SeededGenerator(seed: 0)
+
+    init(members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, retries: RetryPolicy) {
+        courier = Courier(members: members, preferred: preferred, timeoutNanoseconds: timeoutNanoseconds)
+        self.retries = retries
+    }
+
+    /// Handles one input.
+    @inline(never)
+    public mutating func step(_ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>) {
+        switch input {
+        case .start(let seed): random = SeededGenerator(seed: seed)
+        case .invoke(let operation, let plan):
+            if freeSlots.isEmpty {
+                freeSlots.append(slots.count)
+                slots.append(nil)
+            }
+            let place = freeSlots.removeLast()
+            slots[place] = Slot(
+                operation: operation, deadline: now.monotonic &+ courier.requests.timeout,
+                run: TransactionRun(plan, retries: retries))
+            advance(place, at: now, &effects) { run, _ in run.resume() }
+        case .timer(Self.alarmTimer): ring(at: now, &effects)
+        case .timer(let timer): pass(.timer(timer), at: now, &effects)
+        case .response(let response, let request, let server):
+            pass(.response(response, to: request, from: server), at: now, &effects)
+        case .disconnected(let server): pass(.disconnected(server), at: now, &effects)
+        case .unreachable(let server): pass(.unreachable(server), at: now, &effects)
+        case .connected, .notice: break
+        }
+    }
+
+    private mutating func ring(at now: Now, _ effects: inout ClientEffects<Self>) {
+        alarm = .max
+        for place in slots.indices {
+            guard let deadline = slots[place]?.deadline, let wake = slots[place]?.wake else { continue }
+            if deadline <= now.monotonic {
+                advance(place, at: now, &effects) { run, _ in .end(run.expire()) }
+            } else if wake <= now.monotonic {
+                slots[place]?.wake = .max
+                advance(place, at: now, &effects) { run, _ in run.resume() }
+            } else {
+                setAlarm(min(wake, deadline), &effects)
+            }
+        }
+    }
+
+    private mutating func setAlarm(_ time: UInt64, _ effects: inout ClientEffects<Self>) {
+        guard time < alarm else { return }
+        alarm = time
+        effects.setTimer(Self.alarmTimer, at: time)
+    }
+
+    /// Lets `change` work on a run, and does what it returns.
+    private mutating func advance(
+        _ place: Int, at now: Now, _ effects: inout ClientEffects<Self>,
+        _ change: (inout TransactionRun, inout Self) -> TransactionRun.Next
+    ) {
+        guard var slot = slots[place].take() else { return }
+        let next = change(&slot.run, &self)
+        for action in slot.run.rollbacks { send(action, for: nil, at: now, &effects) }
+        slot.run.rollbacks = []
+        switch next {
+        case .send(let actions):
+            for action in actions {
+                send(
+                    action,
+                    for: Sent(slot: place, operation: slot.operation, generation: slot.run.generation, action: action),
+                    at: now, &effects)
+            }
+        case .pause(let nanoseconds): slot.wake = now.monotonic &+ nanoseconds
+        case .wait: break
+        case .end(let completion):
+            freeSlots.append(place)
+            return effects.complete(slot.operation, completion)
+        }
+        setAlarm(min(slot.wake, slot.deadline), &effects)
+        slots[place] = slot
+    }
+
+    private mutating func send(
+        _ action: DatabaseRequest.Action, for origin: Sent?, at now: Now, _ effects: inout ClientEffects<Self>
+    ) {
+        sentCount += 1
+        sent[OperationID(sentCount)] = origin
+        pass(.invoke(OperationID(sentCount), action), at: now, &effects)
+    }
+
+    /// Steps the courier, and hands the requests that it completes to their runs.
+    private mutating func pass(
+        _ input: consuming ClientInput<Courier>, at now: Now, _ effects: inout ClientEffects<Self>
+    ) {
+        var inner = ClientEffects<Courier>()
+        courier.step(input, at: now, effects: &inner)
+        var ended: [(Sent, Completion<DatabaseResponse>)] = []
+        for effect in inner.list {
+            switch effect {
+            case .request(let request, let id, let server): effects.request(request, id: id, to: server)
+            case .setTimer(let timer, let time): effects.setTimer(timer, at: time)
+            case .cancelTimer(let timer): effects.cancelTimer(timer)
+            case .complete(let id, let completion):
+                if let origin = sent.removeValue(forKey: id) { ended.append((origin, completion)) }
+            }
+        }
+        for (origin, completion) in ended
+        where slots[origin.slot]?.operation == origin.operation
+            && slots[origin.slot]?.run.generation == origin.generation
+        {
+            advance(origin.slot, at: now, &effects) { run, client in
+                run.receive(completion, to: origin.action, client.courier.routes, &client.random)
+            }
+        }
+    }
+}
