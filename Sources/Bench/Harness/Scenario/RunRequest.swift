@@ -51,7 +51,10 @@ package struct RunRequest: Sendable {
         }
         guard let only = scenarios.first, !only.workload.settings.isEmpty, only.matrices[0].systems.isEmpty,
             only.matrices[0].connect.isEmpty,
-            let store = catalogue.entries.first(where: { $0.cluster != nil && $0.service.kinds.contains("put") })
+            case let hasScans = only.matrices[0].mix.contains(where: { $0.value.contains("scan") }),
+            let store = catalogue.entries.first(where: {
+                $0.cluster != nil && $0.service.kinds.contains(hasScans ? "scan" : "put")
+            })
         else { return try Plan(scenarios, catalogue: catalogue, servers: servers) }
         scenarios[0].matrices[0].systems = [Placed(Variant(system: store.descriptor.name), at: .builtIn)]
         var plan = try Plan(scenarios, catalogue: catalogue, servers: servers)

@@ -69,10 +69,8 @@ package struct WorkloadFile {
     }
 
     private mutating func takeMix() throws(ScenarioError) {
-        let place = properties["scanproportion"]?.place ?? start
-        guard try number("scanproportion", usually: 0) == 0 else {
-            throw ScenarioError("the stores here have no scans; set scanproportion=0", at: place)
-        }
+        let scan = try number("scanproportion", usually: 0)
+        if scan > 0 { notes.append("\(path): a scan covers 1 to 100 neighbouring keys, and returns those that exist") }
         let (read, update) = (
             try number("readproportion", usually: 0.95), try number("updateproportion", usually: 0.05)
         )
@@ -83,7 +81,7 @@ package struct WorkloadFile {
             notes.append("\(path): an insert is a put of one of the recordcount keys; their number doesn't grow")
         }
         if change > 0 { notes.append("\(path): a read-modify-write is one cas, not a read and a write") }
-        let shares = [("get", read), ("put", update + insert), ("cas", change)].filter { $0.1 > 0 }
+        let shares = [("get", read), ("put", update + insert), ("cas", change), ("scan", scan)].filter { $0.1 > 0 }
         guard !shares.isEmpty else { throw ScenarioError("all proportions are 0", at: start) }
         settings.append((.mix, Placed(shares.map { "\($0)=\($1)" }.joined(separator: ","), at: start)))
     }

@@ -38,7 +38,10 @@ struct Topic: Sendable {
 }
 
 extension Topic {
-    static let replication = Topic(name: "Replication", takes: { $0.family == .consensus }) { contests in
+    static let replication = Topic(
+        name: "Replication", takes: { $0.family == .consensus }, claims: replicationClaims, figures: Figure.reshapes)
+
+    @Sendable private static func replicationClaims(_ contests: [Contest]) -> [Claim] {
         let replicates = Condition("replicate") {
             $0.plan.nodes > 1 && $0.records[0].promise?.hasSuffix("no replicas") != true
         }

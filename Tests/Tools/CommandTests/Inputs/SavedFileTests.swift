@@ -79,7 +79,7 @@ struct SavedFileTests {
             ("t", "0,25\n0,5\n", "may be one number or several columns"), ("t", "\n\n\n", "no arrivals"),
             ("s.yaml", "trials:\n\t- systems: raft\n", "indented with a tab"),
             ("s.yaml", "name:\u{A0}a\ntrials:\n  - systems: raft\n", "line 1 has a no-break space"),
-            ("w.properties", "recordcount=5\nscanproportion=0.95\n", "no scans"),
+            ("w.properties", "recordcount=5\nscanproportion=most\n", "scanproportion can't be 'most'"),
         ])
     func refusals(name: String, text: String, cause: String) async throws {
         let line = "coordbench run \(name == "t" ? "raft --arrival trace:t" : name) --dry-run"
