@@ -10,12 +10,14 @@ let layers: KeyValuePairs = [
     "Contract": ["Variants", "Verification", "Isolation", "ProtocolKit"],
     "Services": ["KeyValue"],
     "Systems": [
+        "FileSystem",
         "Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit", "Transactions",
         "Routing", "Ledgers",
     ],
     "Runtimes": ["Simulation", "LoopbackRuntime", "Migration", "Ranks"],
     "Bench": ["Records", "Harness", "Analysis", "Reporting", "Gates"],
     "Catalogue": [
+        "FileSystemRuntimes",
         "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "TransactionRuntimes",
         "RoutingRuntimes", "LedgerRuntimes", "RealSystems", "Systems",
     ],
@@ -101,6 +103,12 @@ let package = Package(
                 "ByteCoding", "KeyValue", "Placement", "ProtocolKit", "RESP", "Replication", "Verification", "Workload",
             ]),
         .target(
+            name: "FileSystem",
+            dependencies: [
+                "ByteCoding", "Consensus", "Placement", "ProtocolKit", "RESP", "Replication", "Verification",
+                "Workload",
+            ]),
+        .target(
             name: "Ledgers",
             dependencies: [
                 "ByteCoding", "CCrypto", "KeyValue", "ProtocolKit", "RESP", "Replication", "Verification", "Workload",
@@ -157,7 +165,7 @@ let package = Package(
             name: "CoordbenchCommand",
             dependencies: [
                 "Analysis", "CJemalloc", "Gates", "Harness", "Isolation", "LoopbackRuntime", "Measurement", "Placement",
-                "ProtocolKit",
+                "ByteCoding", "ProtocolKit", "RESP",
                 "Ranks", "Records", "Reporting", "Simulation", "ThreadLocks", "Torture", "UserText", "Verification",
                 "Workload",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -165,6 +173,7 @@ let package = Package(
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
         // parallel with each other and with the command, which depends on no system.
         .target(name: "ConsensusRuntimes", dependencies: ["Consensus", "Harness", "ProtocolKit", "Records"]),
+        .target(name: "FileSystemRuntimes", dependencies: ["FileSystem", "Harness"]),
         .target(name: "LockRuntimes", dependencies: ["Harness", "Locks"]),
         .target(name: "LockServiceRuntimes", dependencies: ["Harness", "LockServices"]),
         .target(name: "CommitRuntimes", dependencies: ["Commit", "Harness"]),
@@ -184,7 +193,7 @@ let package = Package(
             name: "Systems",
             dependencies: [
                 "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Harness", "LedgerRuntimes", "Ledgers",
-                "LockRuntimes",
+                "FileSystem", "FileSystemRuntimes", "LockRuntimes",
                 "LockServiceRuntimes", "LockServices",
                 "Locks", "Placement", "ProtocolKit", "RealSystems", "Routing", "RoutingRuntimes", "ThreadLocks",
                 "TransactionRuntimes", "Transactions",
@@ -213,6 +222,9 @@ let package = Package(
         .testTarget(
             name: "KeyValueTests",
             dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "RESP", "Verification", "Workload"]),
+        .testTarget(
+            name: "FileSystemTests",
+            dependencies: ["ByteCoding", "FileSystem", "ProtocolKit", "RESP", "Workload"]),
         .testTarget(name: "ThreadLocksTests", dependencies: ["ProtocolKit", "ThreadLocks", "Workload"]),
         .testTarget(name: "PlacementTests", dependencies: ["Placement", "ProtocolKit", "Workload"]),
         .testTarget(

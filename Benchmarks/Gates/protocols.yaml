@@ -71,3 +71,10 @@ checks:
     seeds: 101..105
     operations: 100
     require: verdict == correct
+
+  - name: safety of the file system
+    kind: exact
+    systems: file-system
+    seeds: 101..105
+    operations: 300
+    require: verdict == correct

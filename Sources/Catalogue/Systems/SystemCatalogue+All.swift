@@ -2,6 +2,8 @@ import Commit
 import CommitRuntimes
 import Consensus
 import ConsensusRuntimes
+import FileSystem
+import FileSystemRuntimes
 import Harness
 import LedgerRuntimes
 import Ledgers
@@ -24,6 +26,7 @@ extension SystemCatalogue {
         var catalogue = SystemCatalogue()
         catalogue.addConsensus()
         catalogue.addLedgers()
+        catalogue.addFileSystem()
         catalogue.addLocks()
         catalogue.addLockServices()
         catalogue.addCommit()
@@ -44,6 +47,7 @@ public enum ClusterFamilies {
     public static func register<Registry: SystemRegistry>(in registry: inout Registry) {
         registerConsensus(&registry)
         registerLedgers(&registry)
+        registerFileSystem(&registry)
         registerLocks(&registry)
         registerLockServices(&registry)
         registerCommit(&registry)

@@ -37,7 +37,7 @@ struct Coordbench: ParsableCommand {
             ListCommand.self, RunCommand.self, CompareCommand.self, GateCommand.self, BaselineCommand.self,
             HistoryCommand.self, ReportCommand.self, FloorCommand.self, ServeCommand.self, NodeCommand.self,
             SimulateCommand.self, TortureCommand.self, CheckCommand.self, PlaceCommand.self, CalibrateCommand.self,
-            DoctorCommand.self, LimitCommand.self, TuneCommand.self, CheckpointsCommand.self,
+            DoctorCommand.self, LimitCommand.self, TuneCommand.self, CheckpointsCommand.self, FilesCommand.self,
         ])
 }
 

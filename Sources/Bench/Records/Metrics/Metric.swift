@@ -92,7 +92,7 @@ public struct Metric: Sendable {
             storage, diskBytes,
         ] + generators + retries + later
 
-    private static let later = surroundings + recovery + snapshots + routing + ledgers
+    private static let later = surroundings + recovery + snapshots + routing + ledgers + files
 
     /// The metric of this name or alias, of a measured row or of the simulator.
     public static func named(_ name: String) -> Metric? {

@@ -26,8 +26,11 @@ extension TrialRecord {
     var rebalanceNanoseconds: Double? { ratio("moveMicroseconds", over: "movesTimed").map { $0 * 1e3 } }
 
     /// The 99th percentile over the timeline's intervals in a period. An interval that the move touches is during it.
-    func p99(_ period: MovePeriod) -> Double? {
-        guard faults.count == 1, let start = faults[0].happenedAfterNanoseconds, let length = rebalanceNanoseconds,
+    func p99(_ period: MovePeriod) -> Double? { p99(period, ofMoveLasting: rebalanceNanoseconds) }
+
+    /// The same for a move that begins with the trial's only fault, and lasts for `length` nanoseconds.
+    func p99(_ period: MovePeriod, ofMoveLasting length: Double?) -> Double? {
+        guard faults.count == 1, let start = faults[0].happenedAfterNanoseconds, let length,
             let timeline, timeline.intervalNanoseconds > 0
         else { return nil }
         func interval(at time: Double) -> Int {

@@ -19,7 +19,8 @@ struct Topic: Sendable {
 
     /// The topics in the report's order. A new family adds its own here.
     static let all: [Topic] = [
-        .payments, .replication, .threadLocks, .distributedLocks, .balancing, .placedData, .placement, .transactions,
+        .files, .payments, .replication, .threadLocks, .distributedLocks, .balancing, .placedData, .placement,
+        .transactions,
         .commit,
     ]
 

@@ -9,7 +9,7 @@ extension Figure {
             outage, minorityOutage, servedAfterFault, failedOperations, absence, blockedParts, blockedTime,
             blockedAfterReturn,
             blockedAccounts, blockedLocksMet,
-        ] + ofRoutingFaults
+        ] + ofRoutingFaults + ofFileFaults
 
     static let outage = Figure(
         "no service for", "the longest time without service", priority: 1, format: HumanUnits.duration

@@ -17,7 +17,9 @@ protocol Troupe {
 extension ClusterEntry {
     /// The players for this system; nil if none know its operations.
     func troupe(_ options: VariantOptions) throws(OptionError) -> (any Troupe)? {
-        let all: [any Troupe.Type] = [LockTroupe.self, BankTroupe.self, PaymentTroupe.self, KeyValueTroupe.self]
+        let all: [any Troupe.Type] = [
+            FileTroupe.self, LockTroupe.self, BankTroupe.self, PaymentTroupe.self, KeyValueTroupe.self,
+        ]
         let promise = try promise(options)
         for type in all {
             if let troupe = type.init(kinds: service.kinds, promise: promise) { return troupe }
@@ -46,6 +48,14 @@ private struct BankTroupe: Troupe {
     }
 
     func player(_ number: Int, random: SeededGenerator) -> BankPlayer { BankPlayer(number: number, random: random) }
+}
+
+private struct FileTroupe: Troupe {
+    init?(kinds: [String], promise: any ServicePromise) {
+        guard kinds.contains("rename") else { return nil }
+    }
+
+    func player(_ number: Int, random: SeededGenerator) -> FilePlayer { FilePlayer(number: number, random: random) }
 }
 
 private struct PaymentTroupe: Troupe {

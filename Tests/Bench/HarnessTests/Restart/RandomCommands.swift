@@ -50,6 +50,7 @@ struct RandomCommands: Sendable {
         case bank
         case locks
         case payments
+        case files
     }
 
     static let keyCount = 24
@@ -70,6 +71,7 @@ struct RandomCommands: Sendable {
         case "bank": language = .bank
         case "lock": language = .locks
         case "payments": language = .payments
+        case "files": language = .files
         default:
             let kinds = System.operationKinds
             language = kinds.contains("cas") ? .keyValue : kinds.contains("delete") ? .dynamo : .registers
@@ -115,6 +117,7 @@ struct RandomCommands: Sendable {
         case .dynamo: return RawOperation(action: .command(dynamoCommand(key)))
         case .bank: return RawOperation(action: .command(bankCommand()))
         case .locks: return RawOperation(action: .command(lockCommand()))
+        case .files: return RawOperation(action: .command(fileCommand()))
         case .payments:
             return RawOperation(
                 action: .command(["PAY", Bytes("\(random.below(8))"), Bytes("\(random.below(1_000))")]))
@@ -166,12 +169,24 @@ struct RandomCommands: Sendable {
         }
     }
 
+    private static let paths = (0..<8).map { Bytes("/\($0 % 2)/\($0)") }
+
+    private mutating func fileCommand() -> [Bytes] {
+        let path = Self.paths[random.below(Self.paths.count)]
+        switch random.below(10) {
+        case 0..<3: return ["FS.CREATE", path, Bytes("\(random.below(1_000))")]
+        case 3: return ["FS.DELETE", path]
+        case 4: return ["FS.RENAME", path, Self.paths[random.below(Self.paths.count)]]
+        default: return ["FS.WRITE", path, value()]
+        }
+    }
+
     /// The commands that prepare the load.
     var preparation: [[Bytes]] {
         switch language {
         case .bank: [["OPEN", "0", Bytes("\(Self.accounts)"), "1000"]]
         case .keyValue: [["SESSION.OPEN"]]
-        case .registers, .dynamo, .locks, .payments: []
+        case .registers, .dynamo, .locks, .payments, .files: []
         }
     }
 
@@ -185,6 +200,9 @@ struct RandomCommands: Sendable {
         case .dynamo: actions = keys.flatMap { [.command(["GET", $0]), .command(["DYNAMO.GET", $0])] }
         case .bank: actions = [.command(["BALANCES", "0", Bytes("\(Self.accounts)")]), .command(["AUDIT"])]
         case .locks: actions = (0..<5).map { .command(["LOCK", Bytes("lock-\($0)"), "reader", "1"]) }
+        case .files:
+            let reads: [[Bytes]] = Self.paths.flatMap { [["FS.STAT", $0], ["FS.READ", $0, "0", "100000"]] }
+            actions = (reads + [["FS.LIST", "/"], ["FS.LIST", "/0"]]).map { .command($0) }
         // A coin that was forgotten would go to this reading's payee.
         case .payments: actions = (0..<8).map { .command(["PAY", Bytes("\($0)"), Bytes("\(1_000 + number)")]) }
         }

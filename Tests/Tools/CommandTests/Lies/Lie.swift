@@ -23,7 +23,7 @@ struct Lie: Sendable {
     var answer: @Sendable (_ value: inout RESPValue, _ words: [Bytes], Liar) -> Void = { _, _, _ in }
 
     /// The lies about all services.
-    static let all = keyValue + locks + bank + transactions + work + payments
+    static let all = keyValue + locks + bank + transactions + work + payments + files
 }
 
 /// The state of a server that tells one lie.

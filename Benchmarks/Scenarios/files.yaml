@@ -1,0 +1,53 @@
+name: files
+description: What names on Raft and three replicas cost a file system, and how long it takes to restore redundancy.
+
+defaults:
+  durability: synced
+  duration: 3s
+
+trials:
+  - group: mdtest, creates of empty files
+    systems: file-system
+    mix: create
+    clients: 4
+    in-flight: 64
+
+  # The same users write keys, for comparison.
+  - group: Raft alone
+    systems: raft
+    mix: put
+    value-size: 16
+    clients: 4
+    in-flight: 64
+
+  - group: mdtest, create, stat and delete
+    systems: file-system
+    mix: create=1,stat=1,delete=1
+    clients: 4
+    in-flight: 64
+
+  # Each user writes files of 16 MiB.
+  - group: IOR, writing
+    systems: ["file-system[replicas=1]", "file-system[replicas=2]", file-system]
+    nodes: 6
+    mix: write
+    value-size: 1048576
+    clients: 4
+
+  - group: IOR, reading
+    systems: file-system
+    nodes: 6
+    mix: read
+    value-size: 1048576
+    clients: 4
+
+  # Sixteen files of 16 MiB are read. Node 3 is the first of four data nodes.
+  - group: a data node is killed
+    systems: ["file-system[dead-ms=1000]"]
+    mix: read
+    value-size: 1048576
+    clients: 16
+    rate: 400/s
+    warm-up: 3s
+    duration: 6s
+    faults: [2s kill 3]
