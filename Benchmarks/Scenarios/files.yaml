@@ -41,13 +41,13 @@ trials:
     value-size: 1048576
     clients: 4
 
-  # Sixteen files of 16 MiB are read. Node 3 is the first of four data nodes.
+  # Sixteen files of 4 MiB are written in the warm-up, and then read. Three of four data nodes are left.
   - group: a data node is killed
     systems: ["file-system[dead-ms=1000]"]
     mix: read
-    value-size: 1048576
+    value-size: 262144
     clients: 16
-    rate: 400/s
+    rate: 500/s
     warm-up: 3s
-    duration: 6s
-    faults: [2s kill 3]
+    duration: 5s
+    faults: [2s kill data-node]

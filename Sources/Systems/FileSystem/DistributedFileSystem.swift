@@ -61,7 +61,9 @@ package struct DistributedFileSystem: ClusterSystem {
 
     package var hasLeader: Bool { true }
 
-    package func role(of node: NodeID, nodes: Int) -> String? { node.rawValue < options.nameNodes ? "name" : "data" }
+    package func role(of node: NodeID, nodes: Int) -> String? {
+        node.rawValue < options.nameNodes ? "name-node" : ClusterRoles.dataNode
+    }
 
     /// An operation on names is one of Raft. Opening, syncing and locating add the way from the data node to the leader
     /// and back. An append goes down the pipeline, and each further node answers the writer.
@@ -109,12 +111,20 @@ package struct DistributedFileSystem: ClusterSystem {
         return switch FileSystemFault(named: mutation) {
         case nil: ["options dead-ms=300,lease-ms=500,election-ms=100", "keys 16", "timeout 1s"]
         case .ackBeforeSync:
-            logs.with("options name-nodes=1", "sync 1ms..40ms", "unsynced lost", "blackout every 200ms for 1ms..5ms")
+            logs.with(
+                "options name-nodes=1,replicas=1", "nodes 3", "operations 300", "think 2ms", "sync 1ms..40ms",
+                "unsynced lost", "crash every 50ms for 1ms..5ms")
         case .noLeaseCheck, .acceptOldStamp: logs.with("faults none", "think 2ms", "messages uniform 100us 5ms")
-        case .serveOldStamp: logs.with("partition every 100ms for 100ms..300ms")
-        case .skipChecksum: logs.with("options rot=2", "faults none")
+        // A pipeline loses a node that has an unsynced append of the writer before.
+        case .serveOldStamp:
+            logs.with(
+                "options dead-ms=50,block-bytes=64", "workload append=1,read=3", "operations 1500", "think 2ms",
+                "faults none",
+                "loss 0.1")
+        case .skipChecksum: logs.with("options rot=2,block-bytes=64", "operations 200", "faults none")
         case .noRepair: ["seeds alike", "crash every 200ms for 100ms..500ms"]
-        case .followerReads: ["workload race=2,list=1,rename=1", "think 2ms", "partition every 200ms for 200ms..600ms"]
+        case .followerReads:
+            ["workload race=2,list=1,rename=1", "keys 4", "think 2ms", "partition every 200ms for 200ms..600ms"]
         }
     }
 

@@ -177,6 +177,20 @@ struct WriteAheadLogTests {
         log.close()
     }
 
+    @Test("the segments that follow large writes have their full size, and their records are recovered")
+    func bulk() throws {
+        let bench = LogBench(segmentBytes: 1 << 20)
+        let log = try bench.open(durability: .synced)
+        for index in 1...UInt64(5) {
+            log.append(LogBench.record(index, bytes: index < 5 ? 1_100_000 : 100))
+            #expect(log.write() == nil)
+        }
+        log.close()
+        #expect(try bench.contents(bench.path(5)).count == 1 << 20)
+        #expect(
+            try bench.recovered().records.map(\.payload.count) == [1_100_000, 1_100_000, 1_100_000, 1_100_000, 100])
+    }
+
     @Test("a power cut leaves synced data intact")
     func powerCut() throws {
         let bench = LogBench()

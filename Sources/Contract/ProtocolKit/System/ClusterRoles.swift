@@ -2,6 +2,8 @@
 public struct ClusterRoles: Sendable, Hashable {
     package static let leader = "leader"
     package static let follower = "follower"
+    /// The role of a node that takes no part in elections, and so is no follower.
+    package static let dataNode = "data-node"
 
     /// The roles that each node has for the whole run, the most prominent first.
     package let fixed: [[String]]
@@ -33,7 +35,7 @@ public struct ClusterRoles: Sendable, Hashable {
     package func roles(of node: NodeID, leader: NodeID?) -> [String] {
         guard Int(node.rawValue) < fixed.count else { return [] }
         let own = fixed[Int(node.rawValue)]
-        guard hasLeader, let leader else { return own }
+        guard hasLeader, let leader, !own.contains(Self.dataNode) else { return own }
         return [node == leader ? Self.leader : Self.follower] + own
     }
 

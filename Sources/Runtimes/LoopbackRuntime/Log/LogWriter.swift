@@ -17,6 +17,10 @@ final class LogWriter {
     private var path = ""
     private var epoch: UInt64 = 0
     private var end = 0
+    /// The writes before the open segment.
+    private var earlierWrites = UInt64(0)
+    /// The mean size of a segment's writes from which on zeros cost more than they save, since they double the bytes.
+    private static let bulkBytes = 512 << 10
     private var hasUnsynced = false
     private(set) var counters = LogCounters()
 
@@ -112,19 +116,19 @@ final class LogWriter {
         if isSynced { try LogFolder.syncFolder(folder) }
         fd = try LogFolder.open(writing: path, flags: 0)
         self.epoch = epoch
-        end = 0
-        prepareNext()
+        prepareNext(mayReserve: end / Int(max(1, counters.writes - earlierWrites)) >= Self.bulkBytes)
+        (end, earlierWrites) = (0, counters.writes)
     }
 
     /// Makes the next segment's file in the background; if that fails, the failure shows when the file is needed.
-    private func prepareNext() {
+    private func prepareNext(mayReserve: Bool) {
         let path = sparePath
         let isSynced = isSynced
         let segmentBytes = segmentBytes
         preparer.async {
             do {
                 let temporary = path + ".part"
-                try LogFolder.makeZeroFilled(temporary, bytes: segmentBytes, isSynced: isSynced)
+                try LogFolder.makeZeroFilled(temporary, bytes: segmentBytes, isSynced: isSynced, mayReserve: mayReserve)
                 rename(temporary, path)
             } catch {
                 unlink(path + ".part")

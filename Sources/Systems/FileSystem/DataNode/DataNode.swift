@@ -44,7 +44,7 @@ struct DataNode: Sendable {
 
     var status: NodeStatus {
         NodeStatus(
-            role: "data", isLeader: false, leader: hasHeardLeader ? leader : nil,
+            role: ClusterRoles.dataNode, isLeader: false, leader: hasHeardLeader ? leader : nil,
             facts: [
                 ("replicas", "\(store.replicas.count)"), ("used_bytes", "\(store.usedBytes)"),
                 ("open_files", "\(writers.count)"),

@@ -5,7 +5,8 @@ import Verification
 /// The operations on names. No operation concerns two directories of shared names, or two of the users' own files. So
 /// each of these groups is judged by itself (Herlihy & Wing 1990, section 3.1).
 struct NameHistory: Sendable {
-    /// The groups from this number on are the users' own files.
+    /// The groups are the directories of shared names, then the logs, and then the users' own files.
+    private static let firstLog = UInt64(1) << 31
     private static let firstOwn = UInt64(1) << 32
 
     private var steps = RunList<NameStep>()
@@ -21,7 +22,7 @@ struct NameHistory: Sendable {
             case .own(let number): place = (number, 0)
             case .shared(let number):
                 place = (UInt64(number / LoadFile.namesOfDirectory), number % LoadFile.namesOfDirectory)
-            case .log: return
+            case .log(let number): place = (Self.firstLog + UInt64(number), 0)
             }
             if effect != .create, effect != .list, value != 0 { hasSeenFile = true }
             steps.append(
@@ -75,7 +76,8 @@ struct NameHistory: Sendable {
             defer { start = end }
             guard end > start + 1 || all[start].effect != .create else { continue }
             let group = all[start].group
-            let place = group < Self.firstOwn ? "shared/\(group)" : "\(LoadFile.own(group))"
+            let file = group < Self.firstOwn ? LoadFile.log(Int(group % Self.firstLog)) : .own(group)
+            let place = group < Self.firstLog ? "shared/\(group)" : "\(file)"
             var search = NameSearch(all[start..<end], of: place, listings: listings)
             verdict = verdict.combined(with: search.run(until: deadline))
         }

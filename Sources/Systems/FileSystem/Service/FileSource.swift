@@ -24,7 +24,7 @@ package struct FileSource: OperationSource {
     private var steps: [FileOperation] = []
     /// Whether the operation under way is such a step.
     private var isStepUnderWay = false
-    private var plannedTransfers = 1
+    private var plannedTransfers: Int
     /// The file that was closed last, and the next transfer to be read from it.
     private var written: (file: LoadFile, transfers: Int, next: Int)?
 
@@ -37,6 +37,7 @@ package struct FileSource: OperationSource {
         mix = options.mix
         kinds = Self.kinds(in: options)
         bytes = Transfer.bytes(in: options)
+        plannedTransfers = kinds.contains(.write) ? 1 : Self.transfersOfFile
         do {
             keys = try KeySampler(options.keys, keyCount: options.keyCount, clientIndex: user, clientCount: users)
         } catch {
@@ -112,10 +113,8 @@ package struct FileSource: OperationSource {
             let position = random.chance(0.5) ? max(0, length - random.below(4)) : random.below(length + 1)
             return FileOperation(.read, .read(.log(log), position: position, bytes: bytes))
         }
-        // A load that only reads writes one whole file first.
-        guard let (file, transfers, next) = written,
-            kinds.contains(.write) || transfers == Self.transfersOfFile && steps.isEmpty
-        else { return nextStep() }
+        // A load that only reads writes one file first.
+        guard let (file, transfers, next) = written else { return nextStep() }
         written?.next = (next + 1) % transfers
         return FileOperation(.read, .read(file, position: next, bytes: bytes))
     }
@@ -193,11 +192,16 @@ package struct FileSource: OperationSource {
             }
     }
 
-    /// Counts the users' files, and reads the logs' lengths.
+    /// Counts the users' files, and looks at the logs.
     package static func epilogue(options: WorkloadOptions) -> [FileOperation] {
         let bytes = Transfer.bytes(in: options)
         return [FileOperation(.stat, .census)]
-            + (0..<logs(in: options)).map { FileOperation(.read, .read(.log($0), position: 0, bytes: bytes)) }
+            + (0..<logs(in: options)).flatMap {
+                [
+                    FileOperation(.stat, .stat(.log($0))),
+                    FileOperation(.read, .read(.log($0), position: 0, bytes: bytes)),
+                ]
+            }
     }
 
     package static func removals(options: WorkloadOptions) -> Removals<FileOperation>? {

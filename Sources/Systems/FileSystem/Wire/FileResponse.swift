@@ -109,13 +109,15 @@ package struct FileResponse: ClientResponse {
 }
 
 extension FileStatus {
+    private static let file: Bytes = "file"
+
     /// Reads the last three of four values.
     fileprivate init?(_ parts: [RESPValue]) {
         guard parts.count == 4, case .simple(let kind) = parts[1], case .integer(let length) = parts[2], length >= 0,
             case .integer(let verifier) = parts[3]
         else { return nil }
         self.init(
-            isDirectory: kind.count != "file".utf8.count, length: Int(length), verifier: UInt64(bitPattern: verifier))
+            isDirectory: kind != Self.file, length: Int(length), verifier: UInt64(bitPattern: verifier))
     }
 
     fileprivate func encode(into writer: inout ByteWriter, behind first: (inout ByteWriter) -> Void) {

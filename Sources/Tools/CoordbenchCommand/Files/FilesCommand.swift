@@ -63,7 +63,8 @@ struct FilesCommand: ParsableCommand {
         guard file >= 0 else { throw RuntimeError.cannotRead(path: local, reason: String(cString: strerror(errno))) }
         defer { close(file) }
         var data = try Self.nextTransfer(of: file, named: local)
-        guard try cluster.parts(["FS.CREATE", path], count: 4)[0] == .ok else {
+        let verifier = Bytes("\(Int64.random(in: 1 ... .max))")
+        guard try cluster.parts(["FS.CREATE", path, verifier], count: 4)[0] == .ok else {
             throw FileConnection.Failure(reason: "it exists already", status: .cannotCreate)
         }
         let lease: Bytes
@@ -102,15 +103,17 @@ struct FilesCommand: ParsableCommand {
             throw FileConnection.Failure(reason: "it is a directory", status: .usage)
         }
         let length = try FileConnection.number(status[2])
+        let replaced = FileConnection.Failure(reason: "it was replaced while it was read", status: .unavailable)
         var bytes: [UInt8] = []
         while bytes.count < length {
             let count = min(Self.transferBytes, length - bytes.count)
             let words = ["FS.READ", path, Bytes("\(bytes.count)"), Bytes("\(count)")]
             guard case .bulk(let data) = try cluster.parts(words, count: 2)[1], !data.isEmpty else {
-                throw FileConnection.Failure(reason: "it was replaced while it was read", status: .unavailable)
+                throw replaced
             }
             data.withUnsafeBytes { bytes.append(contentsOf: $0) }
         }
+        guard try cluster.parts(["FS.STAT", path], count: 4)[3] == status[3] else { throw replaced }
         try AtomicFile.write(bytes, to: local)
     }
 
