@@ -15,7 +15,7 @@ struct UsageTests {
         "the command line explains every command, with an example",
         arguments: [
             "list", "run", "report", "floor", "serve", "node", "simulate", "check", "compare", "gate", "baseline",
-            "history", "calibrate", "torture", "place", "doctor", "limit", "tune", "checkpoints",
+            "history", "calibrate", "torture", "place", "doctor", "limit", "tune", "checkpoints", "files",
         ])
     func commandHelp(name: String) async throws {
         let result = try await Command.run(["help", name])
