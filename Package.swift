@@ -10,12 +10,14 @@ let layers: KeyValuePairs = [
     "Contract": ["Variants", "Verification", "Isolation", "ProtocolKit"],
     "Services": ["KeyValue"],
     "Systems": [
+        "FileSystem",
         "Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit", "Transactions",
         "Routing", "Ledgers", "Database",
     ],
     "Runtimes": ["Simulation", "LoopbackRuntime", "Migration", "Ranks"],
     "Bench": ["Records", "Harness", "Analysis", "Reporting", "Gates"],
     "Catalogue": [
+        "FileSystemRuntimes",
         "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "TransactionRuntimes",
         "DatabaseRuntimes",
         "RoutingRuntimes", "LedgerRuntimes", "RealSystems", "Systems",
@@ -108,6 +110,12 @@ let package = Package(
                 "ByteCoding", "KeyValue", "Placement", "ProtocolKit", "RESP", "Replication", "Verification", "Workload",
             ]),
         .target(
+            name: "FileSystem",
+            dependencies: [
+                "ByteCoding", "Consensus", "Placement", "ProtocolKit", "RESP", "Replication", "Verification",
+                "Workload",
+            ]),
+        .target(
             name: "Ledgers",
             dependencies: [
                 "ByteCoding", "CCrypto", "KeyValue", "ProtocolKit", "RESP", "Replication", "Verification", "Workload",
@@ -164,7 +172,7 @@ let package = Package(
             name: "CoordbenchCommand",
             dependencies: [
                 "Analysis", "CJemalloc", "Gates", "Harness", "Isolation", "LoopbackRuntime", "Measurement", "Placement",
-                "ProtocolKit",
+                "ByteCoding", "ProtocolKit", "RESP",
                 "Ranks", "Records", "Reporting", "Simulation", "ThreadLocks", "Torture", "UserText", "Verification",
                 "Workload",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -172,6 +180,7 @@ let package = Package(
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
         // parallel with each other and with the command, which depends on no system.
         .target(name: "ConsensusRuntimes", dependencies: ["Consensus", "Harness", "ProtocolKit", "Records"]),
+        .target(name: "FileSystemRuntimes", dependencies: ["FileSystem", "Harness"]),
         .target(name: "LockRuntimes", dependencies: ["Harness", "Locks"]),
         .target(name: "LockServiceRuntimes", dependencies: ["Harness", "LockServices"]),
         .target(name: "CommitRuntimes", dependencies: ["Commit", "Harness"]),
@@ -192,7 +201,7 @@ let package = Package(
             name: "Systems",
             dependencies: [
                 "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Harness", "LedgerRuntimes", "Ledgers",
-                "LockRuntimes",
+                "FileSystem", "FileSystemRuntimes", "LockRuntimes",
                 "LockServiceRuntimes", "LockServices", "Database", "DatabaseRuntimes",
                 "Locks", "Placement", "ProtocolKit", "RealSystems", "Routing", "RoutingRuntimes", "ThreadLocks",
                 "TransactionRuntimes", "Transactions",
@@ -221,6 +230,9 @@ let package = Package(
         .testTarget(
             name: "KeyValueTests",
             dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "RESP", "Verification", "Workload"]),
+        .testTarget(
+            name: "FileSystemTests",
+            dependencies: ["ByteCoding", "FileSystem", "ProtocolKit", "RESP", "Workload"]),
         .testTarget(name: "ThreadLocksTests", dependencies: ["ProtocolKit", "ThreadLocks", "Workload"]),
         .testTarget(name: "PlacementTests", dependencies: ["Placement", "ProtocolKit", "Workload"]),
         .testTarget(

@@ -4,6 +4,8 @@ import Consensus
 import ConsensusRuntimes
 import Database
 import DatabaseRuntimes
+import FileSystem
+import FileSystemRuntimes
 import Harness
 import LedgerRuntimes
 import Ledgers
@@ -26,6 +28,7 @@ extension SystemCatalogue {
         var catalogue = SystemCatalogue()
         catalogue.addConsensus()
         catalogue.addLedgers()
+        catalogue.addFileSystem()
         catalogue.addLocks()
         catalogue.addLockServices()
         catalogue.addCommit()
@@ -47,6 +50,7 @@ public enum ClusterFamilies {
     public static func register<Registry: SystemRegistry>(in registry: inout Registry) {
         registerConsensus(&registry)
         registerLedgers(&registry)
+        registerFileSystem(&registry)
         registerLocks(&registry)
         registerLockServices(&registry)
         registerCommit(&registry)
