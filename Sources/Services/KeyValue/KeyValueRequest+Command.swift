@@ -24,6 +24,15 @@ extension KeyValueRequest {
         }
     }
 
+    /// Calls `body` with the key and the value of a put without a session, and returns its result; false for any other
+    /// command.
+    package func withPut(_ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool) -> Bool {
+        payload.withUnsafeBytes { region in
+            guard let view = KeyValueView(region), view.tag == CommandTag.put, view.stamp == nil else { return false }
+            return body(view.key, view.tail)
+        }
+    }
+
     /// Calls `body` with the key, which is empty if the payload is malformed.
     package func withKey<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
         payload.withUnsafeBytes { body(KeyValueView($0)?.key ?? UnsafeRawBufferPointer(start: nil, count: 0)) }

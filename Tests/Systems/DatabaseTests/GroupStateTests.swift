@@ -50,6 +50,8 @@ struct GroupStateTests {
         errands = [.inquire(LockName(start: 10, key: 1, primary: 0))]
         runErrands()
         #expect(read(1, at: 30) == "*2 :1 :7" && read(1, at: 19) == "*1 :0" && states[0].contents.decisions.count == 0)
+        let repeated = commit()
+        #expect(repeated == "+COMMITTED")
     }
 
     @Test(

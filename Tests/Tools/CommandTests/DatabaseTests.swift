@@ -29,7 +29,10 @@ struct ShardedDatabaseTests {
                     #expect(try await ask(line) == .ok, "\(line)")
                 }
                 #expect(try await ask("RANGE a z 10") == .array([.simple("PAGE"), .bulk("m"), .bulk("a"), .bulk("1")]))
-                for (line, words) in [("PARTITION.MOVE n 1 1", "different nodes"), ("RANGE a z 501", "1 to 500 keys")] {
+                for (line, words) in [
+                    ("PARTITION.MOVE n 1 1", "different nodes"), ("RANGE a z 501", "1 to 500 keys"),
+                    ("READ 9223372036854775807 1", "never issued"),
+                ] {
                     let answer = try await ServedFolderTests.ask(
                         nodes[0].address, line.split(separator: " ").map(String.init))
                     #expect("\(answer)".contains(words), "\(answer)")

@@ -18,7 +18,7 @@ struct WaitingRead: Sendable {
 
 /// A leader's timestamps. Those of the catalogue's leader begin with its term, so they rise without a write.
 struct ReadClock: Sendable {
-    private static let counterBits: UInt64 = 40
+    private static let counterBits: UInt64 = 44
 
     /// The number of timestamps issued in this term.
     private var issued: UInt64 = 0
@@ -28,6 +28,9 @@ struct ReadClock: Sendable {
     var coversPredecessors = false
     /// When it last asked for the timestamp that makes sure of that.
     var askedAt: UInt64?
+
+    /// Whether a timestamp may have been issued, given the term that a node knows. That may lag behind.
+    static func isPlausible(_ time: UInt64, in term: Term) -> Bool { time >> counterBits <= term.rawValue + 16 }
 
     /// Nil once the term or the counter has run out of bits.
     mutating func issue(in term: Term) -> UInt64? {

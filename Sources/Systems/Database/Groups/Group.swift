@@ -47,6 +47,7 @@ struct Group: Sendable {
     init(_ state: GroupState, at mark: SnapshotMark = firstMark) {
         (id, members, applied, self.state) = (state.partition.id, state.partition.members, mark.index, state)
         log.reset(to: mark)
+        term = Term(mark.tag)
     }
 
     var quorum: Int { members.count / 2 + 1 }
@@ -63,18 +64,20 @@ struct Group: Sendable {
     /// Applies the entries through a committed index, and answers their clients.
     mutating func commit(through last: LogIndex, _ station: inout Station, _ effects: inout NodeEffects) {
         while applied < last {
-            let (hadHeir, errands) = (state.heir != nil, station.errands.count)
+            let (hadHeir, errands) = (state.heirStart != nil, station.errands.count)
             let entry = log[applied.next]
             let response = apply(entry, fault: station.options.fault, errands: &station.errands)
-            if role != .leader { station.errands.removeLast(station.errands.count - errands) }
+            if role != .leader, station.errands.count > errands {
+                station.errands.removeLast(station.errands.count - errands)
+            }
             // An entry of an earlier term can't follow this one in any log.
-            while let proposal = proposals.first, proposal.index <= applied || proposal.term < entry.tag {
-                let isOwn = proposal.index == applied && proposal.term == entry.tag
-                effects.reply(isOwn ? response : .refusal(.noLeader), to: proposal.token)
+            while !proposals.isEmpty, proposals[0].index <= applied || proposals[0].term < entry.tag {
+                let isOwn = proposals[0].index == applied && proposals[0].term == entry.tag
+                effects.reply(isOwn ? response : .refusal(.noLeader), to: proposals[0].token)
                 proposals.removeFirst()
             }
-            if !hadHeir, state.heir != nil { handOver(&station, &effects) }
-            if role == .leader { evaluateReads(&station) }
+            if !hadHeir, state.heirStart != nil { handOver(&station, &effects) }
+            if !leadership.reads.isEmpty { evaluateReads(&station) }
         }
     }
 
@@ -84,7 +87,9 @@ struct Group: Sendable {
         tailBytes += entry.payload.count + 32
         guard !entry.payload.isEmpty else { return .done }
         if entry.payload[0] < Command.firstTag {
-            if let command = KeyValueRequest(payload: entry.payload).plainCommand {
+            let request = KeyValueRequest(payload: entry.payload)
+            if request.withPut({ state.put($0, $1) }) { return .done }
+            if let command = request.plainCommand {
                 return state.apply(command, fault: fault)
             }
         } else if let command = try? Command(decoding: entry.payload) {
@@ -110,7 +115,7 @@ struct Group: Sendable {
     /// those fetches the state instead.
     mutating func compact(common: LogIndex, keeping bytes: Int) {
         var base = log.baseIndex
-        let kept = max(bytes, state.weight)
+        let kept = tailBytes > bytes ? max(bytes, state.weight) : bytes
         while base < applied, base < common || tailBytes > kept {
             base = base.next
             tailBytes -= log[base].payload.count + 32
@@ -122,6 +127,7 @@ struct Group: Sendable {
     mutating func install(_ later: GroupState, at mark: SnapshotMark) {
         if log.tag(at: mark.index) == mark.tag { log.discard(through: mark.index) } else { log.reset(to: mark) }
         (state, applied, tailBytes) = (later, mark.index, 0)
+        if mark.tag > term.rawValue { (term, vote, role, leader) = (Term(mark.tag), nil, .follower, nil) }
     }
 
     /// Disconnects the clients whose entries this node may never apply. Answers on a connection keep their order, so

@@ -56,8 +56,15 @@ extension DatabaseNode {
             "the members are different nodes from 0 to \(station.nodes - 1)"
         case .move(_, let members) where members.count(where: station.isAlive) <= members.count / 2:
             "most of these nodes are down or out of reach"
+        case .read(let time, _), .prewrite(let time, _, _), .commitOne(let time, _): objection(to: time)
+        case .commit(let decision): objection(to: decision.commit)
         default: nil
         }
+    }
+
+    /// A timestamp from the future would hide later commits, or keep transactions from locking.
+    private func objection(to time: UInt64) -> String? {
+        ReadClock.isPlausible(time, in: store.groups[0].term) ? nil : "\(time) was never issued; get one with TIMESTAMP"
     }
 
     private var listing: PartitionListing {

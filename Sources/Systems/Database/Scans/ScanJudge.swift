@@ -12,6 +12,7 @@ public struct ScanJudge: HistoryJudge {
     /// The first key that a scan returned out of order, twice, or from outside its range.
     private var stray: String?
     private var scans = 0
+    private var unansweredScans = 0
     /// Number of operations recorded.
     public private(set) var count = 0
 
@@ -46,7 +47,7 @@ public struct ScanJudge: HistoryJudge {
                     "a scan from \(keys[numbers.lowerBound]) to \(keys[numbers.upperBound]) returned "
                     + "\(item.key.text.prefix(80).debugDescription) out of order, twice, or from outside its range"
             }
-        case (.scan, _): break
+        case (.scan, _): unansweredScans += 1
         }
     }
 
@@ -64,9 +65,10 @@ public struct ScanJudge: HistoryJudge {
     /// Whether each key's history keeps the promise.
     public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         judge.verdicts(budgetNanoseconds: budgetNanoseconds).map { judged in
-            JudgedProperty(
-                property: judged.property,
-                verdict: stray.map { .violated(Counterexample(summary: $0)) } ?? judged.verdict,
+            var verdict = stray.map { .violated(Counterexample(summary: $0)) } ?? judged.verdict
+            if verdict.isCorrect, scans == 0, unansweredScans > 0 { verdict = .unknown(reason: "no scan was answered") }
+            return JudgedProperty(
+                property: judged.property, verdict: verdict,
                 basis:
                     "\(judged.basis) on single keys, with those in the ranges of \(scans) scans; a scan isn't judged as one snapshot"
             )

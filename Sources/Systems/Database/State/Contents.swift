@@ -5,7 +5,7 @@ struct Contents: Sendable {
     /// The number of tags that ``drain(from:into:bytes:)`` uses.
     static let tags: UInt8 = 4
 
-    var plain = OrderedTable<Bytes>()
+    var plain = OrderedTable<PlainValue>()
     var rows = OrderedTable<Row>()
     var locks = OrderedTable<RowLock>()
     /// By primary key and start timestamp.

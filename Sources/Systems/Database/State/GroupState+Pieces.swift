@@ -29,7 +29,7 @@ extension GroupState {
     static func restore(_ state: inout GroupState?, piece: Bytes) throws(WireError) {
         try piece.withUnsafeBytes { (region) throws(WireError) in
             var reader = ByteReader(region)
-            var restored = if let begun = state.take() { begun } else { try GroupState(header: &reader) }
+            var restored = if let begun = state.take() { begun } else { try GroupState.empty(after: &reader) }
             while reader.remaining > 0 {
                 let tag = try reader.read(UInt8.self)
                 if tag < Contents.tags {
@@ -44,15 +44,16 @@ extension GroupState {
         }
     }
 
-    private init(header reader: inout ByteReader) throws(WireError) {
-        self.init(partition: try reader.read(), partitioning: try reader.readBool() ? .range : .hash)
-        contents.fence = try reader.read()
-        heir = (try reader.readOptional() as Partition?).map { Heir(partition: $0) }
-        let fence = try reader.read(UInt64.self)
-        heir?.contents.fence = fence
+    /// Reads what comes before the items.
+    private static func empty(after reader: inout ByteReader) throws(WireError) -> GroupState {
+        var state = GroupState(partition: try reader.read(), partitioning: try reader.readBool() ? .range : .hash)
+        state.contents.fence = try reader.read()
+        let (heir, fence): (Partition?, UInt64) = (try reader.readOptional(), try reader.read())
+        state.heir = heir.map { Heir(partition: $0, contents: Contents(fence: fence)) }
         let listed: [Partition] = try reader.readList(
             limit: 4 * PartitionMap.mostPartitions, of: "number of partitions")
-        for partition in listed { catalogue.learn(partition) }
+        for partition in listed { state.catalogue.learn(partition) }
+        return state
     }
 
     /// Equal on all replicas that have applied the same entries.

@@ -7,10 +7,20 @@ extension GroupState {
     /// The most bytes of a page before its last item.
     private static let pageBytes = 1 << 20
 
+    private func value(at position: UInt64, _ key: Bytes) -> Bytes? {
+        contents.plain.value(at: position, key).map { Bytes($0.bytes) }
+    }
+
+    /// The short way for most puts; false if the put has to go the general way.
+    mutating func put(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool {
+        let position = partitioning.position(of: key)
+        return serves(position) && contents.plain.overwrite(at: position, key, with: value)
+    }
+
     func get(_ key: Bytes) -> DatabaseResponse {
         let position = partitioning.position(of: key)
         guard serves(position) else { return elsewhere }
-        return .plain(contents.plain.value(at: position, key).map { .value($0) } ?? .absent)
+        return .plain(value(at: position, key).map { .value($0) } ?? .absent)
     }
 
     mutating func apply(_ command: KeyValueCommand, fault: DatabaseFault?) -> DatabaseResponse {
@@ -20,27 +30,27 @@ extension GroupState {
         switch command {
         case .get: return get(key)
         case .put(_, let value):
-            contents.plain.set(value.compacted(), at: position, key)
+            contents.plain.set(PlainValue(value), at: position, key)
             return .done
         case .delete: return .number(contents.plain.remove(at: position, key) == nil ? 0 : 1)
         case .compareAndSet(_, let expected, let value):
-            guard contents.plain.value(at: position, key) == expected else { return .number(0) }
-            contents.plain.set(value.compacted(), at: position, key)
+            guard self.value(at: position, key) == expected else { return .number(0) }
+            contents.plain.set(PlainValue(value), at: position, key)
             return .number(1)
         case .increment(_, let delta):
-            guard let number = (contents.plain.value(at: position, key) ?? "0").withUnsafeBytes(parseDecimal) else {
+            guard let number = (value(at: position, key) ?? "0").withUnsafeBytes(parseDecimal) else {
                 return .refusal(.rejected("value is not an integer or out of range"))
             }
             let (sum, overflow) = number.addingReportingOverflow(delta)
             guard !overflow else { return .refusal(.rejected("increment or decrement would overflow")) }
-            contents.plain.set(Bytes(String(sum)), at: position, key)
+            contents.plain.set(PlainValue(Bytes(String(sum))), at: position, key)
             return .number(sum)
         case .append(_, let piece):
-            let old = contents.plain.value(at: position, key) ?? Bytes()
+            let old = value(at: position, key) ?? Bytes()
             guard old.count + piece.count <= KeyValueLimits.valueBytes else {
                 return .refusal(.rejected("the value would be longer than \(KeyValueLimits.valueBytes) bytes"))
             }
-            contents.plain.set(Bytes(old.array + piece.array), at: position, key)
+            contents.plain.set(PlainValue(Bytes(old.array + piece.array)), at: position, key)
             return .number(Int64(old.count + piece.count))
         }
     }
@@ -56,7 +66,7 @@ extension GroupState {
                 page.next = item.key
                 return false
             }
-            page.items.append(Page.Item(key: item.key, value: item.value))
+            page.items.append(Page.Item(key: item.key, value: Bytes(item.value.bytes)))
             bytes += item.weight
             return true
         }

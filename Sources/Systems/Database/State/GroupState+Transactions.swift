@@ -21,8 +21,10 @@ extension GroupState {
                 contents.locks.set(RowLock(start: start, primary: primary, write: write), at: position(write.key))
             }
         case .commitOne(let start, let commit, let writes):
-            if let objection = objection(to: writes, start: start) { return objection }
-            for write in writes { install(write, at: commit) }
+            if let objection = objection(to: writes, start: start) {
+                return hasCommitted(writes[0].key, start: start) ? .committed : objection
+            }
+            for write in writes { install(write, of: start, at: commit) }
             return .committed
         case .commit(let decision): return decide(decision, errands: &errands)
         case .resolve(let name, let commit):
@@ -49,6 +51,11 @@ extension GroupState {
 
     private func position(_ key: Int64) -> UInt64 { partitioning.position(ofRow: key) }
 
+    /// Recognises a repeated commit, as long as the key has its version.
+    private func hasCommitted(_ key: Int64, start: UInt64) -> Bool {
+        contents.rows.value(at: position(key))?.hasCommit(of: start) == true
+    }
+
     /// The first committer wins.
     private func objection(to writes: [RowWrite], start: UInt64) -> DatabaseResponse? {
         guard writes.allSatisfy({ serves(row: $0.key) }) else { return .scattered }
@@ -62,8 +69,11 @@ extension GroupState {
 
     /// Commits if the primary key is still locked, and tells the partitions of the other keys.
     private mutating func decide(_ request: Decision, errands: inout [Command]) -> DatabaseResponse {
-        guard contents.locks.value(at: position(request.primary))?.start == request.start else {
-            return .aborted(.tooOld)
+        guard let lock = contents.locks.value(at: position(request.primary)), lock.start == request.start else {
+            return hasCommitted(request.primary, start: request.start) ? .committed : .aborted(.tooOld)
+        }
+        guard lock.primary == request.primary else {
+            return .refusal(.rejected("the transaction's primary key is \(lock.primary)"))
         }
         var decision = request
         decision.keys = request.keys.filter { !serves(row: $0) }
@@ -84,12 +94,12 @@ extension GroupState {
     private mutating func release(_ key: Int64, start: UInt64, commit: UInt64?) {
         guard let lock = contents.locks.value(at: position(key)), lock.start == start else { return }
         contents.locks.remove(at: position(key))
-        if let commit { install(lock.write, at: commit) }
+        if let commit { install(lock.write, of: start, at: commit) }
     }
 
-    private mutating func install(_ write: RowWrite, at commit: UInt64) {
+    private mutating func install(_ write: RowWrite, of start: UInt64, at commit: UInt64) {
         var row = contents.rows.value(at: position(write.key)) ?? Row()
-        row.add(write.value, at: commit)
+        row.add(write.value, of: start, at: commit)
         contents.rows.set(row, at: position(write.key))
     }
 }

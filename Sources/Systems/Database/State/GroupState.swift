@@ -11,14 +11,22 @@ struct GroupState: Sendable {
 
     var partition: Partition
     var partitioning: Partitioning
-    var contents = Contents()
+    var contents: Contents
     /// The new group's first state. It is kept until the catalogue has that group, which then has it on a majority.
-    var heir: Heir?
+    var heir: Heir? {
+        didSet { heirStart = heir?.partition.id.start }
+    }
+    /// The heir's first position. Each command needs it, and would otherwise copy the heir.
+    private(set) var heirStart: UInt64?
     /// Empty except in the catalogue's group.
     var catalogue = PartitionMap()
 
+    init(partition: Partition, partitioning: Partitioning, contents: Contents = Contents()) {
+        (self.partition, self.partitioning, self.contents) = (partition, partitioning, contents)
+    }
+
     /// Whether a move has handed all keys over.
-    var isRetired: Bool { heir?.partition.id.start == partition.id.start }
+    var isRetired: Bool { heirStart == partition.id.start }
     var weight: Int { contents.weight + (heir?.contents.weight ?? 0) + 64 * catalogue.partitions.count }
 
     func serves(_ position: UInt64) -> Bool { partition.contains(position) && !isRetired }

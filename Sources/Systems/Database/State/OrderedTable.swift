@@ -7,8 +7,16 @@ protocol TableValue: WireCodable, Sendable {
     var weight: Int { get }
 }
 
-extension Bytes: TableValue {
-    var weight: Int { count }
+/// The value of a plain key. A put overwrites it in place unless a snapshot or an answer shares it.
+struct PlainValue: TableValue {
+    var bytes: [UInt8]
+
+    init(_ value: Bytes) { bytes = value.array }
+    init(from reader: inout ByteReader) throws(WireError) { self.init(try reader.readBytes()) }
+
+    var weight: Int { bytes.count }
+
+    func encode(into writer: inout ByteWriter) { writer.write(Bytes(bytes)) }
 }
 
 /// Items in the order of their positions and keys: a B-tree of two levels. A frozen copy shares the leaves.
@@ -118,6 +126,22 @@ struct OrderedTable<Value: TableValue>: Sendable {
         }
         (count, weight) = (count - upper.count, weight - upper.weight)
         return upper
+    }
+}
+
+extension OrderedTable where Value == PlainValue {
+    /// Overwrites a key's value with one of the same length, which needs no allocation.
+    ///
+    /// - Returns: false if the key has no such value, or shares its position with an earlier key.
+    mutating func overwrite(at position: UInt64, _ key: UnsafeRawBufferPointer, with value: UnsafeRawBufferPointer)
+        -> Bool
+    {
+        let leaf = leaves.indices.partitioningIndex { leaves[$0][leaves[$0].count - 1].position >= position }
+        guard leaf < leaves.count else { return false }
+        let slot = leaves[leaf].indices.partitioningIndex { leaves[leaf][$0].position >= position }
+        guard leaves[leaf][slot].key.equals(key), leaves[leaf][slot].value.weight == value.count else { return false }
+        leaves[leaf][slot].value.bytes.withUnsafeMutableBytes { $0.copyMemory(from: value) }
+        return true
     }
 }
 

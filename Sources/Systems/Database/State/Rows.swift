@@ -20,18 +20,23 @@ extension RowWrite: WireCodable {
 /// The latest committed versions of a transaction's key.
 struct Row: Sendable {
     struct Version: WireCodable, Sendable {
+        var start: UInt64
         var timestamp: UInt64
         var value: StoredValue
 
-        init(_ timestamp: UInt64, _ value: StoredValue) { (self.timestamp, self.value) = (timestamp, value) }
-        init(from reader: inout ByteReader) throws(WireError) { self.init(try reader.read(), try reader.read()) }
-        func encode(into writer: inout ByteWriter) { writer.write(timestamp, value) }
+        init(start: UInt64, _ timestamp: UInt64, _ value: StoredValue) {
+            (self.start, self.timestamp, self.value) = (start, timestamp, value)
+        }
+        init(from reader: inout ByteReader) throws(WireError) {
+            self.init(start: try reader.read(), try reader.read(), try reader.read())
+        }
+        func encode(into writer: inout ByteWriter) { writer.write(start, timestamp, value) }
     }
 
     static let mostVersions = 16
 
     /// Oldest first. A key that was never written has an empty version at time 0.
-    private var versions = [Version(0, StoredValue())]
+    private var versions = [Version(start: 0, 0, StoredValue())]
 
     init() {}
 
@@ -40,9 +45,12 @@ struct Row: Sendable {
     /// The value in a snapshot; nil if that version has been collected.
     func value(at timestamp: UInt64) -> StoredValue? { versions.last { $0.timestamp <= timestamp }?.value }
 
-    mutating func add(_ value: StoredValue, at timestamp: UInt64) {
+    /// Whether one of the versions is that of the transaction with this start.
+    func hasCommit(of start: UInt64) -> Bool { versions.contains { $0.start == start } }
+
+    mutating func add(_ value: StoredValue, of start: UInt64, at timestamp: UInt64) {
         if versions.count == Self.mostVersions { versions.removeFirst() }
-        versions.append(Version(timestamp, value))
+        versions.append(Version(start: start, timestamp, value))
     }
 }
 

@@ -25,11 +25,12 @@ public struct DatabaseOptions: Sendable {
         self.partitioning =
             partitioning ?? options.choice("by", default: .hash, "whether a partition is a range of hashes or of keys")
         self.partitions = options.integer(
-            "partitions", 1...PartitionMap.mostPartitions, default: partitions, "equal partitions to begin with")
+            "partitions", 1...PartitionMap.mostPartitions, default: partitions,
+            "equal partitions with which a new cluster begins")
         replicas = unlessZero(
             options.integer(
                 "replicas", 0...Partition.mostMembers, default: 0,
-                "nodes that keep a partition; 0 for 3, or all if there are fewer"))
+                "nodes that keep each of those; 0 for 3, or all if there are fewer"))
         self.splitKeys = unlessZero(
             options.integer(
                 "split-keys", 0...1 << 30, default: splitKeys,

@@ -139,7 +139,7 @@ public struct TransactionalDatabaseSystem: DatabaseSystem {
         retries = RetryPolicy(&options)
         let lockTime = options.milliseconds(
             "lock-ttl", 10...60_000, default: 500,
-            "milliseconds between a partition's looks at its locks; it aborts a transaction that is undecided at two of them"
+            "milliseconds between a partition's looks at its locks; it aborts an undecided transaction that is as old as a lock of the look before"
         )
         self.options = DatabaseOptions(
             &options, partitions: 8, lockTime: lockTime, faults: [.ignoreLocks, .dropLocks, .forgetReads])

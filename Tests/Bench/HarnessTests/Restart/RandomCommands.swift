@@ -59,6 +59,7 @@ struct RandomCommands: Sendable {
     static let repeats = 8
 
     let language: Language
+    let takesSessions: Bool
     let keys: [Bytes]
     let largest: Int
     var random: SeededGenerator
@@ -76,6 +77,7 @@ struct RandomCommands: Sendable {
             let kinds = System.operationKinds
             language = kinds.contains("cas") ? .keyValue : kinds.contains("delete") ? .dynamo : .registers
         }
+        takesSessions = System.descriptor.name != "sharded-db"
         let root = SeededGenerator(seed: seed)
         var naming = root.split(1)
         keys = (0..<Self.keyCount).map { Self.key($0, &naming) }
@@ -185,7 +187,7 @@ struct RandomCommands: Sendable {
     var preparation: [[Bytes]] {
         switch language {
         case .bank: [["OPEN", "0", Bytes("\(Self.accounts)"), "1000"]]
-        case .keyValue: [["SESSION.OPEN"]]
+        case .keyValue: takesSessions ? [["SESSION.OPEN"]] : []
         case .registers, .dynamo, .locks, .payments, .files: []
         }
     }
@@ -195,7 +197,8 @@ struct RandomCommands: Sendable {
         var actions: [RawOperation.Action]
         switch language {
         case .keyValue:
-            actions = keys.map { .command(["GET", $0]) } + (0..<Self.repeats).map { .repeated($0) }
+            actions =
+                keys.map { .command(["GET", $0]) } + (0..<(takesSessions ? Self.repeats : 0)).map { .repeated($0) }
         case .registers: actions = keys.map { .command(["GET", $0]) }
         case .dynamo: actions = keys.flatMap { [.command(["GET", $0]), .command(["DYNAMO.GET", $0])] }
         case .bank: actions = [.command(["BALANCES", "0", Bytes("\(Self.accounts)")]), .command(["AUDIT"])]
