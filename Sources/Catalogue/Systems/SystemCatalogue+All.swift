@@ -40,6 +40,7 @@ extension SystemCatalogue {
         catalogue.addRouting()
         catalogue.addServersElsewhere()
         catalogue.addRealSystems(singleServerLoad: singleServerLoad)
+        catalogue.markChecked()
         return catalogue
     }()
 }

@@ -7,7 +7,7 @@ import Testing
 struct CatalogueFlawTests {
     @Test("no system contradicts itself")
     func sound() {
-        #expect(SystemCatalogue.all.flaws == [])
+        #expect(SystemCatalogue(SystemCatalogue.all.entries).flaws == [])
     }
 
     private struct Contradicting: SystemOptions {

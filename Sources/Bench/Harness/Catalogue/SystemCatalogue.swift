@@ -6,8 +6,8 @@ import UserText
 public struct SystemCatalogue: Sendable {
     /// All systems, family by family, in the order in which their catalogues list them.
     package private(set) var entries: [CatalogueEntry] = []
-    /// Contradictions in the systems' descriptions; `runCoordbench` refuses to start with any.
-    package private(set) var flaws: [String] = []
+    /// The number of entries at the start that tests have checked. Checking them takes a third of a process's start.
+    private var checkedCount = 0
 
     /// An empty catalogue.
     public init() {}
@@ -17,11 +17,19 @@ public struct SystemCatalogue: Sendable {
     }
 
     /// Adds a system.
-    public mutating func add(_ entry: CatalogueEntry) {
-        let name = entry.descriptor.name
-        if entries.contains(where: { $0.descriptor.name == name }) { flaws.append("two systems are called \(name)") }
-        flaws += (entry.descriptor.flaws + (entry.cluster?.flaws ?? [])).map { "\(name): \($0)" }
-        entries.append(entry)
+    public mutating func add(_ entry: CatalogueEntry) { entries.append(entry) }
+
+    /// Leaves the systems so far out of ``flaws``.
+    package mutating func markChecked() { checkedCount = entries.count }
+
+    /// Contradictions in the systems' descriptions; `runCoordbench` refuses to start with any.
+    package var flaws: [String] {
+        entries.indices.dropFirst(checkedCount).flatMap { place in
+            let (entry, name) = (entries[place], entries[place].descriptor.name)
+            let isSecond = entries[..<place].contains { $0.descriptor.name == name }
+            return (isSecond ? ["two systems are called \(name)"] : [])
+                + (entry.descriptor.flaws + (entry.cluster?.flaws ?? [])).map { "\(name): \($0)" }
+        }
     }
 
     package var names: [String] { entries.map(\.descriptor.name) }
