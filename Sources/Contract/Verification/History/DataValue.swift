@@ -37,6 +37,11 @@ enum DataValue: Hashable, Sendable {
     /// The word as a name of the format's vocabulary, for which letter case and a keyword's colon don't matter.
     var term: String? { word.map { ($0.first == ":" ? String($0.dropFirst()) : $0).lowercased() } }
 
+    /// Whether it is nil. This is quicker than a comparison.
+    var isNull: Bool {
+        if case .null = self { true } else { false }
+    }
+
     /// The elements of a list, or `nil`.
     var elements: [DataValue]? {
         if case .list(let elements) = self { elements } else { nil }

@@ -14,11 +14,12 @@ struct HistoryBuilder {
 
     private let reader: HistoryReader
     private var model: HistoryModel { reader.model }
+    private let verbs: [HistoryModel.Verb]
     private var vocabulary: HistoryVocabulary
     private var tuples: TupleReading
     private var clock = HistoryClock()
     private var operations: [KeyValueOperation] = []
-    private var open: [DataValue: Open] = [:]
+    private var open = ValueMap<Open>()
     private var isKeyed = false
     private var events = 0
     private var hasRecords = false
@@ -26,7 +27,7 @@ struct HistoryBuilder {
 
     /// - Parameter initial: the value that every key begins with; nil for none.
     init(_ reader: HistoryReader, initial: DataValue?) {
-        self.reader = reader
+        (self.reader, verbs) = (reader, reader.model.verbs)
         vocabulary = HistoryVocabulary(reader.model, initial: initial)
         tuples = TupleReading(reader.model)
     }
@@ -80,15 +81,15 @@ struct HistoryBuilder {
                     remedy: "give every concurrent process a number of its own, or end the first with :info")
             }
             if case .integer = process {} else { notes.count(.namedProcess, line: event.line) }
-            open[process] = try begun(event)
+            open.insert(try begun(event), at: process)
             return
         }
-        guard let begun = open.removeValue(forKey: process) else {
+        guard let begun = open.remove(process) else {
             throw HistoryError(
                 line: event.line, "an :\(event.type.rawValue) of process \(process), which has nothing under way",
                 remedy: "every :ok, :fail and :info needs an :invoke of the same process before it")
         }
-        guard event.function == begun.verb.rawValue else {
+        guard event.verb == begun.verb else {
             throw HistoryError(
                 line: event.line, "process \(process) ends '\(event.function)' but began '\(begun.verb.rawValue)'",
                 remedy: "the events of line \(begun.line) and of this one don't belong together")
@@ -97,7 +98,10 @@ struct HistoryBuilder {
     }
 
     private mutating func begun(_ event: HistoryEvent) throws(HistoryError) -> Open {
-        let verb = try model.verb(event.function, line: event.line)
+        let verb =
+            if let verb = event.verb, verbs.contains(verb) { verb } else {
+                try model.verb(event.function, line: event.line)
+            }
         if verb.sendsValue, let suspect = event.suspect {
             throw HistoryFields.misnamed("value", as: suspect, line: event.line)
         }
@@ -220,7 +224,7 @@ struct HistoryBuilder {
         var history = ReadHistory()
         history.format = format
         if isFull { history.obstacle = "the history has more than \(reader.limit) operations" }
-        for (process, begun) in open.sorted(by: { $0.value.time < $1.value.time }) {
+        for (process, begun) in open.all.sorted(by: { $0.value.time < $1.value.time }) {
             try append(begun, answering: .null, .indeterminate, process, line: begun.line)
         }
         vocabulary.word(as: model.wording(isKeyed: isKeyed))

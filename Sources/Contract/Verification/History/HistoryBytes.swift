@@ -34,6 +34,16 @@ final class HistoryBytes {
         place += 1
     }
 
+    /// Consumes the next event if it is of the usual form, and lies within the chunk.
+    func plainEvent(isJSON: Bool) -> HistoryEvent? {
+        chunk.withUnsafeBufferPointer { chunk in
+            var scanner = PlainEventScanner(UnsafeBufferPointer(rebasing: chunk[place...]), isJSON: isJSON)
+            guard let event = scanner.event(line: line) else { return nil }
+            (place, line) = (place + scanner.place, line + scanner.lineEnds)
+            return event
+        }
+    }
+
     private func refill() throws(HistoryError) -> UInt8? {
         if isAtEnd { return nil }
         chunk = try source()

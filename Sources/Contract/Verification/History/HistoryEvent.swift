@@ -17,6 +17,8 @@ struct HistoryEvent {
     var client: DataValue?
     var type: EventType
     var function: String
+    /// The operation that `function` names, if any model has it.
+    var verb: HistoryModel.Verb?
     var value: DataValue
     /// Whether the event has a value, be it nil.
     var hasValue = true
@@ -52,7 +54,7 @@ extension HistoryEvent {
         default: throw Self.missing("process", "which process did it", fields)
         }
         self.type = try EventType(parsing: type, line: fields.line)
-        self.function = function
+        (self.function, verb) = (function, HistoryModel.Verb(rawValue: function))
         value = fields["value"] ?? .null
         hasValue = fields["value"] != nil
         suspect = hasValue ? nil : fields.suspect

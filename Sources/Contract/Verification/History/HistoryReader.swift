@@ -155,6 +155,10 @@ public struct HistoryReader {
                 isInList = false
                 continue
             }
+            if let event = bytes.plainEvent(isJSON: reader.isJSON) {
+                try history.add(event)
+                continue
+            }
             let line = bytes.line
             guard let value = try reader.next(), value != DataReader.discarded else { continue }
             try history.add(value, line: line)

@@ -8,8 +8,10 @@ struct HistoryVocabulary {
     private static let longestName = 40
 
     private(set) var names = HistoryNames()
-    private var keys: [DataValue?: UInt32] = [:]
-    private var sessions: [DataValue: UInt16] = [:]
+    private var keys = ValueMap<UInt32>()
+    /// The number of the key of operations that have none.
+    private var keyless: UInt32?
+    private var sessions = ValueMap<UInt16>()
     /// Whether the empty string equals an absent key, as in models that concatenate strings.
     private let isEmptyTextAbsent: Bool
     /// Whether an object such as `{"identity":"c0…"}` stands for an identity (``OperationRecordReader``).
@@ -88,15 +90,15 @@ struct HistoryVocabulary {
 
     /// The number of a key; `nil` stands for the only key of a history without keys.
     mutating func number(ofKey key: DataValue?) -> UInt32 {
-        if let number = keys[key] { return number }
-        let number = UInt32(truncatingIfNeeded: keys.count)
-        keys[key] = number
+        if let number = key.map({ keys[$0] }) ?? keyless { return number }
+        let number = UInt32(truncatingIfNeeded: names.keys.count)
+        if let key { keys.insert(number, at: key) } else { keyless = number }
         names.keys.append(key.map(Self.name) ?? "")
         return number
     }
 
     /// Whether an operation had no key.
-    var hasKeyless: Bool { keys[nil] != nil }
+    var hasKeyless: Bool { keyless != nil }
 
     /// The session number of a process. Once the numbers run out, further processes share the last one.
     mutating func session(of process: DataValue) -> UInt16 {
@@ -105,7 +107,7 @@ struct HistoryVocabulary {
             isOutOfSessions = true
             return .max
         }
-        sessions[process] = number
+        sessions.insert(number, at: process)
         names.actors.append("process \(Self.name(process))")
         return number
     }

@@ -41,7 +41,8 @@ struct LogLines {
             let function = String(decoding: words[index + 2].dropFirst(), as: UTF8.self).lowercased()
             var event = HistoryEvent(
                 client: HistoryEvent.client(process, doing: function),
-                type: try HistoryEvent.EventType(parsing: type, line: line), function: function, value: .null,
+                type: try HistoryEvent.EventType(parsing: type, line: line), function: function,
+                verb: HistoryModel.Verb(rawValue: function), value: .null,
                 line: line)
             // The nemesis logs any text as its value.
             if event.client != nil { try Self.readValue(text[words[index + 2].endIndex...], into: &event, &notes) }

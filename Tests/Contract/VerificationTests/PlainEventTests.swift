@@ -1,0 +1,46 @@
+import Testing
+import Workload
+
+@testable import Verification
+
+@Suite("The short cut for usual events")
+struct PlainEventTests {
+    private static let events = [
+        (false, "{:index 3, :time 15000, :type :invoke, :process 7, :f :write, :value [12 -4]}"),
+        (false, "{:type :ok\n:f :cas :value [:a [nil \"x y\"]] :key \"k\" :process 0}"),
+        (true, #"{"process": 1, "type": "info", "f": "read", "key": null, "value": [null, "a", 5], "time": 9}"#),
+    ]
+
+    private func fields(_ event: HistoryEvent) -> String {
+        let values = [event.client, event.key, event.value].map { $0?.encoding }
+        return
+            "\(values) \(event.type) \(event.function) \([event.verb]) \(event.hasValue) \([event.time, event.index])"
+    }
+
+    @Test("whatever it takes of a damaged event, the general reader reads the same way", arguments: events)
+    func agrees(isJSON: Bool, text: String) throws {
+        var (random, taken) = (SeededGenerator(seed: 1), 0)
+        let alphabet = Array("{}[]():;,\"\\#_-+.019Nenilt \n\t".utf8)
+        for round in 0..<1_500 {
+            var bytes = Array(text.utf8)
+            for _ in 0..<(round == 0 ? 0 : 1 + random.below(2)) {
+                let place = random.below(bytes.count)
+                bytes.replaceSubrange(
+                    place..<place + random.below(2), with: alphabet.shuffled(using: &random).prefix(random.below(2)))
+            }
+            let (quick, general) = (HistoryBytes(of: bytes), HistoryBytes(of: bytes))
+            guard let event = quick.plainEvent(isJSON: isJSON) else {
+                #expect(round > 0)
+                continue
+            }
+            taken += 1
+            var (reader, notes) = (DataReader(general, isJSON: isJSON), HistoryNotes())
+            let input = Comment(rawValue: String(decoding: bytes, as: UTF8.self))
+            guard case .map(let pairs)? = try? reader.next() else { return _ = Issue.record(input) }
+            let expected = try HistoryEvent(HistoryFields(pairs, known: HistoryEvent.fieldNames, line: 1), &notes)
+            #expect(fields(event) == fields(expected) && notes.sentences.isEmpty, input)
+            #expect(try quick.line == general.line && quick.lookAhead(9) == general.lookAhead(9), input)
+        }
+        #expect(taken > 100)
+    }
+}
