@@ -15,7 +15,7 @@ struct FileSystemCommandTests {
             try await TemporaryFolder.with { folder in
                 func files(_ line: String) async throws -> Command.Result {
                     try await Command.run(
-                        Command.arguments(of: "files \(line) --connect \(nodes[2].address)"), in: folder)
+                        Command.arguments(of: "coordbench files \(line) --connect \(nodes[2].address)"), in: folder)
                 }
                 let data = Data((0..<100_003).map { UInt8(truncatingIfNeeded: $0 / 3) })
                 let large = (0..<25).reduce(into: Data()) { all, _ in all.append(data) }
