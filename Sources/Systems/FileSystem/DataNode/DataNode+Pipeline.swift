@@ -15,7 +15,7 @@ extension DataNode {
         guard let fresh = writer.stamp.next else { return abandon(lease, effects: &effects) }
         var append = append
         let eligible = reachable.subtracting(append.avoided)
-        var target = continuation(of: writer, by: append.piece.data.count, among: eligible)
+        var target = continuation(of: writer, by: append.piece.data.count, among: eligible.subtracting(append.unfit))
         if let failure = failure(of: append, needsBlock: target == nil ? writer.blockCount : nil, at: now) {
             return endAppend(under: lease, failure: failure, at: now, effects: &effects)
         }
@@ -70,6 +70,11 @@ extension DataNode {
         guard case .appending(var append)? = writers[lease]?.state, var current = append.attempt,
             current.block.version == end, current.awaited.contains(node)
         else { return }
+        if outcome == .refused, current.block.id == writers[lease]?.last?.id {
+            append.unfit.formUnion(NodeSet(node))
+            effects.count(own: .pipelineRecovered)
+            return attempt(append, under: lease, at: now, effects: &effects)
+        }
         guard outcome == .durable else {
             if outcome == .full { append.full.formUnion(NodeSet(node)) }
             return recover(append, without: node, under: lease, at: now, effects: &effects)

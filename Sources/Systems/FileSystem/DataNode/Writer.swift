@@ -24,6 +24,8 @@ struct Writer: Sendable {
         /// The nodes that have failed it, and those among them that are full.
         var avoided: NodeSet = []
         var full: NodeSet = []
+        /// The nodes that can't continue the file's last block. They may take a new one.
+        var unfit: NodeSet = []
         /// Nil while it waits for enough nodes.
         var attempt: Attempt?
     }
