@@ -10,17 +10,14 @@ let layers: KeyValuePairs = [
     "Contract": ["Variants", "Verification", "Isolation", "ProtocolKit"],
     "Services": ["KeyValue"],
     "Systems": [
-        "FileSystem",
         "Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit", "Transactions",
-        "Routing", "Ledgers", "Database",
+        "Routing", "Ledgers", "Database", "FileSystem",
     ],
     "Runtimes": ["Simulation", "LoopbackRuntime", "Migration", "Ranks"],
     "Bench": ["Records", "Harness", "Analysis", "Reporting", "Gates"],
     "Catalogue": [
-        "FileSystemRuntimes",
         "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "TransactionRuntimes",
-        "DatabaseRuntimes",
-        "RoutingRuntimes", "LedgerRuntimes", "RealSystems", "Systems",
+        "RoutingRuntimes", "LedgerRuntimes", "DatabaseRuntimes", "FileSystemRuntimes", "RealSystems", "Systems",
     ],
     "Tools": ["Torture", "CoordbenchCommand", "coordbench", "FuzzTargets"],
 ]

@@ -6,7 +6,7 @@ defaults:
   duration: 3s
 
 trials:
-  - group: mdtest, creates of empty files
+  - group: creates of empty files, as in mdtest
     systems: file-system
     mix: create
     clients: 4
@@ -20,7 +20,7 @@ trials:
     clients: 4
     in-flight: 64
 
-  - group: mdtest, create, stat and delete
+  - group: create, stat and delete, as in mdtest
     systems: file-system
     mix: create=1,stat=1,delete=1
     clients: 4
@@ -47,7 +47,7 @@ trials:
     mix: read
     value-size: 262144
     clients: 16
-    rate: 500/s
+    rate: 200/s
     warm-up: 3s
     duration: 5s
     faults: [2s kill data-node]

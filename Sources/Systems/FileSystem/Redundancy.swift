@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// Once all is quiet, every synced block has its number of intact replicas, these hold the same bytes, and no replica
+/// Once all is quiet, every synced block has its number of intact replicas if nodes have room, these hold the same bytes, and no replica
 /// is left of any other block.
 struct Redundancy: RestingInvariant {
     typealias Node = FileNode
@@ -26,7 +26,11 @@ struct Redundancy: RestingInvariant {
             guard copies.allSatisfy({ $0 == copies.first }) else {
                 return .pending("the replicas of block \(block.id.rawValue) differ")
             }
-            guard copies.count >= min(options.replicas, holders.count) else {
+            let able = holders.count { node in
+                node.store[block.id].covers(block.version)
+                    || node.store.usedBytes + block.roomForCopy <= options.capacityBytes
+            }
+            guard copies.count >= max(1, min(options.replicas, able)) else {
                 return .pending("block \(block.id.rawValue) has \(copies.count) intact replicas")
             }
         }

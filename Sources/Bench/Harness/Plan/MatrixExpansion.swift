@@ -195,7 +195,9 @@ struct MatrixExpansion {
                 roster?.note(order)
             }
             if fault.value.afterNanoseconds >= trial.windowNanoseconds {
-                throw refuse("'\(fault.value.text)' would occur after the window's end")
+                throw refuse(
+                    "'\(fault.value.text)' would occur after the window's end; it needs a --duration of more than "
+                        + DurationText.write(fault.value.afterNanoseconds))
             }
             if let named = try? fault.value.fault(leader: NodeID(0)),
                 named.nodes.contains(where: { Int($0.rawValue) >= trial.nodes })

@@ -16,12 +16,15 @@ package enum AtomicFile {
         to path: String, _ body: (_ sink: @escaping ([UInt8]) throws(RecordError) -> Void) throws(RecordError) -> Void
     ) throws(RecordError) {
         var facts = stat()
-        let isSpecial = stat(path, &facts) == 0 && facts.st_mode & S_IFMT != S_IFREG
+        let exists = stat(path, &facts) == 0
+        let isSpecial = exists && facts.st_mode & S_IFMT != S_IFREG
         let target = resolved(path)
         let temporary = "\(target).tmp-\(getpid())"
         let file =
             isSpecial
             ? open(path, O_WRONLY | O_CLOEXEC) : open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        // A private file stays private.
+        if exists, !isSpecial, file >= 0 { fchmod(file, facts.st_mode & 0o777) }
         do throws(RecordError) {
             try fill(file, of: path, isSynced: !isSpecial, body)
             guard isSpecial || rename(temporary, target) == 0 else {

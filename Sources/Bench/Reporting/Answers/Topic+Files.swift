@@ -5,7 +5,7 @@ extension Topic {
         name: "File system", takes: { $0.isOfFiles },
         claims: { contests in
             contests.map { contest in
-                let rates = [Figure.writeRate, .readRate].filter { $0.isShown(for: contest.rows) }
+                let rates = [Figure.redundancyRestored, .writeRate, .readRate].filter { $0.isShown(for: contest.rows) }
                 return .figures(rates.isEmpty ? [.throughput] : rates, contest)
             }
         }, figures: [.writeRate, .readRate, .copiesPerAppend],
@@ -31,4 +31,9 @@ extension Figure {
     private static func rate(_ title: String, _ noun: String, _ metric: String) -> Figure {
         Figure(title, noun, priority: 1, metric: metric) { "\(HumanUnits.number($0)) MiB/s" }
     }
+}
+
+extension PlannedTrial {
+    /// Whether its load works on files, and has none of some kinds.
+    func isOfFiles(without kinds: [String]) -> Bool { isOfFiles && !workload.mix.kinds.contains(where: kinds.contains) }
 }

@@ -7,6 +7,9 @@ extension Topic {
         claims: { contests in
             contests.map { contest in
                 let attacks = [Figure.doubleSpends, .selfishRevenue].filter { $0.isShown(for: contest.rows) }
+                if contest.rows.count == 1, Figure.doubleSpends.isShown(for: contest.rows) {
+                    return .figures([.doubleSpends, .doubleSpendsMargin, .doubleSpendsByFormula], contest)
+                }
                 return .figures(
                     attacks.isEmpty ? [.throughput, .staleBlocks, .deepestReorganisation] : attacks, contest)
             }
@@ -31,7 +34,7 @@ extension Figure {
     static let doubleSpends = share(
         "won", "the share of double spends that succeeded", priority: 0, "double_spend_share")
     static let doubleSpendsMargin = Figure(
-        "±", "the margin of its 95 % interval", priority: 1, format: HumanUnits.percent
+        "±", "the margin of its 95 % interval", priority: 0, format: HumanUnits.percent
     ) { row in
         let values = ["double_spend_low_share", "double_spend_share", "double_spend_high_share"].compactMap {
             Metric.named($0)?.number(in: row)

@@ -33,7 +33,7 @@ struct FirstFault {
         // The clock is read twice, so the two times may differ a little.
         let time = together.last?.afterNanoseconds ?? fault.afterNanoseconds
         func distance(_ start: UInt64) -> UInt64 { max(start, time) - min(start, time) }
-        let struck = record.availability.filter { !$0.since.isEmpty }
+        let struck = record.availability.filter { !$0.since.isEmpty && $0.toNanoseconds > $0.fromNanoseconds }
         let start = struck.map(\.fromNanoseconds).min { distance($0) < distance($1) }
         return struck.filter { $0.fromNanoseconds == start }
     }

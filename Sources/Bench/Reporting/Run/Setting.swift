@@ -139,13 +139,18 @@ struct Setting: Sendable {
         case .keyCount:
             Setting(
                 "key count", cell: { HumanUnits.count($0.workload.keyCount) },
-                phrase: { $0.subject.hasThreads || $0.isOfPayments ? nil : count($0.workload.keyCount, "key") },
+                phrase: {
+                    $0.subject.hasThreads || $0.isOfPayments
+                        || $0.isOfFiles(without: ["rename", "list", "race", "append"])
+                        ? nil : count($0.workload.keyCount, "key")
+                },
                 number: { Double($0.workload.keyCount) })
         case .valueSize:
             Setting(
                 "value bytes", cell: { "\($0.workload.valueSize)" },
                 phrase: {
                     $0.subject.hasConnections && $0.family == .consensus && TrialSetting.valueSize.matters(to: $0)
+                        && !$0.isOfFiles(without: ["write", "read", "append", "open", "sync", "close"])
                         ? "values of \($0.workload.valueSize) bytes" : nil
                 })
         case .transaction:

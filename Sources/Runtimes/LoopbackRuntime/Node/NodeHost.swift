@@ -147,7 +147,9 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
             listen(peerListener) { [unowned self] in acceptPeer($0) }
             listen(clientListener) { [unowned self] in acceptClient($0) }
             isStarted = true
-            if configuration.yieldsToFirstNode, configuration.id != configuration.members.first {
+            if configuration.yieldsToFirstNode, configuration.id != configuration.members.first,
+                status.role != ClusterRoles.dataNode
+            {
                 timersHeldUntil = MonotonicClock.now() + Self.yieldNanoseconds
             }
             step(.start(recovery()))

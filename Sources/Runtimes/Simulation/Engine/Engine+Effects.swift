@@ -58,7 +58,9 @@ extension Engine {
         if !isMeasured { beginSync(index, host) }
         if !host.waitingReads.isEmpty, !host.disk.awaitsSnapshot { readSnapshots(index, host) }
         guard let reason = host.haltReason else { return }
-        halts.append(Halt(node: members[index], reason: reason))
+        // After a measured window all nodes are restarted, also those that can't go on without their memory.
+        let isExpected = isMeasured && options.durability == .memory && phase != .prologue && phase != .chaos
+        if !isExpected { halts.append(Halt(node: members[index], reason: reason)) }
         if trace.isOn { trace.line(now, "n\(index) halts: \(reason)") }
         kill(index)
     }

@@ -88,3 +88,10 @@ extension Piece: WireCodable {
         data = try reader.readBytes(limit: FileLimits.transferBytes)
     }
 }
+
+extension Block {
+    /// The free bytes that a node needs for a copy.
+    var roomForCopy: Int {
+        version.length + FileLimits.blockBytes / FileLimits.transferBytes * BlockReplica.pieceOverhead
+    }
+}

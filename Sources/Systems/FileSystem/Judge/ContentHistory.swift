@@ -40,13 +40,13 @@ struct ContentHistory: Sendable {
     private var lengths: [LoadFile: [Length]] = [:]
     /// When each file with bytes was first asked to be deleted.
     private var deletions: [LoadFile: UInt64] = [:]
-    /// The positions whose last read found no replica.
+    /// The positions whose last read got no answer.
     private var unread: Set<Position> = []
     private var wrong: Counterexample?
 
     init(transferBytes: Int) { self.transferBytes = transferBytes }
 
-    var isEmpty: Bool { lengths.isEmpty }
+    var isEmpty: Bool { lengths.isEmpty && wrong == nil }
 
     /// - Parameter answer: nil if the outcome is unknown.
     mutating func record(_ action: FileOperation.Action, _ answer: FileResponse.Answer?, _ span: Span) {
@@ -65,13 +65,15 @@ struct ContentHistory: Sendable {
             note(-1, of: file, "read", span)
         case (.read(let file, let index, _), .data(let data, let length)):
             recordRead(of: data, at: Position(file: file, index: index), length: length, span)
-        case (.delete(let file), _) where lengths[file] != nil:
-            deletions[file] = min(span.sent, deletions[file] ?? .max)
+        case (.stat(let file), .done(let status)): note(status, of: file, "stat", span)
+        case (.delete(let file), _):
+            if lengths[file] != nil { deletions[file] = min(span.sent, deletions[file] ?? .max) }
+            if case .done(let status) = answer { note(status, of: file, "delete", span) }
         default: break
         }
     }
 
-    mutating func recordRejection(of action: FileOperation.Action) {
+    mutating func recordFailure(of action: FileOperation.Action) {
         if case .read(let file, let index, _) = action { unread.insert(Position(file: file, index: index)) }
     }
 
@@ -79,6 +81,14 @@ struct ContentHistory: Sendable {
         lengths[file, default: []].append(Length(bytes: length, span: span, verb: verb))
         if length > 0, length % transferBytes != 0 {
             fail("\(file) ends within an append", span, "\(verb) → \(length) bytes")
+        }
+    }
+
+    private mutating func note(_ status: FileStatus, of file: LoadFile, _ verb: StaticString, _ span: Span) {
+        if case .log = file { return note(status.length, of: file, verb, span) }
+        guard lengths[file] == nil else { return note(status.length, of: file, verb, span) }
+        if status.length != 0 {
+            fail("\(file) has bytes, but was never opened", span, "\(verb) → \(status.length) bytes")
         }
     }
 

@@ -22,9 +22,11 @@ package struct FileJudge: HistoryJudge {
         var answer: FileResponse.Answer?
         switch completion {
         case .answered(let result): answer = result.answer
-        case .indeterminate: span.received = Span.never
+        case .indeterminate:
+            span.received = Span.never
+            contents.recordFailure(of: operation.action)
         case .failed(let error):
-            if error == .rejected { contents.recordRejection(of: operation.action) }
+            if error != .overloaded { contents.recordFailure(of: operation.action) }
             return
         }
         names.record(operation.action, answer, span)

@@ -35,7 +35,9 @@ struct NameHistory: Sendable {
             add(file, .create, verifier)
         case (.create(let file, _), .exists(let status)), (.stat(let file), .done(let status)):
             add(file, .see, status.value)
-        case (.stat(let file), .missing), (.delete(let file), .missing): add(file, .see)
+        case (.stat(let file), .missing), (.delete(let file), .missing), (.open(let file, _), .missing),
+            (.read(let file, _, _), .missing):
+            add(file, .see)
         case (.delete(let file), .done(let status)): add(file, .delete, status.value)
         case (.delete(let file), nil): add(file, .delete)
         case (.rename(let name, _), .missing): add(.shared(name), .see)

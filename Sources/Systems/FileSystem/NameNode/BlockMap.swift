@@ -125,8 +125,7 @@ struct BlockMap: Sendable {
             }
             return
         }
-        let room = UInt64(
-            block.version.length + FileLimits.blockBytes / FileLimits.transferBytes * BlockReplica.pieceOverhead)
+        let room = UInt64(block.roomForCopy)
         let eligible = valid.union(NodeSet(dataNodes.filter { members[$0]?.freeBytes ?? 0 >= room }))
         guard !valid.isEmpty, valid.count < options.replicas || eligible.isSuperset(of: home),
             options.fault != .noRepair

@@ -68,6 +68,12 @@ struct NameNode: Sendable {
     private mutating func serve(
         _ command: FileRequest.Command, _ token: RequestToken, at now: Now, effects: inout Effects<FileNode>
     ) {
+        switch command {
+        case .append, .sync, .close:
+            return effects.reply(
+                .refused(.rejected("this is a name node; ask the data node that gave the lease")), to: token)
+        default: break
+        }
         guard case .name(let command) = command else {
             let live = linked.intersection(placement.all).subtracting(watch?.map.dead ?? []).nodes
             redirections += 1

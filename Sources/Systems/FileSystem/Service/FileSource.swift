@@ -30,9 +30,6 @@ package struct FileSource: OperationSource {
 
     /// The transfers that each log was last seen to have.
     private var logLengths: [Int]
-    /// Whether a read has found no replica. It is repeated until it is answered, since the bytes may be lost.
-    private var isRereading = false
-
     package init(user: Int, users: Int, options: WorkloadOptions) {
         mix = options.mix
         kinds = Self.kinds(in: options)
@@ -128,14 +125,13 @@ package struct FileSource: OperationSource {
         FileOperation(kind, .append(handle, Transfer(number: number(), count: bytes)))
     }
 
-    /// Learns from an answer. Only the appends to a log follow at once, and a read that found no replica.
+    /// Learns from an answer. Only the appends to a log follow at once, and a read that got no answer.
     package mutating func followUp(
         _ operation: FileOperation, _ completion: Completion<FileResult>
     ) -> (operation: FileOperation, delayNanoseconds: UInt64)? {
         let result: FileResult? = if case .answered(let result) = completion { result } else { nil }
-        if case .read = operation.action, case .failed(.rejected) = completion { isRereading = true }
-        if isRereading, result == nil { return (operation, .milliseconds(10)) }
-        isRereading = false
+        // The bytes may be lost, so the verdict is unknown until the read is answered.
+        if case .read = operation.action, result == nil { return (operation, .milliseconds(10)) }
         guard !isStepUnderWay else {
             planSteps(after: operation, result)
             return nil
@@ -155,7 +151,7 @@ package struct FileSource: OperationSource {
         return nil
     }
 
-    /// Creates a file, appends to it, closes it, reads one of its transfers, and deletes the file before it. A file
+    /// Creates a file, appends to it, closes it, and then reads a transfer of the file before it and deletes that. A file
     /// that meets with a failure is deleted instead.
     private mutating func planSteps(after operation: FileOperation, _ result: FileResult?) {
         switch (operation.action, result?.answer) {
@@ -171,9 +167,9 @@ package struct FileSource: OperationSource {
                     ? append(to: handle, as: .write) : FileOperation(.close, .close(handle))
             ]
         case (.close(let handle), .length):
+            let (checked, transfers, _) = written ?? (handle.file, plannedTransfers, 0)
             steps = written.map { [FileOperation(.delete, .delete($0.file))] } ?? []
-            steps.append(
-                FileOperation(.read, .read(handle.file, position: random.below(plannedTransfers), bytes: bytes)))
+            steps.append(FileOperation(.read, .read(checked, position: random.below(transfers), bytes: bytes)))
             written = (handle.file, plannedTransfers, 0)
         case (.open(let file, _), _), (.delete(let file), nil): steps = [FileOperation(.delete, .delete(file))]
         case (.append(let handle, _), _), (.close(let handle), _):

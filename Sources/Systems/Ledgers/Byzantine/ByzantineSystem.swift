@@ -89,7 +89,8 @@ public struct ByzantineSystem<Rules: ByzantineProtocol>: ClusterSystem {
         let needed = options.twins + max(4, options.twins + 1, options.silent + 1)
         guard nodes < needed else { return }
         throw .unsuitable(
-            "these options need at least \(needed) nodes: each twin is a node besides the 3f + 1 replicas",
+            "these options need at least \(needed) nodes: "
+                + (options.twins > 0 ? "each twin is a node besides the 3f + 1 replicas" : "one replica must propose"),
             system: Rules.facts.name)
     }
 

@@ -62,7 +62,7 @@ struct FileConnection {
             return try link.receive(until: deadline)
         } catch {
             connection = nil
-            throw error
+            throw Failure(reason: "the node at \(address): \(error)", status: .unavailable)
         }
     }
 

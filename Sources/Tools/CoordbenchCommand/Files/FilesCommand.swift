@@ -18,7 +18,8 @@ struct FilesCommand: ParsableCommand {
               coordbench files list /home --connect 127.0.0.1:7000
               coordbench files get /home/notes.txt copy.txt --connect 127.0.0.1:7000
 
-            put replaces no file, and ends when all bytes are synced. get replaces the local file once it has all \
+            put replaces no file, and ends when all bytes are synced. Until then the file is called .put-NUMBER. \
+            get replaces the local file once it has all \
             bytes. list prints each name with its bytes, or with the number of names in a directory.
             """)
 
@@ -42,6 +43,11 @@ struct FilesCommand: ParsableCommand {
         guard paths.count == (action == .list ? 1 : 2) else {
             throw ValidationError("Write 'put LOCAL PATH', 'get PATH LOCAL' or 'list PATH'.")
         }
+        guard !paths.contains("-") else { throw ValidationError("Write /dev/stdin or /dev/stdout in place of '-'.") }
+        // Arguments that aren't UTF-8 arrive with replacement characters, so different names would become one.
+        guard !paths.contains(where: { $0.unicodeScalars.contains("\u{FFFD}") }) else {
+            throw ValidationError("A name isn't valid UTF-8.")
+        }
     }
 
     func run() throws {
@@ -50,7 +56,10 @@ struct FilesCommand: ParsableCommand {
             switch action {
             case .put: try put(paths[0], at: Bytes(paths[1]), &cluster)
             case .get: try get(Bytes(paths[0]), into: paths[1], &cluster)
-            case .list: try list(Bytes(paths[0]), &cluster)
+            case .list:
+                try list(
+                    Bytes(paths[0].count > 1 && paths[0].hasSuffix("/") ? String(paths[0].dropLast()) : paths[0]),
+                    &cluster)
             }
         } catch let error as FileConnection.Failure {
             Terminal.note(Printable.line("Error: \(paths[action == .put ? 1 : 0]): \(error.reason)"))
@@ -63,23 +72,26 @@ struct FilesCommand: ParsableCommand {
         guard file >= 0 else { throw RuntimeError.cannotRead(path: local, reason: String(cString: strerror(errno))) }
         defer { close(file) }
         var data = try Self.nextTransfer(of: file, named: local)
-        let verifier = Bytes("\(Int64.random(in: 1 ... .max))")
-        guard try cluster.parts(["FS.CREATE", path, verifier], count: 4)[0] == .ok else {
-            throw FileConnection.Failure(reason: "it exists already", status: .cannotCreate)
-        }
-        let lease: Bytes
+        let exists = FileConnection.Failure(reason: "it exists already", status: .cannotCreate)
+        guard try cluster.ask(["FS.STAT", path]) == .null else { throw exists }
+        // The file gets its name only when it is whole, so a failure leaves nothing in the way of another try.
+        let verifier = "\(Int64.random(in: 1 ... .max))"
+        let folder = path.array.lastIndex(of: UInt8(ascii: "/")).map { path.array[...$0] } ?? []
+        let partial = Bytes(folder + Array(".put-\(verifier)".utf8))
+        var first = cluster
+        _ = try cluster.parts(["FS.CREATE", partial, Bytes(verifier)], count: 4)
         do {
-            lease = Bytes("\(try FileConnection.number(try cluster.parts(["FS.OPEN", path], count: 2)[0]))")
+            let lease = Bytes("\(try FileConnection.number(try cluster.parts(["FS.OPEN", partial], count: 2)[0]))")
             while !data.isEmpty {
                 _ = try FileConnection.number(try cluster.ask(["FS.APPEND", lease, data], failingWith: .cannotWrite))
                 data = try Self.nextTransfer(of: file, named: local)
             }
+            _ = try FileConnection.number(try cluster.ask(["FS.CLOSE", lease], failingWith: .cannotWrite))
+            guard try cluster.parts(["FS.RENAME", partial, path], count: 4)[0] == .ok else { throw exists }
         } catch {
-            // Nothing was synced, so the file is empty.
-            _ = try? cluster.ask(["FS.DELETE", path])
+            _ = (try? cluster.ask(["FS.DELETE", partial])) ?? (try? first.ask(["FS.DELETE", partial]))
             throw error
         }
-        _ = try FileConnection.number(try cluster.ask(["FS.CLOSE", lease], failingWith: .cannotWrite))
     }
 
     private static func nextTransfer(of file: Int32, named name: String) throws(RuntimeError) -> Bytes {

@@ -187,6 +187,6 @@ struct GateFileTests {
             .deletingLastPathComponent().deletingLastPathComponent()
         let gate = try GateFile.read(root.appendingPathComponent("Benchmarks/Gates/protocols.yaml").path)
         #expect(gate.checks.allSatisfy { $0.kind == .exact })
-        #expect(gate.checks.count == 10)
+        #expect(gate.checks.count == 11)
     }
 }
