@@ -38,9 +38,8 @@ struct EmulationTests {
         "a real server's links and syncs are slow too",
         arguments: [("etcd", 50e6), ("postgresql", 40e6), ("redis", 40e6)])
     func real(system: String, least: Double) async throws {
-        let run = try await RealRun(
-            "\(system) --rtt 20ms --sync-latency 20ms --clients 1 --mix put --duration 700ms \(Self.short)"
-        )
+        let line = "\(system) --rtt 20ms --sync-latency 20ms --clients 1 --mix put \(Self.short)"
+        let run = try await RealRun.until(line, from: 1) { $0.allOperations.completed > 0 }
         #expect(try #require(run.records.first, "\(run.result.testDescription)").figure("p50") >= least)
     }
 

@@ -188,6 +188,7 @@ enum Snapshots {
                                   disk.
           checkpoints             Measures what snapshots and restarts cost, over the
                                   snapshot interval.
+          files                   Puts, gets and lists files on a served file-system.
 
           See 'coordbench help <subcommand>' for detailed help.
 
