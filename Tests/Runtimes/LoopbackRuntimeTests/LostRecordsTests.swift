@@ -35,7 +35,7 @@ struct LostRecordsTests {
     /// Everything in a folder as a crash at this moment would leave it.
     private func crashImage(of bench: LogBench) throws -> LogBench {
         let image = LogBench()
-        for name in try LogFolder.names(in: bench.folder.path) where name != "lock" && name != "spare.part" {
+        for name in try LogFolder.names(in: bench.folder.path) where name != "lock" && !name.hasPrefix("spare.") {
             try image.overwrite("\(image.folder.path)/\(name)", try bench.contents("\(bench.folder.path)/\(name)"))
         }
         return image

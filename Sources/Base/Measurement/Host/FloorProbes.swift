@@ -63,11 +63,16 @@ enum SyncProbe {
         let descriptor = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw .last("open", path: path) }
         let unlinked = unlink(path) == 0 ? nil : MeasurementError.last("unlink", path: path)
-        let zeros = [UInt8](repeating: 0, count: fileBytes)
-        let written = write(descriptor, zeros, fileBytes)
+        // A page at a time, as a log does: the kernel then caches single pages, which are the quickest to sync.
+        let page = [UInt8](repeating: 0, count: 4_096)
+        var (written, last) = (0, 0)
+        repeat {
+            last = write(descriptor, page, page.count)
+            written += last
+        } while last == page.count && written < fileBytes
         let failure =
             unlinked
-            ?? (written < 0
+            ?? (last < 0
                 ? .last("write", path: path)
                 : written < fileBytes
                     ? .system(call: "write", code: ENOSPC, path: path)

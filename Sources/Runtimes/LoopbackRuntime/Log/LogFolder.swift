@@ -111,27 +111,4 @@ package enum LogFolder {
         defer { close(fd) }
         guard fsync(fd) == 0 else { throw .cannotWrite(path: path, reason: "sync failed: \(Socket.reason())") }
     }
-
-    /// Creates a zero-filled file and syncs it, so that later syncs don't have to allocate blocks.
-    ///
-    /// - Parameter mayReserve: whether the space may be reserved instead. It then reads as zeros without being written,
-    ///   and later syncs take a little longer.
-    static func makeZeroFilled(_ path: String, bytes: Int, isSynced: Bool, mayReserve: Bool = false)
-        throws(RuntimeError)
-    {
-        let fd = try open(writing: path, flags: O_CREAT | O_TRUNC)
-        defer { close(fd) }
-        // The page cache makes folios as large as the writes, and each later sync walks through a whole folio.
-        let zeros = [UInt8](repeating: 0, count: 64 << 10)
-        var offset = mayReserve && posix_fallocate(fd, 0, bytes) == 0 ? bytes : 0
-        while offset < bytes {
-            try zeros[..<min(zeros.count, bytes - offset)].withUnsafeBufferPointer { (region) throws(RuntimeError) in
-                try write(fd, UnsafeRawBufferPointer(region), at: offset, path: path)
-            }
-            offset += zeros.count
-        }
-        if isSynced {
-            guard fsync(fd) == 0 else { throw .cannotWrite(path: path, reason: "sync failed: \(Socket.reason())") }
-        }
-    }
 }

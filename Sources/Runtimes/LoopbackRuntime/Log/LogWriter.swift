@@ -1,5 +1,4 @@
 import ByteCoding
-import Dispatch
 import Glibc
 import ProtocolKit
 
@@ -8,10 +7,9 @@ final class LogWriter {
     let snapshots: SnapshotFile
     private let folder: String
     private let isSynced: Bool
-    private let segmentBytes: Int
     private let faults: LogFaults
     private let mark: SyncedMark
-    private let preparer: DispatchQueue
+    private let spares: SpareSegments
     private var fd: Int32 = -1
     /// The path of the open segment.
     private var path = ""
@@ -22,20 +20,18 @@ final class LogWriter {
     /// The mean size of a segment's writes from which on zeros cost more than they save, since they double the bytes.
     private static let bulkBytes = 512 << 10
     private var hasUnsynced = false
+    private var isClosed = false
     private(set) var counters = LogCounters()
 
     init(
-        folder: String, identity: LogFormat.Identity, isSynced: Bool, segmentBytes: Int, snapshots: SnapshotFile,
-        mark: SyncedMark, faults: LogFaults
+        folder: String, isSynced: Bool, segmentBytes: Int, snapshots: SnapshotFile, mark: SyncedMark, faults: LogFaults
     ) {
-        self.segmentBytes = segmentBytes
         self.folder = folder
         self.isSynced = isSynced
         self.snapshots = snapshots
         self.faults = faults
         self.mark = mark
-        preparer = DispatchQueue(label: "coordbench.log.prepare.\(identity.node)")
-        unlink(sparePath)
+        spares = SpareSegments(folder: folder, bytes: segmentBytes, isSynced: isSynced)
     }
 
     deinit {
@@ -43,17 +39,16 @@ final class LogWriter {
     }
 
     func close() {
-        preparer.sync {}
-        if fd >= 0 {
-            Glibc.close(fd)
-            // After a clean stop the next start can tell whether the log is whole, even if the machine was restarted.
-            if isSynced { mark.sync() }
-        }
+        // The folder may have another owner by the time of a second call.
+        guard !isClosed else { return }
+        isClosed = true
+        spares.removeAll()
+        guard fd >= 0 else { return }
+        Glibc.close(fd)
         fd = -1
-        unlink(sparePath)
+        // After a clean stop the next start can tell whether the log is whole, even if the machine was restarted.
+        if isSynced { mark.sync() }
     }
-
-    private var sparePath: String { "\(folder)/spare" }
 
     /// Executes a batch's steps in order. Its contents are durable on return.
     func perform(_ batch: WriteAheadLog.Batch) throws(RuntimeError) {
@@ -69,7 +64,7 @@ final class LogWriter {
             }
         }
         try sync()
-        for epoch in batch.removable { unlink("\(folder)/\(LogFolder.segmentName(epoch))") }
+        for epoch in batch.removable { spares.discard("\(folder)/\(LogFolder.segmentName(epoch))") }
     }
 
     private func write(_ batch: WriteAheadLog.Batch, _ range: Range<Int>, at offset: Int) throws(RuntimeError) {
@@ -107,32 +102,11 @@ final class LogWriter {
             Glibc.close(fd)
             fd = -1
         }
-        preparer.sync {}
         path = "\(folder)/\(LogFolder.segmentName(epoch))"
-        if access(sparePath, F_OK) != 0 {
-            try LogFolder.makeZeroFilled(sparePath, bytes: segmentBytes, isSynced: isSynced)
-        }
-        guard rename(sparePath, path) == 0 else { throw .cannotWrite(path: path, reason: Socket.reason()) }
-        if isSynced { try LogFolder.syncFolder(folder) }
+        try spares.take(as: path)
         fd = try LogFolder.open(writing: path, flags: 0)
         self.epoch = epoch
-        prepareNext(mayReserve: end / Int(max(1, counters.writes - earlierWrites)) >= Self.bulkBytes)
+        spares.prepare(mayReserve: end / Int(max(1, counters.writes - earlierWrites)) >= Self.bulkBytes)
         (end, earlierWrites) = (0, counters.writes)
-    }
-
-    /// Makes the next segment's file in the background; if that fails, the failure shows when the file is needed.
-    private func prepareNext(mayReserve: Bool) {
-        let path = sparePath
-        let isSynced = isSynced
-        let segmentBytes = segmentBytes
-        preparer.async {
-            do {
-                let temporary = path + ".part"
-                try LogFolder.makeZeroFilled(temporary, bytes: segmentBytes, isSynced: isSynced, mayReserve: mayReserve)
-                rename(temporary, path)
-            } catch {
-                unlink(path + ".part")
-            }
-        }
     }
 }

@@ -16,7 +16,12 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
     private let queue: DispatchQueue
     private let writer: LogWriter
     private let lock: FolderLock
-    private var staged = Batch()
+    // The staged batch lies in the log itself. As an object, it would be retained and released for each record.
+    private var buffer = ByteWriter(capacity: Batch.usualBytes)
+    private var steps: [Batch.Step] = []
+    private var removable: [UInt64] = []
+    /// Where the records that have no step yet begin, in the buffer and in the segment.
+    private var run = (from: 0, at: 0)
     private var spare: Batch? = Batch()
     private var chain: UInt32 = 0
     private var epoch: UInt64
@@ -48,7 +53,9 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
             case writeSnapshot(Bytes)
             case commitSnapshot
         }
-        var buffer = ByteWriter(capacity: 256 << 10)
+        static let usualBytes = 256 << 10
+
+        var buffer = ByteWriter(capacity: usualBytes)
         var steps: [Step] = []
         /// Segments that aren't needed any more once all steps are done.
         var removable: [UInt64] = []
@@ -97,8 +104,8 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
                 LogFormat.Predecessor(end: UInt64($0.end), chain: $0.chain, highestIndex: .zero)
             } ?? .absent
         writer = LogWriter(
-            folder: folder, identity: identity, isSynced: isSynced, segmentBytes: segmentBytes,
-            snapshots: snapshots, mark: try recovery.settle(isSynced: isSynced), faults: faults)
+            folder: folder, isSynced: isSynced, segmentBytes: segmentBytes, snapshots: snapshots,
+            mark: try recovery.settle(isSynced: isSynced), faults: faults)
         beginSegment()
         if let error = write() { throw error }
         if formerIncarnation != nil { try LogReplacement.end(folder: folder) }
@@ -108,9 +115,9 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
 
     var counters: LogCounters { queue.sync { writer.counters } }
 
-    var stagedBytes: Int { staged.buffer.count }
+    var stagedBytes: Int { buffer.count }
 
-    var hasStaged: Bool { !staged.steps.isEmpty }
+    var hasStaged: Bool { !buffer.isEmpty || !steps.isEmpty }
 
     private func beginSegment() {
         if offset > 0 {
@@ -122,125 +129,126 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
         batchStart = 0
         highestIndex = .zero
         let header = LogFormat.header(epoch: epoch, identity: identity, after: predecessor)
-        staged.steps.append(.newSegment(epoch: epoch))
-        let start = staged.buffer.count
-        staged.buffer.write(raw: header.bytes)
+        stage(.newSegment(epoch: epoch))
+        run.at = 0
+        buffer.write(raw: header.bytes)
+        offset = buffer.count - run.from
         chain = header.chain
         write(index: LogIndex(incarnation), .incarnation)
-        if isReplacement { endRecord(LogFormat.begin(.replacement, in: &staged.buffer)) }
+        if isReplacement { endRecord(LogFormat.begin(.replacement, in: &buffer)) }
         if snapshotNumber > 0 { write(index: LogIndex(snapshotNumber), .snapshot) }
         if let hardState { writeHardStateRecord(hardState) }
         if discardedThrough > .zero { write(index: discardedThrough, .discardPrefix) }
-        offset = staged.buffer.count - start
-        staged.steps.append(.records(from: start, to: staged.buffer.count, at: 0))
     }
 
     private func beginRecord(_ kind: LogFormat.Kind) -> Int {
         if offset >= segmentBytes { beginSegment() }
-        return LogFormat.begin(kind, in: &staged.buffer)
+        return LogFormat.begin(kind, in: &buffer)
     }
 
     private func endRecord(_ start: Int) {
-        chain = LogFormat.end(start, in: &staged.buffer, chain: chain)
+        chain = LogFormat.end(start, in: &buffer, chain: chain)
+        offset += buffer.count - start
     }
 
-    /// Extends the current write step to the end of the buffer.
-    private func extendStep(from start: Int) {
-        let end = staged.buffer.count
-        if case .records(let from, let to, let at)? = staged.steps.last, to == start {
-            staged.steps[staged.steps.count - 1] = .records(from: from, to: end, at: at)
-        } else {
-            staged.steps.append(.records(from: start, to: end, at: offset))
-        }
-        offset += end - start
+    /// Makes a step of the records since the last one.
+    private func endRun() {
+        if buffer.count > run.from { steps.append(.records(from: run.from, to: buffer.count, at: run.at)) }
+        run = (buffer.count, offset)
+    }
+
+    private func stage(_ step: Batch.Step) {
+        endRun()
+        steps.append(step)
+    }
+
+    /// Moves everything that is staged into an empty batch.
+    private func seal(into batch: Batch) {
+        endBatch()
+        endRun()
+        swap(&buffer, &batch.buffer)
+        swap(&steps, &batch.steps)
+        swap(&removable, &batch.removable)
+        run.from = 0
     }
 
     /// Ends the staged batch. The next one is written once this one is synced.
     private func endBatch() {
-        guard marksBatches, staged.buffer.count > 0 else { return }
+        guard marksBatches, buffer.count > 0 else { return }
         if batchStart > 0 {
-            let start = LogFormat.begin(.batchEnd, in: &staged.buffer)
-            staged.buffer.write(UInt64(offset))
-            staged.buffer.write(UInt64(batchStart))
+            let start = LogFormat.begin(.batchEnd, in: &buffer)
+            buffer.write(UInt64(offset))
+            buffer.write(UInt64(batchStart))
             endRecord(start)
-            extendStep(from: start)
         }
         batchStart = offset
     }
 
     private func write(index: LogIndex, _ kind: LogFormat.Kind) {
-        let start = LogFormat.begin(kind, in: &staged.buffer)
-        staged.buffer.write(index.rawValue)
+        let start = LogFormat.begin(kind, in: &buffer)
+        buffer.write(index.rawValue)
         endRecord(start)
     }
 
     private func writeHardStateRecord(_ state: Bytes) {
-        let start = LogFormat.begin(.hardState, in: &staged.buffer)
-        staged.buffer.write(raw: state)
+        let start = LogFormat.begin(.hardState, in: &buffer)
+        buffer.write(raw: state)
         endRecord(start)
     }
 
     func append(_ record: LogRecord) {
         let start = beginRecord(.entry)
-        LogFormat.encode(record, into: &staged.buffer)
+        LogFormat.encode(record, into: &buffer)
         endRecord(start)
         if record.index > highestIndex { highestIndex = record.index }
-        extendStep(from: start)
     }
 
     func truncateSuffix(from index: LogIndex) {
         let start = beginRecord(.truncateSuffix)
-        staged.buffer.write(index.rawValue)
+        buffer.write(index.rawValue)
         endRecord(start)
-        extendStep(from: start)
     }
 
     func discardPrefix(through index: LogIndex) {
         discardedThrough = max(discardedThrough, index)
         let start = beginRecord(.discardPrefix)
-        staged.buffer.write(index.rawValue)
+        buffer.write(index.rawValue)
         endRecord(start)
-        extendStep(from: start)
-        let removable = closedSegments.prefix { $0.highestIndex <= discardedThrough }
-        staged.removable += removable.map(\.epoch)
-        closedSegments.removeFirst(removable.count)
+        let covered = closedSegments.prefix { $0.highestIndex <= discardedThrough }
+        removable += covered.map(\.epoch)
+        closedSegments.removeFirst(covered.count)
     }
 
     func writeHardState(_ state: Bytes) {
         hardState = state
         let start = beginRecord(.hardState)
-        staged.buffer.write(raw: state)
+        buffer.write(raw: state)
         endRecord(start)
-        extendStep(from: start)
     }
 
     func beginSnapshot(_ mark: SnapshotMark) {
         begunSnapshot += 1
-        staged.steps.append(.beginSnapshot(mark, number: begunSnapshot))
+        stage(.beginSnapshot(mark, number: begunSnapshot))
     }
 
-    func writeSnapshot(_ data: Bytes) { staged.steps.append(.writeSnapshot(data)) }
+    func writeSnapshot(_ data: Bytes) { stage(.writeSnapshot(data)) }
 
     /// Commits the snapshot in progress, then logs that it must exist.
     func commitSnapshot() {
         guard begunSnapshot > snapshotNumber else { return }
-        staged.steps.append(.commitSnapshot)
+        stage(.commitSnapshot)
         snapshotNumber = begunSnapshot
         let start = beginRecord(.snapshot)
-        staged.buffer.write(snapshotNumber)
+        buffer.write(snapshotNumber)
         endRecord(start)
-        extendStep(from: start)
     }
 
     /// Writes the staged records, and syncs them if the durability requires it.
     ///
     /// - Parameter completion: called on the log's queue.
     func submit(completion: @escaping @Sendable (RuntimeError?) -> Void) {
-        endBatch()
-        let batch = staged
-        guard let next = spare else { preconditionFailure("one batch at a time") }
-        staged = next
-        spare = nil
+        guard let batch = spare.take() else { preconditionFailure("one batch at a time") }
+        seal(into: batch)
         queue.async { [self] in
             completion(Self.outcome { () throws(RuntimeError) in try writer.perform(batch) })
         }
@@ -258,10 +266,10 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
 
     /// Writes the staged records at once, on the caller's thread; only while no submitted batch is under way.
     func write() -> RuntimeError? {
-        endBatch()
-        let error = queue.sync { Self.outcome { () throws(RuntimeError) in try writer.perform(staged) } }
-        staged.removeAll()
-        return error
+        guard let batch = spare else { preconditionFailure("one batch at a time") }
+        seal(into: batch)
+        defer { batch.removeAll() }
+        return queue.sync { Self.outcome { () throws(RuntimeError) in try writer.perform(batch) } }
     }
 
     private static func outcome(_ body: () throws(RuntimeError) -> Void) -> RuntimeError? {
