@@ -15,11 +15,13 @@ struct KeyValueTable: Sendable {
     }
 
     private(set) var items: ContiguousArray<Item> = []
-    /// Positions in `items` plus one; 0 is free. Its count is a power of two, at most 3/4 full.
-    private var index: ContiguousArray<UInt32> = ContiguousArray(repeating: 0, count: 8)
+    /// Positions in `items` plus one; 0 is free. Its count is a power of two, at most 3/4 full. It is empty
+    /// until the first insertion, since a store has many tables and the simulator makes many stores.
+    private var index: ContiguousArray<UInt32> = []
 
     /// The position of a key, or nil.
     func find(_ key: UnsafeRawBufferPointer, hash: UInt64) -> Int? {
+        guard !index.isEmpty else { return nil }
         let mask = index.count &- 1
         var slot = Int(truncatingIfNeeded: hash) & mask
         while index[slot] != 0 {
@@ -32,7 +34,7 @@ struct KeyValueTable: Sendable {
 
     /// Adds a key that isn't there.
     mutating func insert(_ key: UnsafeRawBufferPointer, hash: UInt64, value: [UInt8]) {
-        if (items.count + 1) * 4 > index.count * 3 { rebuild(slots: index.count * 2) }
+        if (items.count + 1) * 4 > index.count * 3 { rebuild(slots: max(8, index.count * 2)) }
         items.append(Item(hash: hash, key: Bytes(copying: key), value: value))
         place(position: items.count - 1)
     }

@@ -8,6 +8,7 @@ struct PlainEventTests {
     private static let events = [
         (false, "{:index 3, :time 15000, :type :invoke, :process 7, :f :write, :value [12 -4]}"),
         (false, "{:type :ok\n:f :cas :value [:a [nil \"x y\"]] :key \"k\" :process 0}"),
+        (false, "{:time 98765432109876 :index 12345678 :process 7654321 :type :fail :f :read :value [:abcdefgz 90]}"),
         (true, #"{"process": 1, "type": "info", "f": "read", "key": null, "value": [null, "a", 5], "time": 9}"#),
     ]
 
@@ -20,7 +21,7 @@ struct PlainEventTests {
     @Test("whatever it takes of a damaged event, the general reader reads the same way", arguments: events)
     func agrees(isJSON: Bool, text: String) throws {
         var (random, taken) = (SeededGenerator(seed: 1), 0)
-        let alphabet = Array("{}[]():;,\"\\#_-+.019Nenilt \n\t".utf8)
+        let alphabet = Array("{}[]():;,\"\\#_-+.019/`azéNenilt \n\t".utf8)
         for round in 0..<1_500 {
             var bytes = Array(text.utf8)
             for _ in 0..<(round == 0 ? 0 : 1 + random.below(2)) {

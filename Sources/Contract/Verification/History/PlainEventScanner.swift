@@ -91,6 +91,17 @@ struct PlainEventScanner {
         (0..<word.utf8CodeUnitCount).reduce(0) { $0 << 8 | UInt64(word.utf8Start[$1]) }
     }
 
+    /// The next eight bytes, the first one lowest, and how many of them in a row lie in a range of ASCII; nil near the end.
+    @inline(__always)
+    private func run(from low: Unicode.Scalar, to high: Unicode.Scalar) -> (bytes: UInt64, count: Int)? {
+        guard place &+ 8 <= text.count else { return nil }
+        let bytes = UnsafeRawBufferPointer(text).loadUnaligned(fromByteOffset: place, as: UInt64.self).littleEndian
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        // A sum has its top bit set if the byte has reached the bound. Only a byte outside ASCII carries, and it ends the run.
+        let inside = (bytes &+ ones &* UInt64(128 - low.value)) & ~(bytes &+ ones &* UInt64(127 - high.value)) & ~bytes
+        return (bytes, (~inside & ones << 7).trailingZeroBitCount >> 3)
+    }
+
     /// A keyword, or a string of JSON, of at most eight small letters, as one number.
     @inline(__always)
     private mutating func name() -> UInt64? {
@@ -103,13 +114,10 @@ struct PlainEventScanner {
 
     @inline(__always)
     private mutating func letters() -> UInt64? {
-        var (word, end) = (UInt64(0), place)
-        while end < text.count, text[end] &- UInt8(ascii: "a") < 26 {
-            (word, end) = (word &<< 8 | UInt64(text[end]), end &+ 1)
-        }
-        guard (1...8).contains(end &- place) else { return nil }
-        place = end
-        return word
+        guard let (bytes, count) = run(from: "a", to: "z"), count > 0 else { return nil }
+        // A longer word has no delimiter here, which the caller checks.
+        place &+= count
+        return bytes.byteSwapped &>> UInt64(truncatingIfNeeded: 64 &- 8 &* count)
     }
 
     // MARK: Values
@@ -149,6 +157,13 @@ struct PlainEventScanner {
     private mutating func integer() -> Int64? {
         let isNegative = skip("-")
         var (number, end) = (Int64(0), place)
+        if let (bytes, count) = run(from: "0", to: "9"), count > 0 {
+            // Neighbours are joined into numbers of two, four and eight digits.
+            var digits = (bytes & 0x0F0F_0F0F_0F0F_0F0F) &<< UInt64(truncatingIfNeeded: 64 &- 8 &* count)
+            digits = (digits &* 10 &+ digits >> 8) & 0x00FF_00FF_00FF_00FF
+            digits = (digits &* 100 &+ digits >> 16) & 0x0000_FFFF_0000_FFFF
+            (number, end) = (Int64((digits &* 10_000 &+ digits >> 32) & 0xFFFF_FFFF), end &+ count)
+        }
         while end < text.count, text[end] &- UInt8(ascii: "0") < 10 {
             (number, end) = (number &* 10 &+ Int64(text[end] & 15), end &+ 1)
         }
@@ -171,6 +186,11 @@ struct PlainEventScanner {
     /// Skips space, and then a byte if it is the expected one.
     @inline(__always)
     private mutating func skip(_ expected: Unicode.Scalar) -> Bool {
+        // Most often it comes at once.
+        if next == UInt8(ascii: expected) {
+            place &+= 1
+            return true
+        }
         while case let byte = next, byte == UInt8(ascii: " ") || byte == UInt8(ascii: ",") || byte == UInt8(ascii: "\n")
         {
             if byte == UInt8(ascii: "\n") { lineEnds &+= 1 }
