@@ -2,8 +2,8 @@
 
     python3 Benchmarks/overhead.py .build/release/coordbench [--rounds N] [--earlier PROGRAM] [PART ...]
 
-It needs etcd, redis-server and redis-benchmark. Each ratio is the median over the rounds, with its range. The two
-sides of a ratio take turns. The parts are floor, etcd, server, generator, check and simulator; the last needs an
+It needs etcd, redis-server, redis-benchmark and clang. Each ratio is the median over the rounds, with its range. The
+two sides of a ratio take turns. The parts are floor, etcd, server, generator, check and simulator; the last needs an
 earlier build.
 """
 
@@ -12,6 +12,7 @@ import csv
 import json
 import os
 import statistics
+import subprocess
 import sys
 import tempfile
 import time
@@ -56,6 +57,14 @@ class Bench:
         for system, load in ("raft", WRITES), ("2pc", "--mix transfer --durability synced"):
             runs = [self.run(f"{system} {load} --clients 1", "floor_multiple_p50") for _ in range(self.rounds)]
             yield f"`{system}`'s median with one client, synced, over its floor", [run[system] for run in runs]
+        shell(f"clang -O2 -Wall -Werror -pthread -o bare_relay '{HERE}/bare_relay.c'")
+        yield (
+            "`raft`'s median over that of a bare relay in C, with the same messages and syncs",
+            self.in_turn(
+                lambda: self.run(f"raft {WRITES} --clients 1", "latency_p50_ns")["raft"],
+                lambda: float(shell("./bare_relay 2")),
+            ),
+        )
 
     def etcd(self) -> Iterator[Row]:
         for depth in 256, 1024:
@@ -67,7 +76,7 @@ class Bench:
         yield (
             "`raft-lock`'s grants against half of etcd's writes, 64 users",
             self.in_turn(
-                lambda: self.run(f"{locks} --hold 0")["raft-lock"],
+                lambda: self.run(f"{locks} --hold 100us")["raft-lock"],
                 lambda: self.run(f"etcd {WRITES} {users}")["etcd"] / 2,
             ),
         )
@@ -144,4 +153,7 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except subprocess.CalledProcessError as error:
+        sys.exit(f"error: exit code {error.returncode} from {error.cmd}\n{error.stderr}")
