@@ -1,5 +1,6 @@
 import Dispatch
 import Glibc
+import Synchronization
 
 /// Keeps a log's next segment ready: a file of zeros, so that a sync doesn't have to allocate blocks.
 ///
@@ -20,6 +21,8 @@ final class SpareSegments: Sendable {
     private let partPath: String
     /// Where discarded segments wait to be reused.
     private let usedPaths: [String]
+    /// Whether the log waits for the file that is being prepared. Syncing it in parts would then only delay the log.
+    private let isAwaited = Atomic(false)
 
     init(folder: String, bytes: Int, isSynced: Bool) {
         (self.folder, self.bytes, self.isSynced) = (folder, bytes, isSynced)
@@ -32,13 +35,13 @@ final class SpareSegments: Sendable {
 
     /// Waits for the file that is being prepared, and removes all spare files.
     func removeAll() {
-        queue.sync {}
+        awaitPreparation()
         for path in usedPaths + [readyPath, partPath] { unlink(path) }
     }
 
     /// Gives the next segment its name, durably. Makes the file first if none is ready.
     func take(as path: String) throws(RuntimeError) {
-        queue.sync {}
+        awaitPreparation()
         if access(readyPath, F_OK) != 0 { try make(isPaced: false, mayReserve: false) }
         guard rename(readyPath, path) == 0 else { throw .cannotWrite(path: path, reason: Socket.reason()) }
         if isSynced { try LogFolder.syncFolder(folder) }
@@ -53,7 +56,7 @@ final class SpareSegments: Sendable {
     /// Makes the next file in the background. If that fails, the failure shows when the file is needed.
     ///
     /// - Parameter mayReserve: whether the space may be reserved instead. It then reads as zeros without being written,
-    ///   and later syncs take a little longer.
+    ///   and later syncs take a little longer. A used file then gives up its blocks.
     func prepare(mayReserve: Bool) {
         queue.async { [self] in
             do {
@@ -62,6 +65,12 @@ final class SpareSegments: Sendable {
                 unlink(partPath)
             }
         }
+    }
+
+    private func awaitPreparation() {
+        isAwaited.store(true, ordering: .relaxed)
+        queue.sync {}
+        isAwaited.store(false, ordering: .relaxed)
     }
 
     private func make(isPaced: Bool, mayReserve: Bool) throws(RuntimeError) {
@@ -86,7 +95,9 @@ final class SpareSegments: Sendable {
         for offset in stride(from: 0, to: bytes, by: pieceBytes) {
             let piece = UnsafeRawBufferPointer(rebasing: zeros.prefix(bytes - offset))
             try LogFolder.write(fd, piece, at: offset, path: partPath)
-            if isPaced, (offset + pieceBytes) % Self.pacedBytes == 0 { try LogFolder.sync(fd, path: partPath) }
+            if isPaced, (offset + pieceBytes) % Self.pacedBytes == 0, !isAwaited.load(ordering: .relaxed) {
+                try LogFolder.sync(fd, path: partPath)
+            }
         }
     }
 }

@@ -21,7 +21,7 @@ public final class StandaloneLog {
         log.append(record)
     }
 
-    /// Discards the records up to and including a position. The next write deletes segments that are no longer needed.
+    /// Discards the records up to and including a position. The next write drops segments that are no longer needed.
     public func discardPrefix(through index: LogIndex) {
         log.discardPrefix(through: index)
     }
