@@ -62,6 +62,16 @@ struct FileSystemCommandTests {
         #expect(run.result.output.contains("a data-node was killed") && run.result.output.contains("restored after"))
     }
 
+    @Test("a run that loses every replica after its last read isn't correct", arguments: ["memory", "synced"])
+    func allReplicasLost(durability: String) async throws {
+        let kills = (3...6).map { "--fault '1s kill \($0)'" }.joined(separator: " ")
+        let run = try await RealRun(
+            "file-system --runtime simulator --durability \(durability) --mix write --value-size 4096 --clients 4 "
+                + "--think 2ms --duration 2s \(kills) --fault '1.5s restart'")
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        #expect(record.verdict.isCorrect == (durability == "synced"), "\(run.result.testDescription)")
+    }
+
     @Test(
         "impossible settings are refused before the run",
         arguments: [

@@ -40,6 +40,9 @@ final class ScriptRunner {
 
     var isBusy: Bool { !underWay.isEmpty }
 
+    /// The operations that haven't ended, in the script's order.
+    var unanswered: [(place: Int, sent: UInt64)] { underWay.values.sorted { $0.place < $1.place } }
+
     /// Runs the operations `0..<count`, in place of any earlier script.
     func run(count: Int, mustSucceed: Bool, then done: @escaping (Failure?) -> Void) {
         abandon()

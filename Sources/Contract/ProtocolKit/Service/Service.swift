@@ -152,6 +152,9 @@ public protocol OperationSource: Sendable {
 
     /// The operations that the judge needs after a run, such as reads of the final state. They run once, in order.
     static func epilogue(options: WorkloadOptions) -> [Operation]
+
+    /// The reads of what only this user knows to have written. They run after the epilogue.
+    var finalReads: [Operation] { get }
 }
 
 extension OperationSource where Note == Operation {
@@ -164,6 +167,9 @@ extension OperationSource where Note == Operation {
 }
 
 extension OperationSource {
+    /// By default the epilogue reads everything that the judge needs.
+    public var finalReads: [Operation] { [] }
+
     /// By default the load leaves nothing that could be removed.
     public static func removals(options: WorkloadOptions) -> Removals<Operation>? { nil }
 

@@ -41,6 +41,7 @@ extension Engine {
             if users[user].answeredInRecovery < options.livenessOperations || users[user].owesFollowUp { return }
         }
         phase = .epilogue
+        system.addFinalReads()
         scriptPosition = 0
         if trace.isOn { trace.line(now, "-- the epilogue begins") }
         guard system.epilogueCount > 0 else { return beginQuiet() }

@@ -35,7 +35,7 @@ final class SystemUnderTest<System: ClusterSystem> {
     @exclusivity(unchecked) @usableFromInline var users: [Activity]
     @exclusivity(unchecked) @usableFromInline var judge: ProvidedService.Judge
     @usableFromInline let prologue: [ProvidedService.Operation]
-    @usableFromInline let epilogue: [ProvidedService.Operation]
+    @exclusivity(unchecked) @usableFromInline var epilogue: [ProvidedService.Operation]
     @usableFromInline let invariants: InvariantChain<Node>?
     @exclusivity(unchecked) @usableFromInline var writer = ByteWriter(capacity: 4096)
     @usableFromInline let parser = RESPCommandParser()
@@ -87,6 +87,8 @@ protocol AnySystemUnderTest: AnyObject {
     var prologueCount: Int { get }
     /// Number of operations to be done after the load.
     var epilogueCount: Int { get }
+    /// Adds the users' final reads to those operations.
+    func addFinalReads()
     /// Discards the state of a crashed node.
     func stopNode(_ node: Int)
     /// Makes a node report the crash points that it reaches.
@@ -113,6 +115,9 @@ protocol AnySystemUnderTest: AnyObject {
 extension SystemUnderTest: AnySystemUnderTest {
     @usableFromInline var prologueCount: Int { prologue.count }
     @usableFromInline var epilogueCount: Int { epilogue.count }
+
+    @usableFromInline
+    func addFinalReads() { epilogue += users.flatMap { $0.source.finalReads } }
 
     @usableFromInline
     func stopNode(_ node: Int) {

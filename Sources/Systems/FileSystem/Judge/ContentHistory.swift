@@ -142,7 +142,7 @@ struct ContentHistory: Sendable {
             if let found {
                 .violated(found)
             } else if !unread.isEmpty {
-                .unknown(reason: "\(unread.count) transfers couldn't be read when the run ended")
+                .unknown(reason: "\(unread.count) of the transfers couldn't be read when the run ended")
             } else if readBack == 0 {
                 .unknown(
                     reason: "no synced append was read back; that needs write or read in the mix, and a longer run")
