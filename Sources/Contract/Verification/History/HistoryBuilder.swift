@@ -13,9 +13,9 @@ struct HistoryBuilder {
     }
 
     private let reader: HistoryReader
-    private var model: HistoryModel { reader.model }
+    private let model: HistoryModel
     private let verbs: [HistoryModel.Verb]
-    private var vocabulary: HistoryVocabulary
+    private let vocabulary: HistoryVocabulary
     private var tuples: TupleReading
     private var clock = HistoryClock()
     private var operations: [KeyValueOperation] = []
@@ -27,7 +27,7 @@ struct HistoryBuilder {
 
     /// - Parameter initial: the value that every key begins with; nil for none.
     init(_ reader: HistoryReader, initial: DataValue?) {
-        (self.reader, verbs) = (reader, reader.model.verbs)
+        (self.reader, model, verbs) = (reader, reader.model, reader.model.verbs)
         vocabulary = HistoryVocabulary(reader.model, initial: initial)
         tuples = TupleReading(reader.model)
     }
@@ -49,7 +49,7 @@ struct HistoryBuilder {
             return try add(try HistoryEvent(fields, &notes))
         }
         let record = try OperationRecordReader(pairs, line: line, model: model)
-        try append(try record.operation(&vocabulary, &notes), line: line)
+        try append(try record.operation(vocabulary, &notes), line: line)
         events += 1
         hasRecords = true
         isKeyed = isKeyed || record.isKeyed
@@ -106,7 +106,7 @@ struct HistoryBuilder {
             throw HistoryFields.misnamed("value", as: suspect, line: event.line)
         }
         var (key, value, isTuple) = (event.key, event.value, false)
-        if key == nil, tuples.isKeyed == true, let elements = TupleReading.tuple(value, event.function) {
+        if key == nil, tuples.isKeyed == true, let elements = TupleReading.tuple(value, event.verb) {
             (key, value, isTuple) = (elements[0], elements[1], true)
         }
         if model == .mutex, value != .null || isTuple {
@@ -139,7 +139,7 @@ struct HistoryBuilder {
             return try append(begun, answering: .null, outcome, process, line: event.line)
         }
         var (key, answer) = (event.key, event.value)
-        if begun.isTuple, let elements = TupleReading.tuple(answer, event.function) {
+        if begun.isTuple, let elements = TupleReading.tuple(answer, event.verb) {
             (key, answer) = (elements[0], elements[1])
         }
         if let key, let asked = begun.key, key != asked {
@@ -173,7 +173,7 @@ struct HistoryBuilder {
 
     /// An `:info` often has a reason for its value, so that counts only if the invocation had none.
     private mutating func takeUncertain(_ event: HistoryEvent, into begun: inout Open) {
-        let value = begun.isTuple ? TupleReading.tuple(event.value, event.function)?[1] ?? event.value : event.value
+        let value = begun.isTuple ? TupleReading.tuple(event.value, event.verb)?[1] ?? event.value : event.value
         guard value != begun.value, value != .null, !value.isStatus else { return }
         guard begun.value == .null else { return notes.count(.keptValue, line: event.line) }
         takeWritten(value, into: &begun, line: event.line)
@@ -191,7 +191,7 @@ struct HistoryBuilder {
         }
         let values = OperationValues(model: model, verb: begun.verb, isAnswered: outcome == .ok)
         let (kind, argument, result) = try values.identities(
-            sent: begun.value, answer: answer, line: line, begunOn: begun.line, &vocabulary)
+            sent: begun.value, answer: answer, line: line, begunOn: begun.line, vocabulary)
         isKeyed = isKeyed || begun.key != nil
         try append(
             KeyValueOperation(

@@ -3,7 +3,9 @@
 /// Positive integers below 2⁶⁰ are their own identities (0 has 2⁶⁰), and those of texts follow from the texts
 /// (``TextIdentity``). Any other value has one between 2⁶⁰ and 2⁶¹ that follows from its ``DataValue/encoding``; n such
 /// values collide with a probability of about n² 2⁻⁶¹. So no table grows with the number of values.
-struct HistoryVocabulary {
+///
+/// It is a class because a struct would be copied with all its tables for each call that only reads it.
+final class HistoryVocabulary {
     private static let mostNames = 100_000
     private static let longestName = 40
 
@@ -39,16 +41,16 @@ struct HistoryVocabulary {
     // MARK: Values
 
     /// The identity of a value; the initial value, usually null, maps to ``ValueIdentity/absent``.
-    mutating func identity(of value: DataValue) -> UInt64 { exchanged(ownIdentity(of: value)) }
+    func identity(of value: DataValue) -> UInt64 { exchanged(ownIdentity(of: value)) }
 
     /// The identity of a list that was read.
-    mutating func identity(ofList pieces: [DataValue]) -> UInt64 { exchanged(ownIdentity(ofList: pieces)) }
+    func identity(ofList pieces: [DataValue]) -> UInt64 { exchanged(ownIdentity(ofList: pieces)) }
 
     private func exchanged(_ identity: UInt64) -> UInt64 {
         identity == displaced ? ValueIdentity.absent : identity == ValueIdentity.absent ? displaced : identity
     }
 
-    private mutating func ownIdentity(of value: DataValue) -> UInt64 {
+    private func ownIdentity(of value: DataValue) -> UInt64 {
         switch value {
         case .null: return ValueIdentity.absent
         case .integer(let number) where number >= 0 && number < 1 << 60:
@@ -73,12 +75,12 @@ struct HistoryVocabulary {
         }
     }
 
-    private mutating func ownIdentity(ofList pieces: [DataValue]) -> UInt64 {
+    private func ownIdentity(ofList pieces: [DataValue]) -> UInt64 {
         let whole = ValueIdentity.list(pieces.map { ownIdentity(of: $0) })
         return pieces.count > 1 ? named(whole) { DataValue.list(pieces).description } : whole
     }
 
-    private mutating func named(_ identity: UInt64, _ name: () -> String) -> UInt64 {
+    private func named(_ identity: UInt64, _ name: () -> String) -> UInt64 {
         let isKnown = identity == ValueIdentity.absent || names.values[identity] != nil
         guard !isKnown, names.values.count < Self.mostNames else { return identity }
         let full = name()
@@ -89,7 +91,7 @@ struct HistoryVocabulary {
     // MARK: Keys and processes
 
     /// The number of a key; `nil` stands for the only key of a history without keys.
-    mutating func number(ofKey key: DataValue?) -> UInt32 {
+    func number(ofKey key: DataValue?) -> UInt32 {
         if let number = key.map({ keys[$0] }) ?? keyless { return number }
         let number = UInt32(truncatingIfNeeded: names.keys.count)
         if let key { keys.insert(number, at: key) } else { keyless = number }
@@ -101,7 +103,7 @@ struct HistoryVocabulary {
     var hasKeyless: Bool { keyless != nil }
 
     /// The session number of a process. Once the numbers run out, further processes share the last one.
-    mutating func session(of process: DataValue) -> UInt16 {
+    func session(of process: DataValue) -> UInt16 {
         if let number = sessions[process] { return number }
         guard let number = UInt16(exactly: sessions.count), number < .max else {
             isOutOfSessions = true
@@ -117,5 +119,5 @@ struct HistoryVocabulary {
         if case .text(let text) = value { DataValue.shown(text) } else { value.description }
     }
 
-    mutating func word(as wording: HistoryNames.Wording) { names.wording = wording }
+    func word(as wording: HistoryNames.Wording) { names.wording = wording }
 }

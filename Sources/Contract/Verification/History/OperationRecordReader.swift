@@ -35,14 +35,14 @@ struct OperationRecordReader {
     /// Whether the operation names a key.
     var isKeyed: Bool { fields["key"].map { $0 != .null } ?? false }
 
-    func operation(_ vocabulary: inout HistoryVocabulary, _ notes: inout HistoryNotes) throws(HistoryError)
+    func operation(_ vocabulary: HistoryVocabulary, _ notes: inout HistoryNotes) throws(HistoryError)
         -> KeyValueOperation
     {
         vocabulary.readsIdentities = true
         guard let word = fields["op"]?.term else { throw error("an operation's 'op' isn't a name", "such as \"get\"") }
         let outcome = try outcome()
         try checkTypes(isIncrement: word == "increment" && outcome == .ok)
-        let parts = try identities(word, outcome, &vocabulary)
+        let parts = try identities(word, outcome, vocabulary)
         try checkValues(of: parts.kind, outcome, &notes)
         notes.skip(unknownOf: fields)
         let client: DataValue
@@ -118,7 +118,7 @@ struct OperationRecordReader {
     }
 
     private func identities(
-        _ word: String, _ outcome: KeyValueOperation.Outcome, _ vocabulary: inout HistoryVocabulary
+        _ word: String, _ outcome: KeyValueOperation.Outcome, _ vocabulary: HistoryVocabulary
     ) throws(HistoryError) -> OperationValues.Identities {
         let value = fields["value"] ?? .null
         let isAnswered = outcome == .ok
@@ -134,7 +134,7 @@ struct OperationRecordReader {
         }
         var parts = try OperationValues(model: model, verb: verb, isAnswered: isAnswered).identities(
             sent: value, answer: verb == .delete ? fields["removed"] ?? .null : value, line: line, begunOn: line,
-            &vocabulary)
+            vocabulary)
         if parts.kind == .append, isAnswered, case .integer(let count)? = fields["count"], count > 0 {
             parts.result = UInt64(count)
         }

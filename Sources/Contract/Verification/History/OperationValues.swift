@@ -11,11 +11,11 @@ struct OperationValues {
 
     /// The kind, argument and result of an operation.
     func identities(
-        sent: DataValue, answer: DataValue, line: Int, begunOn begun: Int, _ vocabulary: inout HistoryVocabulary
+        sent: DataValue, answer: DataValue, line: Int, begunOn begun: Int, _ vocabulary: HistoryVocabulary
     ) throws(HistoryError) -> Identities {
         switch verb {
-        case .read, .get: return (.get, 0, isAnswered ? try read(answer, line, &vocabulary) : 0)
-        case .write, .put: return (.put, stored(sent, &vocabulary), 0)
+        case .read, .get: return (.get, 0, isAnswered ? try read(answer, line, vocabulary) : 0)
+        case .write, .put: return (.put, stored(sent, vocabulary), 0)
         case .delete: return (.delete, 0, removed(answer))
         case .acquire: return (.compareAndSet, Self.held, ValueIdentity.absent)
         case .release: return (.compareAndSet, ValueIdentity.absent, Self.held)
@@ -26,14 +26,14 @@ struct OperationValues {
                     remedy: "its value is [old new], or with keys [key [old new]] or [key old new]")
             }
             return (
-                .compareAndSet, stored(pair[1], &vocabulary), stored(pair[0], &vocabulary)
+                .compareAndSet, stored(pair[1], vocabulary), stored(pair[0], vocabulary)
             )
-        case .append: return try append(sent, begun, &vocabulary)
+        case .append: return try append(sent, begun, vocabulary)
         }
     }
 
     private func read(
-        _ value: DataValue, _ line: Int, _ vocabulary: inout HistoryVocabulary
+        _ value: DataValue, _ line: Int, _ vocabulary: HistoryVocabulary
     ) throws(HistoryError) -> UInt64 {
         if model == .append, value != .null, value.elements == nil {
             guard case .map = value else {
@@ -41,11 +41,11 @@ struct OperationValues {
                     line: line, "a read of \(value)", remedy: "model append reads lists: [1 2 3], or nil")
             }
         }
-        return stored(value, &vocabulary)
+        return stored(value, vocabulary)
     }
 
     /// The identity of a whole value. In models with append, a list's identity is derived from its pieces.
-    private func stored(_ value: DataValue, _ vocabulary: inout HistoryVocabulary) -> UInt64 {
+    private func stored(_ value: DataValue, _ vocabulary: HistoryVocabulary) -> UInt64 {
         if let pieces = value.elements, model == .append || model == .kv { return vocabulary.identity(ofList: pieces) }
         return vocabulary.identity(of: value)
     }
@@ -60,7 +60,7 @@ struct OperationValues {
     }
 
     private func append(
-        _ sent: DataValue, _ line: Int, _ vocabulary: inout HistoryVocabulary
+        _ sent: DataValue, _ line: Int, _ vocabulary: HistoryVocabulary
     ) throws(HistoryError) -> Identities {
         if case .text(let text) = sent, model == .kv {
             return (.concatenate, vocabulary.identity(of: sent), TextIdentity.factor(ofLength: text.count))

@@ -28,6 +28,8 @@ struct PlainEventScanner {
         while !skip("}") {
             guard let field = field(), seen & 1 << field.rawValue == 0, read(field, into: &event) else { return nil }
             seen |= 1 << field.rawValue
+            if next == UInt8(ascii: ",") { place &+= 1 }
+            if next == UInt8(ascii: " ") { place &+= 1 }
         }
         // The first three fields are required.
         return seen & 7 == 7 ? event : nil
@@ -36,6 +38,7 @@ struct PlainEventScanner {
     @inline(__always)
     private mutating func field() -> Field? {
         guard let name = name(), !isJSON || skip(":") else { return nil }
+        if next == UInt8(ascii: " ") { place &+= 1 }
         switch name {
         case Self.packed("process"): return .process
         case Self.packed("type"): return .type
@@ -48,6 +51,7 @@ struct PlainEventScanner {
         }
     }
 
+    @inline(__always)
     private mutating func read(_ field: Field, into event: inout HistoryEvent) -> Bool {
         switch field {
         case .type:

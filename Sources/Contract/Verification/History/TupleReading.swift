@@ -25,19 +25,19 @@ struct TupleReading {
         waiting.append(event)
         if waiting.count == Self.mostWaiting { isKeyed = true }
         guard event.type == .invoke, event.client != nil else { return }
-        guard event.key == nil, let tuple = Self.tuple(event.value, event.function) else {
+        guard event.key == nil, let tuple = Self.tuple(event.value, event.verb) else {
             isKeyed = false
             return
         }
         hadPair = true
-        let isRead = HistoryModel.Verb(rawValue: event.function)?.kind == .get
+        let isRead = event.verb?.kind == .get
         if (isRead && tuple[1] == .null) || event.value.elements?.count == 3 { (isKeyed, isProved) = (true, true) }
     }
 
     /// Notes an event that is read after the question was decided.
     mutating func see(_ event: HistoryEvent) {
         guard isKeyed == false, !hadPair, event.key == nil, event.type == .invoke else { return }
-        hadPair = Self.tuple(event.value, event.function) != nil
+        hadPair = Self.tuple(event.value, event.verb) != nil
     }
 
     /// How lists of two were read, unless the history proves that they have keys; nil if it has none.
@@ -56,14 +56,14 @@ struct TupleReading {
     }
 
     /// Splits an argument into key and value, if it has that shape.
-    static func tuple(_ value: DataValue, _ function: String) -> [DataValue]? {
+    static func tuple(_ value: DataValue, _ verb: HistoryModel.Verb?) -> [DataValue]? {
         guard let elements = value.elements else { return nil }
-        if function == HistoryModel.Verb.cas.rawValue, elements.count == 3 {
+        if verb == .cas, elements.count == 3 {
             return [elements[0], .list([elements[1], elements[2]])]
         }
         guard elements.count == 2 else { return nil }
         // A plain `[old new]` isn't a key-value pair.
-        if function == HistoryModel.Verb.cas.rawValue, elements[1].elements == nil { return nil }
+        if verb == .cas, elements[1].elements == nil { return nil }
         return elements
     }
 }
