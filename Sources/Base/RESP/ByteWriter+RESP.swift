@@ -46,13 +46,19 @@ extension ByteWriter {
 
     /// Appends an error line; line breaks in the text become spaces.
     public mutating func writeError(_ text: String) {
-        writeLine(0x2D, Bytes(text))
+        var text = text
+        text.withUTF8 { writeLine(0x2D, UnsafeRawBufferPointer($0)) }
     }
 
     /// Appends a line of text; line breaks in it become spaces, so that it can't end early.
-    private mutating func writeLine(_ tag: UInt8, _ text: Bytes) {
+    private mutating func writeLine(_ tag: UInt8, _ text: UnsafeRawBufferPointer) {
         write(tag)
-        text.withUnsafeBytes { for byte in $0 { write(byte == 0x0A || byte == 0x0D ? 0x20 : byte) } }
+        _ = fill(text.count) { room in
+            for (place, byte) in text.enumerated() {
+                room.storeBytes(of: byte == 0x0A || byte == 0x0D ? 0x20 : byte, toByteOffset: place, as: UInt8.self)
+            }
+            return text.count
+        }
         writeLineEnd()
     }
 
@@ -126,8 +132,8 @@ extension ByteWriter {
     /// Appends any value.
     public mutating func write(_ value: RESPValue) {
         switch value {
-        case .simple(let text): writeLine(0x2B, text)
-        case .error(let text): writeLine(0x2D, text)
+        case .simple(let text): text.withUnsafeBytes { writeLine(0x2B, $0) }
+        case .error(let text): text.withUnsafeBytes { writeLine(0x2D, $0) }
         case .integer(let number): writeInteger(number)
         case .bulk(let bytes): writeBulk(bytes)
         case .null: writeNull()

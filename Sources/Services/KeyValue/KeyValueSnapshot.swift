@@ -27,19 +27,20 @@ public struct KeyValueSnapshot: StateSnapshot {
             writer.write(Self.timeTag)
             writer.write(store.replicatedMilliseconds)
         }
-        while shard < store.shards.count, writer.count < bytes {
-            guard item < store.shards[shard].items.count else {
+        while shard < store.shardPlaces.count, writer.count < bytes {
+            let place = Int(store.shardPlaces[shard])
+            guard item < store.shards[place].items.count else {
                 shard += 1
                 item = 0
                 continue
             }
-            let next = store.shards[shard].items[item]
+            let next = store.shards[place].items[item]
             writer.write(Self.itemTag)
             writer.write(next.key)
             writer.write(Bytes(next.value))
             item += 1
         }
-        while shard == store.shards.count, session < store.sessions.sessions.count, writer.count < bytes {
+        while shard == store.shardPlaces.count, session < store.sessions.sessions.count, writer.count < bytes {
             writer.write(Self.sessionTag)
             store.sessions.sessions[session].encode(into: &writer)
             session += 1

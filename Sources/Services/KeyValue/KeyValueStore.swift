@@ -10,8 +10,10 @@ public struct KeyValueStore: StateMachine {
     /// The type of client requests.
     public typealias Request = KeyValueRequest
 
-    static let shardCount = 256
-    var shards: ContiguousArray<KeyValueTable>
+    /// The shards that have been written to, after one that stays empty. The simulator makes many small stores.
+    private(set) var shards: ContiguousArray<KeyValueTable> = [KeyValueTable()]
+    /// The place in `shards` for each first byte of a key's hash.
+    private(set) var shardPlaces = ContiguousArray<UInt16>(repeating: 0, count: 256)
     var sessions = SessionTable<KeyValueResponse>()
     /// The time that the replicas agree on, in milliseconds.
     public internal(set) var replicatedMilliseconds: UInt64 = 0
@@ -20,9 +22,7 @@ public struct KeyValueStore: StateMachine {
     private var itemCount = 0
 
     /// An empty store.
-    public init() {
-        shards = ContiguousArray(repeating: KeyValueTable(), count: Self.shardCount)
-    }
+    public init() {}
 
     /// Number of keys.
     public var count: Int { itemCount }
@@ -63,7 +63,7 @@ public struct KeyValueStore: StateMachine {
 
     private func read(_ view: KeyValueView) -> KeyValueResponse {
         let hash = stableHash(view.key)
-        let shard = Self.shard(hash)
+        let shard = place(hash)
         guard let position = shards[shard].find(view.key, hash: hash) else { return .absent }
         return .value(Bytes(shards[shard].items[position].value))
     }
@@ -77,7 +77,7 @@ public struct KeyValueStore: StateMachine {
             return .done
         case CommandTag.delete: return .integer(remove(view.key, hash) ? 1 : 0)
         case CommandTag.putIfAbsent:
-            guard shards[Self.shard(hash)].find(view.key, hash: hash) == nil else { return .integer(0) }
+            guard shards[place(hash)].find(view.key, hash: hash) == nil else { return .integer(0) }
             write(view.key, hash, view.tail)
             return .integer(1)
         case CommandTag.compareAndSet: return compareAndSet(view, hash)
@@ -90,8 +90,14 @@ public struct KeyValueStore: StateMachine {
         }
     }
 
-    private static func shard(_ hash: UInt64) -> Int {
-        Int(truncatingIfNeeded: hash >> 56)
+    private func place(_ hash: UInt64) -> Int { Int(shardPlaces[Int(truncatingIfNeeded: hash >> 56)]) }
+
+    private mutating func placeToWrite(_ hash: UInt64) -> Int {
+        if place(hash) == 0 {
+            shardPlaces[Int(truncatingIfNeeded: hash >> 56)] = UInt16(shards.count)
+            shards.append(KeyValueTable())
+        }
+        return place(hash)
     }
 
     private static func itemHash(_ keyHash: UInt64, _ value: UnsafeRawBufferPointer) -> UInt64 {
@@ -99,7 +105,7 @@ public struct KeyValueStore: StateMachine {
     }
 
     private mutating func write(_ key: UnsafeRawBufferPointer, _ hash: UInt64, _ value: UnsafeRawBufferPointer) {
-        let shard = Self.shard(hash)
+        let shard = placeToWrite(hash)
         let position: Int
         if let found = shards[shard].find(key, hash: hash) {
             position = found
@@ -119,7 +125,7 @@ public struct KeyValueStore: StateMachine {
     }
 
     private mutating func remove(_ key: UnsafeRawBufferPointer, _ hash: UInt64) -> Bool {
-        let shard = Self.shard(hash)
+        let shard = place(hash)
         guard let position = shards[shard].find(key, hash: hash) else { return false }
         itemDigest &-= shards[shard].items[position].digest
         shards[shard].remove(at: position)
@@ -129,7 +135,7 @@ public struct KeyValueStore: StateMachine {
 
     private mutating func compareAndSet(_ view: KeyValueView, _ hash: UInt64) -> KeyValueResponse {
         guard let pair = view.pair else { return .refused(.rejected("malformed compare-and-set")) }
-        let shard = Self.shard(hash)
+        let shard = place(hash)
         guard let position = shards[shard].find(view.key, hash: hash),
             shards[shard].items[position].value.elementsEqual(pair.expected)
         else { return .integer(0) }
@@ -139,7 +145,7 @@ public struct KeyValueStore: StateMachine {
 
     private mutating func increment(_ view: KeyValueView, _ hash: UInt64) -> KeyValueResponse {
         guard let delta = view.delta else { return .refused(.rejected("malformed increment")) }
-        let shard = Self.shard(hash)
+        let shard = place(hash)
         var current: Int64 = 0
         if let position = shards[shard].find(view.key, hash: hash) {
             let number = shards[shard].items[position].value.withUnsafeBytes { parseDecimal($0) }
@@ -153,7 +159,7 @@ public struct KeyValueStore: StateMachine {
     }
 
     private mutating func append(_ view: KeyValueView, _ hash: UInt64) -> KeyValueResponse {
-        let shard = Self.shard(hash)
+        let shard = place(hash)
         guard let position = shards[shard].find(view.key, hash: hash) else {
             write(view.key, hash, view.tail)
             return .integer(Int64(view.tail.count))

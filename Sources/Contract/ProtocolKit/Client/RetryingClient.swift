@@ -81,7 +81,7 @@ extension RetryingClient {
     public mutating func serve(
         _ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>
     ) {
-        switch input {
+        switch consume input {
         case .start, .connected, .notice: break
         case .invoke(let id, let operation): invoke(id, operation, now, &effects)
         case .response(let response, let request, let server):

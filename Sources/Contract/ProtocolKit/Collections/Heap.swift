@@ -26,7 +26,8 @@ package struct Heap<Element: Comparable> {
         elements.withUnsafeMutableBufferPointer { heap in
             var (hole, child) = (0, 1)
             while child < heap.count {
-                if child + 1 < heap.count, heap[child + 1] < heap[child] { child += 1 }
+                // Either child is as likely to be the smaller one, so a branch would often be mispredicted.
+                if child + 1 < heap.count { child &+= heap[child + 1] < heap[child] ? 1 : 0 }
                 guard heap[child] < last else { break }
                 heap[hole] = heap[child]
                 (hole, child) = (child, 2 * child + 1)

@@ -73,19 +73,18 @@ extension Refusal {
 
     /// Reads a RESP error line.
     public init(errorLine: Bytes) {
+        // Compares bytes, because making strings would dominate the cost of a refusal.
         let (word, rest) = Self.firstWord(of: errorLine)
-        switch word {
-        case "MOVED":
-            if let node = UInt32(Self.firstWord(of: rest).word) {
-                self = .redirect(NodeID(node))
-            } else {
-                self = .rejected(errorLine.text)
-            }
-        case "CLUSTERDOWN": self = .noLeader
-        case "BUSY": self = .overloaded
-        case "SESSIONEXPIRED": self = .sessionExpired
-        case "ERR": self = .rejected(rest.text)
-        default: self = .rejected(errorLine.text)
+        if word.spells("CLUSTERDOWN") {
+            self = .noLeader
+        } else if word.spells("MOVED"), let node = UInt32(Self.firstWord(of: rest).word.text) {
+            self = .redirect(NodeID(node))
+        } else if word.spells("BUSY") {
+            self = .overloaded
+        } else if word.spells("SESSIONEXPIRED") {
+            self = .sessionExpired
+        } else {
+            self = .rejected((word.spells("ERR") ? rest : errorLine).text)
         }
     }
 
@@ -101,11 +100,10 @@ extension Refusal {
         "MOVED", "ASK", "READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "NOREPLICAS", "BUSY",
     ]
 
-    /// Splits a line at its first space. Works on bytes, because splitting a string would dominate the cost of a
-    /// refusal.
-    private static func firstWord(of line: Bytes) -> (word: String, rest: Bytes) {
+    /// Splits a line at its first space.
+    private static func firstWord(of line: Bytes) -> (word: Bytes, rest: Bytes) {
         let count = line.withUnsafeBytes { $0.firstIndex(of: UInt8(ascii: " ")) ?? $0.count }
-        return (line[0..<count].text, line[min(count + 1, line.count)..<line.count])
+        return (line[0..<count], line[min(count + 1, line.count)..<line.count])
     }
 }
 
@@ -138,5 +136,11 @@ extension CommandError: CustomStringConvertible {
         case .tooLong(let what, let limit): "\(what) is longer than \(limit) bytes"
         case .unsupported(let reason): "\(reason)"
         }
+    }
+}
+
+extension Bytes {
+    fileprivate func spells(_ word: StaticString) -> Bool {
+        withUnsafeBytes { $0.elementsEqual(UnsafeBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount)) }
     }
 }

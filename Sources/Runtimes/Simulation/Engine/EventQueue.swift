@@ -64,7 +64,8 @@ struct Event: Comparable {
 
     @inline(__always)
     static func < (left: Event, right: Event) -> Bool {
-        left.time < right.time || (left.time == right.time && left.sequence < right.sequence)
+        // One wide comparison needs no branch.
+        UInt128(left.time) << 64 | UInt128(left.sequence) < UInt128(right.time) << 64 | UInt128(right.sequence)
     }
 }
 

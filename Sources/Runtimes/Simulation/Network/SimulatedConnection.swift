@@ -64,7 +64,8 @@ final class SimulatedConnection {
         head += 1
         firstUnanswered += 1
         if head == unanswered.count {
-            unanswered.removeAll(keepingCapacity: true)
+            // `removeAll` destroys tuples through their type's metadata, which is slow.
+            while unanswered.popLast() != nil {}
             head = 0
         } else if head > 64 {
             unanswered.removeFirst(head)

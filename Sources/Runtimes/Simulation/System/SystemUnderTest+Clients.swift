@@ -10,7 +10,8 @@ extension SystemUnderTest {
             let input = try input(event, of: index, engine)
             engine.steps &+= 1
             if engine.trace.isOn { engine.note("c\(index)", input) }
-            clients[index].step(input, at: engine.time(ofClient: index), effects: &clientEffects)
+            let now = engine.time(ofClient: index)
+            clients[index].step(consume input, at: now, effects: &clientEffects)
         } catch {
             return engine.violate("codec", "client \(index) can't read \(event): \(error)")
         }
