@@ -1,16 +1,18 @@
 """Measures what the harness adds to its rows, and prints the table of Documentation/figures.md.
 
-    python3 Benchmarks/overhead.py .build/release/coordbench [--rounds N] [--earlier PROGRAM] [PART ...]
+    python3 Benchmarks/overhead.py .build/release/coordbench [--rounds N] [--earlier REVISION] [PART ...]
 
 It needs etcd, redis-server, redis-benchmark and clang. Each ratio is the median over the rounds, with its range. The
-two sides of a ratio take turns. The parts are floor, etcd, server, generator, check and simulator; the last needs an
-earlier build.
+two sides of a ratio take turns. The parts are floor, etcd, server, generator, check and simulator; the last needs
+--earlier. That revision is built once, in about ten minutes, and kept in .build/overhead. A program's path will do too,
+if it was built with the same optimisations.
 """
 
 import argparse
 import csv
 import json
 import os
+import shlex
 import statistics
 import subprocess
 import sys
@@ -27,6 +29,8 @@ from against_tools import free_port, server, shell
 HERE = Path(__file__).resolve().parent
 WRITES = "--mix put --value-size 256 --nodes 3 --durability synced"
 CONNECTIONS = 50
+# Early revisions don't have these in their manifest, and simulate five times slower without them.
+OPTIMISATIONS = "-Xswiftc -cross-module-optimization -Xswiftc -enforce-exclusivity=unchecked"
 
 # What is compared, and the ratio in each round.
 Row = tuple[str, list[float]]
@@ -114,9 +118,11 @@ class Bench:
             result = json.loads(shell(f"'{program}' simulate raft --seeds 1..500 --format json"))
             return float(result["steps"]) / (time.monotonic() - start)
 
-        if self.earlier:
-            ratios = self.in_turn(partial(rate, self.program), partial(rate, self.earlier))
-            yield "checked steps a second of `simulate raft`, over the earlier build's", ratios
+        if not self.earlier:
+            print("The simulator's row is left out: it needs --earlier.", file=sys.stderr)
+            return
+        ratios = self.in_turn(partial(rate, self.program), partial(rate, self.earlier))
+        yield "checked steps a second of `simulate raft`, over the earlier build's", ratios
 
 
 def redis(port: int) -> AbstractContextManager[None]:
@@ -128,13 +134,28 @@ def redis_benchmark(port: int, depth: int) -> float:
     return float(next(csv.reader(shell(f"redis-benchmark -p {port} {load} --csv").splitlines()[-1:]))[1])
 
 
+def built(revision: str) -> Path:
+    """The release build of a revision of this repository."""
+    git = f"git -C '{HERE.parent}'"
+    commit = shell(f"{git} rev-parse --verify --end-of-options {shlex.quote(revision + '^{commit}')}").strip()
+    program = HERE.parent / ".build" / "overhead" / commit
+    if not program.exists():
+        print(f"building {revision}", file=sys.stderr)
+        program.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=program.parent) as tree:
+            shell(f"{git} archive {commit} | tar -x -C '{tree}'")
+            shell(f"swift build --package-path '{tree}' -c release --product coordbench {OPTIMISATIONS}")
+            Path(tree, ".build/release/coordbench").rename(program)
+    return program
+
+
 def main() -> None:
     names = ["floor", "etcd", "server", "generator", "check", "simulator"]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=Path)
     parser.add_argument("parts", nargs="*", metavar="part")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--earlier", type=Path, metavar="PROGRAM")
+    parser.add_argument("--earlier", metavar="REVISION")
     arguments = parser.parse_intermixed_args()
     if unknown := set(arguments.parts) - set(names):
         parser.error(f"no part '{min(unknown)}'; there are {', '.join(names)}")
@@ -142,7 +163,12 @@ def main() -> None:
         parser.error("--rounds must be at least 1")
     if "simulator" in arguments.parts and not arguments.earlier:
         parser.error("the part 'simulator' needs --earlier")
-    bench = Bench(arguments.program.resolve(), arguments.earlier and arguments.earlier.resolve(), arguments.rounds)
+    if not arguments.program.is_file():
+        parser.error(f"no program '{arguments.program}'")
+    earlier = None
+    if arguments.earlier:
+        earlier = Path(arguments.earlier).resolve() if Path(arguments.earlier).is_file() else built(arguments.earlier)
+    bench = Bench(arguments.program.resolve(), earlier, arguments.rounds)
     print("| | ratio | range |\n|---|--:|--:|")
     with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
         os.chdir(folder)
