@@ -72,6 +72,16 @@ struct FileSystemCommandTests {
         #expect(record.verdict.isCorrect == (durability == "synced"), "\(run.result.testDescription)")
     }
 
+    @Test("the final reads are those of the users that have written, on any generator")
+    func finalReadsOfOtherGenerator() async throws {
+        let kills = (3...6).map { "--fault '1.9s kill \($0)'" }.joined(separator: " ")
+        let run = try await RealRun(
+            "file-system --threads 2 --population '1 mix stat think 10ms' --population '1 mix write think 50ms' "
+                + "--value-size 4096 --timeout 1s --duration 2s \(kills)")
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        #expect(!record.verdict.isCorrect, "\(run.result.testDescription)")
+    }
+
     @Test(
         "impossible settings are refused before the run",
         arguments: [

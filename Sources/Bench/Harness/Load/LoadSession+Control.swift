@@ -36,23 +36,29 @@ extension LoadSession {
     /// The drain time, which allows for clients checking their deadlines only about twenty times per timeout.
     static func drainNanoseconds(timeout: UInt64) -> UInt64 { timeout + timeout / 16 }
 
-    /// Ends, after the first generator has read the final state for the judge. Only called while the load is paused.
-    ///
-    /// The reads share one time-out with the operations that the window left under way.
+    /// Ends, after the users' final reads and the first generator's epilogue. Only called while the load is paused.
     func finish() {
         loop.perform { [self] in
             guard phase == .rest else { return }
             let now = MonotonicClock.now()
-            let windowEnd = min(recorder.windowEnd, now)
-            deadline = max(
-                windowEnd + Self.drainNanoseconds(timeout: plan.timeoutNanoseconds),
-                now + Interruption.graceNanoseconds)
-            if isInterrupted { deadline = now + Interruption.graceNanoseconds }
+            // A verdict depends on each final read, so they have their own timeouts and are tried again.
+            deadline = isInterrupted ? now + Interruption.graceNanoseconds : .max
             enter(.epilogue, now)
-            scripts.run(count: plan.isJudged && share.generator == 0 ? prepare(.epilogue) : 0, mustSucceed: false) {
-                [unowned self] _ in
-                end(MonotonicClock.now())
+            scripts.run(count: plan.isJudged ? prepare(.finalReads) : 0, mustSucceed: true) { [unowned self] _ in
+                runEpilogue()
             }
+        }
+    }
+
+    /// The epilogue shares one timeout with the operations that the window left under way.
+    private func runEpilogue() {
+        guard phase == .epilogue else { return }
+        let now = MonotonicClock.now()
+        let drainEnd = min(recorder.windowEnd, now) + Self.drainNanoseconds(timeout: plan.timeoutNanoseconds)
+        deadline = min(deadline, max(drainEnd, now + Interruption.graceNanoseconds))
+        scripts.run(count: plan.isJudged && share.generator == 0 ? prepare(.epilogue) : 0, mustSucceed: false) {
+            [unowned self] _ in
+            end(MonotonicClock.now())
         }
     }
 

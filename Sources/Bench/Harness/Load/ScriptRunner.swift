@@ -8,6 +8,8 @@ final class ScriptRunner {
         case prologue
         /// The reads that the judge needs to settle.
         case pins
+        /// A generator's users read what only they know to have written.
+        case finalReads
         /// The judge sees the final state.
         case epilogue
     }
@@ -39,9 +41,6 @@ final class ScriptRunner {
     }
 
     var isBusy: Bool { !underWay.isEmpty }
-
-    /// The operations that haven't ended, in the script's order.
-    var unanswered: [(place: Int, sent: UInt64)] { underWay.values.sorted { $0.place < $1.place } }
 
     /// Runs the operations `0..<count`, in place of any earlier script.
     func run(count: Int, mustSucceed: Bool, then done: @escaping (Failure?) -> Void) {
@@ -82,8 +81,10 @@ final class ScriptRunner {
                 break
             }
             guard left > 0, silence <= max(timeout, .seconds(2)) else {
-                defer { abandon() }
-                return onEnd?((place, count, error)) ?? ()
+                // The callback may begin the next script.
+                let done = onEnd
+                abandon()
+                return done?((place, count, error)) ?? ()
             }
             triesLeft = left - 1
             retries.append(place)

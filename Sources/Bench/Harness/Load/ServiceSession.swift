@@ -153,8 +153,8 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
             switch part {
             case .prologue: ProvidedService.Source.prologue(options: plan.workload)
             case .pins: ProvidedService.Source.pins(options: plan.workload)
-            case .epilogue:
-                ProvidedService.Source.epilogue(options: plan.workload) + work.flatMap { $0.source.finalReads }
+            case .finalReads: ProvidedService.Source.finalReads(of: work.lazy.map { $0.source })
+            case .epilogue: ProvidedService.Source.epilogue(options: plan.workload)
             }
         return scripted.count
     }
@@ -208,13 +208,6 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
                 client: users[user].client, user: users[user].number, note, .indeterminate(.timedOut),
                 sent: users[user].sent, now)
         }
-        guard phase == .epilogue else { return }
-        for (place, sent) in scripts.unanswered {
-            record(
-                client: place % clientCount, user: allUsers, ProvidedService.note(of: scripted[place]),
-                .indeterminate(.timedOut), sent: sent, now)
-        }
-        scripts.abandon()
     }
 
     // MARK: Servers

@@ -153,7 +153,7 @@ public protocol OperationSource: Sendable {
     /// The operations that the judge needs after a run, such as reads of the final state. They run once, in order.
     static func epilogue(options: WorkloadOptions) -> [Operation]
 
-    /// The reads of what only this user knows to have written. They run after the epilogue.
+    /// The reads of what only this user knows to have written. They run after the load.
     var finalReads: [Operation] { get }
 }
 
@@ -169,6 +169,11 @@ extension OperationSource where Note == Operation {
 extension OperationSource {
     /// By default the epilogue reads everything that the judge needs.
     public var finalReads: [Operation] { [] }
+
+    /// The final reads of the first 16 users that have some. They run one at a time, so there mustn't be many.
+    package static func finalReads(of users: some Sequence<Self>) -> [Operation] {
+        users.map { $0.finalReads }.filter { !$0.isEmpty }.prefix(16).flatMap { $0 }
+    }
 
     /// By default the load leaves nothing that could be removed.
     public static func removals(options: WorkloadOptions) -> Removals<Operation>? { nil }

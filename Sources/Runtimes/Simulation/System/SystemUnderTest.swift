@@ -117,7 +117,7 @@ extension SystemUnderTest: AnySystemUnderTest {
     @usableFromInline var epilogueCount: Int { epilogue.count }
 
     @usableFromInline
-    func addFinalReads() { epilogue += users.flatMap { $0.source.finalReads } }
+    func addFinalReads() { epilogue += ProvidedService.Source.finalReads(of: users.lazy.map { $0.source }) }
 
     @usableFromInline
     func stopNode(_ node: Int) {

@@ -9,13 +9,10 @@ package struct FileSource: OperationSource {
     /// The transfers of a file that a user writes. Its first files are shorter, so that a short run has evidence.
     private static let transfersOfFile = 16
     private static let mostLogs = 16
-    /// The final reads share one timeout, so only the first users make one.
-    private static let mostFinalReads = 16
 
     private let mix: OperationMix
     private let kinds: [Kind]
     private let bytes: Int
-    private let readsAtEnd: Bool
     private var keys: KeySampler
     private var random: SeededGenerator
     /// The last number that was given to a file or a transfer. Its upper half is the user's, from 1.
@@ -38,7 +35,6 @@ package struct FileSource: OperationSource {
         mix = options.mix
         kinds = Self.kinds(in: options)
         bytes = Transfer.bytes(in: options)
-        readsAtEnd = user < Self.mostFinalReads
         plannedTransfers = kinds.contains(.write) ? 1 : Self.transfersOfFile
         do {
             keys = try KeySampler(options.keys, keyCount: options.keyCount, clientIndex: user, clientCount: users)
@@ -208,7 +204,7 @@ package struct FileSource: OperationSource {
     /// Reads the end of the file that was closed last, so that a loss after the user's last read shows. The file before
     /// it is read too if that is still due.
     package var finalReads: [FileOperation] {
-        guard readsAtEnd, let (file, transfers, _) = written else { return [] }
+        guard let (file, transfers, _) = written else { return [] }
         return steps.filter { $0.kind == .read } + [
             FileOperation(.read, .read(file, position: transfers - 1, bytes: bytes))
         ]
