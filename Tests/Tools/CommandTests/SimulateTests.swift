@@ -14,6 +14,14 @@ struct SimulateTests {
         #expect(!result.errors.contains("seeds,"))
     }
 
+    @Test("final reads that outlast the limit for liveness are no violation while they are answered")
+    func longEpilogue() async throws {
+        let line =
+            "coordbench simulate raft --seeds 1 --keys 400 --operations 10 --fault none --region-matrix five-regions"
+        let result = try await Command.run(Command.arguments(of: line))
+        #expect(result.status == 0, "\(result.testDescription)")
+    }
+
     @Test("simulate shows the time that a slow disk adds to operations")
     func answerTimes() async throws {
         let line = "coordbench simulate unreplicated --seeds 1 --operations 20 --workload put --fault"

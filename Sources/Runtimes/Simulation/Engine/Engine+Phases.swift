@@ -42,7 +42,7 @@ extension Engine {
         }
         phase = .epilogue
         system.addFinalReads()
-        scriptPosition = 0
+        (scriptPosition, positionAtLastLimit) = (0, 0)
         if trace.isOn { trace.line(now, "-- the epilogue begins") }
         guard system.epilogueCount > 0 else { return beginQuiet() }
         queue.push(
@@ -57,8 +57,8 @@ extension Engine {
         case .chaos:
             beginRecovery()
             endRecoveryIfDone()
-        case .prologue where scriptPosition > prologuePosition:
-            prologuePosition = scriptPosition
+        case .prologue where scriptPosition > positionAtLastLimit, .epilogue where scriptPosition > positionAtLastLimit:
+            positionAtLastLimit = scriptPosition
             queue.push(.phaseEnd, at: now + options.livenessLimitNanoseconds, target: 0, payload: number)
         case .prologue:
             liveness = .violated(

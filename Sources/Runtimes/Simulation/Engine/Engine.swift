@@ -82,7 +82,7 @@ final class Engine {
     /// What a goal lacked when that deadline was last set, and how often it was extended.
     @exclusivity(unchecked) var lastShortfall: (flaw: String?, extensions: Int) = (nil, 0)
     /// The position in the prologue when its time limit was last set.
-    @exclusivity(unchecked) var prologuePosition = 0
+    @exclusivity(unchecked) var positionAtLastLimit = 0
     /// Nodes that refused to start with a damaged disk.
     @exclusivity(unchecked) var detected: [Halt] = []
     @exclusivity(unchecked) var scheduledFaults: [Fault] = []
