@@ -54,7 +54,8 @@ static void *keep_log(void *argument) {
     static char zeros[PAGE_BYTES];
     char name[] = "bare-relay-XXXXXX";
     int socket = *(int *)argument, log = mkstemp(name);
-    CHECK(log >= 0 && unlink(name) == 0);
+    // The file stays in the current folder, because btrfs may skip the sync of a file without a name.
+    CHECK(log >= 0);
     for (long filled = 0; filled < LOG_BYTES; filled += PAGE_BYTES) CHECK(write(log, zeros, PAGE_BYTES) == PAGE_BYTES);
     CHECK(fsync(log) == 0);
     struct request batch[64];

@@ -82,6 +82,9 @@ struct MachineFloorTests {
         #expect(floor.floorNanoseconds(messageDelays: 4, syncDelays: 1, disksBusy: 1) == 180)
         #expect(floor.floorNanoseconds(messageDelays: 4, syncDelays: 1, disksBusy: 3) == 230)
         #expect(floor.floorNanoseconds(messageDelays: 0, syncDelays: 2, disksBusy: 5) == 400)
+        var disturbed = floor
+        disturbed.sync = cost(900)
+        #expect(disturbed.floorNanoseconds(messageDelays: 0, syncDelays: 1, disksBusy: 3) == 150)
     }
 
     @Test("every step of the machine is measured and leaves no file behind")

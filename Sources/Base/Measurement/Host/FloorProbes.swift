@@ -43,7 +43,10 @@ enum SyncProbe {
     ) throws(MeasurementError) -> MachineFloor.Cost {
         var descriptors: [Int32] = []
         defer { for descriptor in descriptors { close(descriptor) } }
-        for number in 0..<files { descriptors.append(try zeroFilledFile(folder, number)) }
+        // The files keep their names meanwhile, because btrfs may skip the sync of a file without one.
+        let paths = (0..<files).map { "\(folder)/floor-\(getpid())-\(MonotonicClock.now())-\($0)" }
+        defer { for path in paths { unlink(path) } }
+        for path in paths { descriptors.append(try zeroFilledFile(path)) }
         let results = descriptors.map { _ in Handed<Result<[Double], MeasurementError>>(.success([])) }
         var threads: [OwnThread] = []
         defer { for thread in threads { thread.join() } }
@@ -57,12 +60,9 @@ enum SyncProbe {
         return .init(of: samples)
     }
 
-    /// Creates a file and unlinks it at once, so that nothing is left behind even after a crash.
-    private static func zeroFilledFile(_ folder: String, _ number: Int) throws(MeasurementError) -> Int32 {
-        let path = "\(folder)/floor-\(getpid())-\(MonotonicClock.now())-\(number)"
+    private static func zeroFilledFile(_ path: String) throws(MeasurementError) -> Int32 {
         let descriptor = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw .last("open", path: path) }
-        let unlinked = unlink(path) == 0 ? nil : MeasurementError.last("unlink", path: path)
         // A page at a time, as a log does: the kernel then caches single pages, which are the quickest to sync.
         let page = [UInt8](repeating: 0, count: 4_096)
         var (written, last) = (0, 0)
@@ -70,13 +70,12 @@ enum SyncProbe {
             last = write(descriptor, page, page.count)
             written += last
         } while last == page.count && written < fileBytes
-        let failure =
-            unlinked
-            ?? (last < 0
-                ? .last("write", path: path)
-                : written < fileBytes
-                    ? .system(call: "write", code: ENOSPC, path: path)
-                    : fsync(descriptor) != 0 ? .last("fsync", path: path) : nil)
+        let failure: MeasurementError? =
+            last < 0
+            ? .last("write", path: path)
+            : written < fileBytes
+                ? .system(call: "write", code: ENOSPC, path: path)
+                : fsync(descriptor) != 0 ? .last("fsync", path: path) : nil
         if let failure {
             close(descriptor)
             throw failure

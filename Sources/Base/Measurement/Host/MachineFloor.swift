@@ -93,11 +93,13 @@ public struct MachineFloor: Sendable, Codable, Equatable {
     /// The lower bound on an operation's latency, from the median costs.
     ///
     /// A message delay costs half a round trip. A sync delay costs one sync while `disksBusy` nodes sync concurrently,
-    /// estimated linearly from the measurements with one and three files.
+    /// estimated linearly from the measurements with one and three files. If one file measured slower than three, it was
+    /// disturbed, and the lower figure counts.
     public func floorNanoseconds(messageDelays: Double, syncDelays: Double, disksBusy: Int) -> Double {
         precondition(messageDelays >= 0 && syncDelays >= 0, "delays are not negative")
-        let perFurtherDisk = max(0, syncAmongThree.medianNanoseconds - sync.medianNanoseconds) / 2
-        let oneSync = sync.medianNanoseconds + perFurtherDisk * Double(max(0, disksBusy - 1))
+        let alone = min(sync.medianNanoseconds, syncAmongThree.medianNanoseconds)
+        let perFurtherDisk = (syncAmongThree.medianNanoseconds - alone) / 2
+        let oneSync = alone + perFurtherDisk * Double(max(0, disksBusy - 1))
         return messageDelays * loopbackRoundTrip.medianNanoseconds / 2 + syncDelays * oneSync
     }
 }

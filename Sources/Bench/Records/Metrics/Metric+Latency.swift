@@ -22,7 +22,8 @@ extension Metric {
             ) { $0.floorNanoseconds },
             .number(
                 "floor_multiple_p50", .number, .lower, .measured,
-                "`latency_p50_ns` over `floor_ns`: comparable from machine to machine."
+                "`latency_p50_ns` over `floor_ns`: comparable between machines with similar disks. The floor is "
+                    + "estimated by separate probes, so noise can bring this below 1."
             ) { row in
                 guard let floor = row.floorNanoseconds else { return nil }
                 return row.operation.latency(atQuantile: 0.5).map { Double($0.nanoseconds) / floor }
