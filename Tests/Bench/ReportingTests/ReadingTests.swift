@@ -104,6 +104,16 @@ struct ReadingTests {
             ])
     }
 
+    @Test("a report says so if a bare algorithm stands beside a product")
+    func unequalWork() {
+        var product = Fixtures.raft
+        product.subjectVersion = "3.4.23"
+        let said = [[Fixtures.raft, product], [product], [Fixtures.raft]].map { records in
+            Doubts.sentences(for: Self.results(records)).contains { $0.topic == "Unequal work" }
+        }
+        #expect(said == [true, false, false])
+    }
+
     @Test("a noisy host doesn't hide that operations failed")
     func gravestReason() {
         var record = Fixtures.raft
