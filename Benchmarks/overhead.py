@@ -2,10 +2,10 @@
 
     python3 Benchmarks/overhead.py .build/release/coordbench [--rounds N] [--earlier REVISION] [PART ...]
 
-It needs etcd, redis-server, redis-benchmark and clang. Each ratio is the median over the rounds, with its range. The
-two sides of a ratio take turns. The parts are floor, etcd, server, generator, check and simulator; the last needs
---earlier. That revision is built once, in about ten minutes, and kept in .build/overhead. A program's path will do too,
-if it was built with the same optimisations.
+It needs etcd, redis-server, redis-benchmark and clang. Each ratio is the median over the rounds, with its range. Where
+two programs are compared, they take turns. The parts are floor, check, etcd, server, generator and simulator; the last
+needs --earlier. That revision is built once, in about ten minutes, and kept in .build/overhead. A program's path will
+do too, if it was built with the same optimisations.
 """
 
 import argparse
@@ -13,6 +13,7 @@ import csv
 import json
 import os
 import shlex
+import shutil
 import statistics
 import subprocess
 import sys
@@ -20,7 +21,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
@@ -29,6 +30,18 @@ from against_tools import free_port, server, shell
 HERE = Path(__file__).resolve().parent
 WRITES = "--mix put --value-size 256 --nodes 3 --durability synced"
 CONNECTIONS = 50
+# Its clients go to the leader, as raft's do.
+ETCD = "'etcd[contact=leader]'"
+REDIS = ["redis-server", "redis-cli", "redis-benchmark"]
+# Each part, which ratios are better in it, and the programs that it needs.
+PARTS = {
+    "floor": ("lower", ["clang"]),
+    "check": ("lower", []),
+    "etcd": ("higher", ["etcd"]),
+    "server": ("higher", REDIS),
+    "generator": ("higher", REDIS),
+    "simulator": ("higher", []),
+}
 # Early revisions don't have these in their manifest, and simulate five times slower without them.
 OPTIMISATIONS = "-Xswiftc -cross-module-optimization -Xswiftc -enforce-exclusivity=unchecked"
 
@@ -40,15 +53,20 @@ Row = tuple[str, list[float]]
 class Bench:
     """The measurements, each of which yields rows."""
 
-    program: Path
-    earlier: Path | None
+    # Both programs are quoted for the shell.
+    program: str
+    earlier: str | None
     rounds: int
+    # Whether each trial of the current row was valid.
+    validity: list[bool] = field(default_factory=list)
 
     def run(self, arguments: str, column: str = "throughput_per_s") -> dict[str, float]:
         """A column of one run, by system. A verdict other than `correct` ends the script."""
         flags = "--duration 2s --warm-up 500ms --allow-invalid --format csv --output results"
-        rows = csv.DictReader(shell(f"'{self.program}' run {arguments} {flags}").splitlines())
-        return {row["system"]: float(row[column]) for row in reversed(list(rows)) if row["operation"] == "all"}
+        lines = shell(f"{self.program} run {arguments} {flags}").splitlines()
+        rows = [row for row in csv.DictReader(lines) if row["operation"] == "all"]
+        self.validity += [row["valid"] == "true" for row in rows]
+        return {row["system"]: float(row[column]) for row in reversed(rows)}
 
     def in_turn(self, own: Callable[[], float], other: Callable[[], float]) -> list[float]:
         ratios = []
@@ -58,10 +76,10 @@ class Bench:
         return ratios
 
     def floor(self) -> Iterator[Row]:
-        for system, load in ("raft", WRITES), ("2pc", "--mix transfer --durability synced"):
+        for system, kind, load in ("raft", "put", WRITES), ("2pc", "transfer", "--mix transfer --durability synced"):
             runs = [self.run(f"{system} {load} --clients 1", "floor_multiple_p50") for _ in range(self.rounds)]
-            yield f"`{system}`'s median with one client, synced, over its floor", [run[system] for run in runs]
-        shell(f"clang -O2 -Wall -Werror -pthread -o bare_relay '{HERE}/bare_relay.c'")
+            yield f"`{system}`'s median {kind}, one client, synced, over its floor", [run[system] for run in runs]
+        shell(f"clang -O2 -Wall -Werror -pthread -o bare_relay {quoted(HERE / 'bare_relay.c')}")
         yield (
             "`raft`'s median over that of a bare relay in C, with the same messages and syncs",
             self.in_turn(
@@ -72,22 +90,23 @@ class Bench:
 
     def etcd(self) -> Iterator[Row]:
         for depth in 256, 1024:
-            runs = [self.run(f"raft etcd {WRITES} --clients 16 --in-flight {depth // 16}") for _ in range(self.rounds)]
+            load = f"{WRITES} --clients 16 --in-flight {depth // 16}"
+            runs = [self.run(f"raft {ETCD} {load}") for _ in range(self.rounds)]
             yield f"`raft` against etcd, {depth:,} synced writes in flight", [run["raft"] / run["etcd"] for run in runs]
         # A grant and its release are two writes.
         users = "--clients 8 --in-flight 8"
         locks = f"raft-lock --durability synced --mix acquire=1,release=1 --key-count 65 --keys conflict:1 {users}"
         yield (
-            "`raft-lock`'s grants against half of etcd's writes, 64 users",
+            "`raft-lock`'s grants, 64 users, 1 % on a shared lock, against half of etcd's writes",
             self.in_turn(
                 lambda: self.run(f"{locks} --hold 100us")["raft-lock"],
-                lambda: self.run(f"etcd {WRITES} {users}")["etcd"] / 2,
+                lambda: self.run(f"{ETCD} {WRITES} {users}")["etcd"] / 2,
             ),
         )
 
     def server(self) -> Iterator[Row]:
         own, other = free_port(), free_port()
-        command = f"'{self.program}' serve unreplicated --durability memory --client-port {own}"
+        command = f"{self.program} serve unreplicated --durability memory --client-port {own}"
         with server(command, f"redis-cli -p {own} ping"), redis(other):
             for depth in 1, 16:
                 ratios = self.in_turn(partial(redis_benchmark, own, depth), partial(redis_benchmark, other, depth))
@@ -103,19 +122,19 @@ class Bench:
         with redis(port):
             for depth in 1, 16:
                 ratios = self.in_turn(partial(rate, depth), partial(redis_benchmark, port, depth))
-                yield f"the generator, with judging, against `redis-benchmark -P {depth}` on one Redis", ratios
+                yield f"the generator, recording a history, against `redis-benchmark -P {depth}` on one Redis", ratios
 
     def check(self) -> Iterator[Row]:
-        shell(f"'{sys.executable}' '{HERE}/register_history.py' 1000000 > history.edn")
-        command = f"'{self.program}' check history.edn --model register --format json"
+        shell(f"{quoted(sys.executable)} {quoted(HERE / 'register_history.py')} 1000000 > history.edn")
+        command = f"{self.program} check history.edn --model register --format json"
         runs = [json.loads(shell(command)) for _ in range(self.rounds)]
         ratios = [run["readNanoseconds"] / run["judgeNanoseconds"] for run in runs]
-        yield "`check` of 1,000,000 operations: time to read over time to judge", ratios
+        yield "`check` of 1,000,000 plain operations: time to read over time to judge", ratios
 
     def simulator(self) -> Iterator[Row]:
-        def rate(program: Path) -> float:
+        def rate(program: str) -> float:
             start = time.monotonic()
-            result = json.loads(shell(f"'{program}' simulate raft --seeds 1..500 --format json"))
+            result = json.loads(shell(f"{program} simulate raft --seeds 1..500 --format json"))
             return float(result["steps"]) / (time.monotonic() - start)
 
         if not self.earlier:
@@ -134,48 +153,66 @@ def redis_benchmark(port: int, depth: int) -> float:
     return float(next(csv.reader(shell(f"redis-benchmark -p {port} {load} --csv").splitlines()[-1:]))[1])
 
 
+def quoted(path: Path | str) -> str:
+    return shlex.quote(str(path))
+
+
 def built(revision: str) -> Path:
     """The release build of a revision of this repository."""
-    git = f"git -C '{HERE.parent}'"
-    commit = shell(f"{git} rev-parse --verify --end-of-options {shlex.quote(revision + '^{commit}')}").strip()
+    git = f"git -C {quoted(HERE.parent)}"
+    commit = shell(f"{git} rev-parse -q --verify --end-of-options {quoted(revision + '^{commit}')} || true").strip()
+    if not commit:
+        sys.exit(f"error: '{revision}' is neither a program nor a revision")
     program = HERE.parent / ".build" / "overhead" / commit
     if not program.exists():
         print(f"building {revision}", file=sys.stderr)
         program.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=program.parent) as tree:
-            shell(f"{git} archive {commit} | tar -x -C '{tree}'")
-            shell(f"swift build --package-path '{tree}' -c release --product coordbench {OPTIMISATIONS}")
+            shell(f"{git} archive {commit} | tar -x -C {quoted(tree)}")
+            shell(f"swift build --package-path {quoted(tree)} -c release --product coordbench {OPTIMISATIONS}")
             Path(tree, ".build/release/coordbench").rename(program)
     return program
 
 
+def print_tables(bench: Bench, parts: list[str]) -> None:
+    heading = None
+    for name in parts:
+        better = PARTS[name][0]
+        for title, ratios in getattr(bench, name)():
+            if better != heading:
+                print(f"\n| {better} is better | ratio | range | valid trials |\n|---|--:|--:|--:|")
+                heading = better
+            valid = f"{sum(bench.validity)} of {len(bench.validity)}" if bench.validity else "–"
+            bench.validity.clear()
+            cells = f"{statistics.median(ratios):.2f} | {min(ratios):.2f} to {max(ratios):.2f} | {valid}"
+            print(f"| {title} | {cells} |", flush=True)
+
+
 def main() -> None:
-    names = ["floor", "etcd", "server", "generator", "check", "simulator"]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("program", type=Path)
-    parser.add_argument("parts", nargs="*", metavar="part")
+    parser.add_argument("program")
+    parser.add_argument("parts", nargs="*", metavar="part", default=[])
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--earlier", metavar="REVISION")
     arguments = parser.parse_intermixed_args()
-    if unknown := set(arguments.parts) - set(names):
-        parser.error(f"no part '{min(unknown)}'; there are {', '.join(names)}")
+    if unknown := set(arguments.parts) - set(PARTS):
+        parser.error(f"no part '{min(unknown)}'; there are {', '.join(PARTS)}")
     if arguments.rounds < 1:
         parser.error("--rounds must be at least 1")
     if "simulator" in arguments.parts and not arguments.earlier:
         parser.error("the part 'simulator' needs --earlier")
-    if not arguments.program.is_file():
-        parser.error(f"no program '{arguments.program}'")
+    parts = [name for name in PARTS if name in (arguments.parts or PARTS)]
+    for needed in [arguments.program] + [tool for name in parts for tool in PARTS[name][1]]:
+        if not shutil.which(needed):
+            parser.error(f"no program '{needed}'")
     earlier = None
-    if arguments.earlier:
-        earlier = Path(arguments.earlier).resolve() if Path(arguments.earlier).is_file() else built(arguments.earlier)
-    bench = Bench(arguments.program.resolve(), earlier, arguments.rounds)
-    print("| | ratio | range |\n|---|--:|--:|")
+    if arguments.earlier and "simulator" in parts:
+        given = Path(arguments.earlier)
+        earlier = quoted(given.resolve() if given.is_file() else built(arguments.earlier))
+    bench = Bench(quoted(Path(shutil.which(arguments.program) or "").resolve()), earlier, arguments.rounds)
     with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
         os.chdir(folder)
-        for name in arguments.parts or names:
-            for title, ratios in getattr(bench, name)():
-                cells = f"{statistics.median(ratios):.2f} | {min(ratios):.2f} to {max(ratios):.2f}"
-                print(f"| {title} | {cells} |", flush=True)
+        print_tables(bench, parts)
 
 
 if __name__ == "__main__":
@@ -183,3 +220,5 @@ if __name__ == "__main__":
         main()
     except subprocess.CalledProcessError as error:
         sys.exit(f"error: exit code {error.returncode} from {error.cmd}\n{error.stderr}")
+    except KeyboardInterrupt:
+        sys.exit(130)
