@@ -30,10 +30,11 @@ struct SimulateReport {
             parts[0] += "their node was down; --trace shows which"
         }
         let roundTrip = request.setting.options.network.regions.longestRoundTrip
-        if summary.failureCount > 0, roundTrip > 0 {
+        if roundTrip > 0, summary.failures.contains(where: { if case .violated = $0.liveness { true } else { false } })
+        {
             parts[0] +=
                 "\nnote: round trips take up to \(Quantity.describe(nanoseconds: roundTrip)), and the system's timeouts "
-                + "and leases aren't raised to match; that alone can stop answers and repairs"
+                + "and leases aren't raised to match; that alone can violate liveness"
         }
         for (place, result) in (summary.failures + summary.unknown).prefix(10).enumerated() {
             if place == 0, let shrunk, shrunk.result.seed == result.seed {

@@ -82,6 +82,16 @@ struct FileSystemCommandTests {
         #expect(!record.verdict.isCorrect, "\(run.result.testDescription)")
     }
 
+    @Test("the loss of logs shows too, though hanging appends use up the time for the epilogue", arguments: 2...3)
+    func logsLost(seed: Int) async throws {
+        let kills = (3...6).map { "--fault '1.9s kill \($0)'" }.joined(separator: " ")
+        let run = try await RealRun(
+            "file-system --mix append=80,read=20 --clients 2 --think 20ms --value-size 4096 --timeout 1s "
+                + "--seed \(seed) --duration 2s \(kills)")
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        #expect(!record.verdict.isCorrect, "\(run.result.testDescription)")
+    }
+
     @Test(
         "impossible settings are refused before the run",
         arguments: [

@@ -9,16 +9,17 @@ enum Doubts {
             + single(results.records) + simulated(results.records) + unequal(results.records)
     }
 
-    /// Says that a bare algorithm stands beside a product.
+    /// Says that a bare algorithm is ranked beside a product.
     private static func unequal(_ records: [TrialRecord]) -> [Sentence] {
-        let own = records.filter { $0.subjectVersion == nil && $0.plan.subject.startsNodes }
-        // A served system of our own gives its name in the place of a version.
-        let real = records.filter { $0.subjectVersion?.contains(".") == true }
-        guard !own.isEmpty, !real.isEmpty else { return [] }
+        let isMixed = Topic.sorting(records).contains { _, ranked in
+            // A served system of our own gives its name in the place of a version.
+            ranked.contains { $0.subjectVersion?.contains(".") == true }
+                && ranked.contains { $0.subjectVersion == nil && $0.plan.subject.startsNodes }
+        }
         let text =
-            "coordbench's own systems are bare algorithms. A product such as \(real[0].plan.variant) does more, in its "
-            + "storage and its client protocol, so a ranking doesn't compare the algorithms alone."
-        return [Sentence(topic: "Unequal work", text: text)]
+            "coordbench's own systems are bare algorithms, and a product has its own storage, client protocol and "
+            + "features. So a ranking of both doesn't compare the algorithms alone."
+        return isMixed ? [Sentence(topic: "Unequal work", text: text)] : []
     }
 
     /// Says that figures come from the simulator, and what it leaves out.

@@ -141,6 +141,6 @@ extension CommandError: CustomStringConvertible {
 
 extension Bytes {
     fileprivate func spells(_ word: StaticString) -> Bool {
-        withUnsafeBytes { $0.elementsEqual(UnsafeBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount)) }
+        equals(UnsafeRawBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount))
     }
 }

@@ -81,7 +81,7 @@ final class Engine {
     @exclusivity(unchecked) var quietUntil = UInt64(0)
     /// What a goal lacked when that deadline was last set, and how often it was extended.
     @exclusivity(unchecked) var lastShortfall: (flaw: String?, extensions: Int) = (nil, 0)
-    /// The position in the prologue when its time limit was last set.
+    /// The position in the prologue or epilogue when its time limit was last set.
     @exclusivity(unchecked) var positionAtLastLimit = 0
     /// Nodes that refused to start with a damaged disk.
     @exclusivity(unchecked) var detected: [Halt] = []

@@ -201,13 +201,15 @@ package struct FileSource: OperationSource {
             }
     }
 
-    /// Reads the end of the file that was closed last, so that a loss after the user's last read shows. The file before
-    /// it is read too if that is still due.
+    /// Reads the ends of the file that was closed last and of the longest log, so that a loss after the user's last read
+    /// shows. The file before is read too if that is still due.
     package var finalReads: [FileOperation] {
-        guard let (file, transfers, _) = written else { return [] }
-        return steps.filter { $0.kind == .read } + [
-            FileOperation(.read, .read(file, position: transfers - 1, bytes: bytes))
-        ]
+        var ends = written.map { [($0.file, $0.transfers)] } ?? []
+        if let (log, length) = logLengths.enumerated().max(by: { $0.element < $1.element }), length > 0 {
+            ends.append((.log(log), length))
+        }
+        return steps.filter { $0.kind == .read }
+            + ends.map { file, transfers in FileOperation(.read, .read(file, position: transfers - 1, bytes: bytes)) }
     }
 
     package static func removals(options: WorkloadOptions) -> Removals<FileOperation>? {
