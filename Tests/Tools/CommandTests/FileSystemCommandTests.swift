@@ -74,20 +74,20 @@ struct FileSystemCommandTests {
 
     @Test("the final reads are those of the users that have written, on any generator")
     func finalReadsOfOtherGenerator() async throws {
-        let kills = (3...6).map { "--fault '1.9s kill \($0)'" }.joined(separator: " ")
+        let kills = (3...6).map { "--fault '1s kill \($0)'" }.joined(separator: " ")
         let run = try await RealRun(
             "file-system --threads 2 --population '1 mix stat think 10ms' --population '1 mix write think 50ms' "
-                + "--value-size 4096 --timeout 1s --duration 2s \(kills)")
+                + "--value-size 4096 --timeout 3s --duration 3s \(kills)")
         let record = try #require(run.records.first, "\(run.result.testDescription)")
         #expect(!record.verdict.isCorrect, "\(run.result.testDescription)")
     }
 
     @Test("the loss of logs shows too, though hanging appends use up the time for the epilogue", arguments: 2...3)
     func logsLost(seed: Int) async throws {
-        let kills = (3...6).map { "--fault '1.9s kill \($0)'" }.joined(separator: " ")
+        let kills = (3...6).map { "--fault '1s kill \($0)'" }.joined(separator: " ")
         let run = try await RealRun(
-            "file-system --mix append=80,read=20 --clients 2 --think 20ms --value-size 4096 --timeout 1s "
-                + "--seed \(seed) --duration 2s \(kills)")
+            "file-system --mix append=98,read=2 --clients 2 --think 2ms --value-size 4096 --timeout 3s "
+                + "--seed \(seed) --duration 3s \(kills)")
         let record = try #require(run.records.first, "\(run.result.testDescription)")
         #expect(!record.verdict.isCorrect, "\(run.result.testDescription)")
     }
