@@ -79,6 +79,9 @@ public struct OptionReader: Sendable {
         return mutation.flatMap { name in rules.first { $0.name == name } }
     }
 
+    /// Whether the user has named the option, even with its default value.
+    package func isGiven(_ name: String) -> Bool { given[name] != nil }
+
     /// Rejects a value that conflicts with other options or with the system.
     public mutating func refuse(_ reason: OptionError) {
         error = error ?? reason

@@ -78,6 +78,7 @@ public struct DatabaseNode: ProtocolNode {
         else {
             return halt("the stored state has another number of nodes, or another value of the option 'by'", &effects)
         }
+        if let objection = options.objection(to: store.catalogue) { return halt(objection, &effects) }
         station.random = SeededGenerator(seed: recovery.seed)
         station.loggedBytes += recovery.log.reduce(0) { $0 + $1.payload.count + 32 }
         if let pause = options.churnPause { churn.due = station.now + pause + station.random.below(pause) }

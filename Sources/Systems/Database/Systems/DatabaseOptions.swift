@@ -4,6 +4,8 @@ import ProtocolKit
 public struct DatabaseOptions: Sendable {
     let partitioning: Partitioning
     let partitions: Int
+    /// Whether the user has named `partitions`. Otherwise stored data opens with whatever partitions it has.
+    let insistsOnPartitions: Bool
     /// Nil for three, or all nodes if there are fewer.
     let replicas: Int?
     let splitKeys: Int?
@@ -27,6 +29,7 @@ public struct DatabaseOptions: Sendable {
         self.partitions = options.integer(
             "partitions", 1...PartitionMap.mostPartitions, default: partitions,
             "equal partitions with which a new cluster begins")
+        insistsOnPartitions = options.isGiven("partitions")
         replicas = unlessZero(
             options.integer(
                 "replicas", 0...Partition.mostMembers, default: 0,
@@ -53,6 +56,18 @@ public struct DatabaseOptions: Sendable {
     }
 
     func replicas(among nodes: Int) -> Int { replicas ?? min(3, nodes) }
+
+    /// Why a stored catalogue doesn't fit the options that the user has named; nil if it does.
+    func objection(to stored: PartitionMap) -> String? {
+        if let replicas, stored.began(withOtherReplicasThan: replicas) {
+            return "the stored data didn't begin with replicas=\(replicas); leave that option out, and change a "
+                + "partition's replicas with PARTITION.MOVE"
+        }
+        guard insistsOnPartitions, !stored.mayDescend(from: PartitionMap(count: partitions, replicas: 1, nodes: 1))
+        else { return nil }
+        let began = stored.firstStarts.map { "began with partitions=\($0.count), not" } ?? "didn't begin with"
+        return "the stored data \(began) partitions=\(partitions); leave that option out, or name another data folder"
+    }
 
     /// The time between heartbeats.
     var tick: UInt64 { electionTimeout / 6 }
