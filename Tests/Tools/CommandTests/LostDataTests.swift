@@ -105,6 +105,22 @@ struct LostDataTests {
         }
     }
 
+    @Test("A store that lacks a member's folder starts with that member as a replacement, which gets its keys back")
+    func storeMember() async throws {
+        try await TemporaryFolder.with { folder in
+            let arguments = ["sharded-store", "--nodes", "5", "--data", folder.path]
+            try await ServedCluster.withNodes(arguments) { nodes, _ in
+                #expect(try await ServedFolderTests.askLeader(nodes[1].address, ["SET", "k", "v"]) == .ok)
+            }
+            try FileManager.default.removeItem(at: folder.appendingPathComponent("node-2"))
+            try await Command.run(["serve"] + arguments).expect(status: 65, error: "--replace")
+            try await ServedCluster.withNodes(arguments + ["--replace", "2"]) { nodes, _ in
+                let answer = try await ServedFolderTests.askLeader(nodes[2].address, ["GET", "k"])
+                #expect(answer == .bulk("v"))
+            }
+        }
+    }
+
     @Test("A full disk makes the server exit with 74", arguments: ["processes", "shared"])
     func fullDisk(isolation: String) async throws {
         try await TemporaryFolder.with { folder in

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 
 /// Every version that a client was told of is on a majority of its key's replicas, by the latest epoch's placement. A
-/// replica that is down counts as holding it, and is checked when it starts again.
+/// replica that is down or awaits its repair counts as holding it, and is checked afterwards.
 ///
 /// At rest, every change has ended and no node holds a key that isn't its own.
 struct MajorityHolds: RestingInvariant {
@@ -40,7 +40,7 @@ struct MajorityHolds: RestingInvariant {
         let lacking = replicas.filter {
             nodes.isUp($0) && !nodes[$0].hasLostData && nodes[$0].state.version(of: key) < version
         }
-        guard replicas.count - lacking.count < placements.quorum else { return nil }
+        guard placements.copies - lacking.count < placements.quorum else { return nil }
         return "version \(version) of key \(key) was acknowledged, and in epoch \(epoch) nodes \(lacking) of its "
             + "replicas \(replicas) lack it"
     }
@@ -48,6 +48,8 @@ struct MajorityHolds: RestingInvariant {
     func atRest(_ nodes: NodeStates<ShardNode>) -> RestingState {
         // A change may wait for any node.
         guard nodes.indices.allSatisfy({ nodes.isUp($0) && !nodes[$0].hasLostData }) else { return .reached }
+        // No repair ends after more members have lost their data than the store tolerates.
+        guard nodes[0].placements.sparedSources >= 0 else { return .reached }
         let last = UInt64(2 * nodes[0].state.accepted.count)
         var sets = ReplicaSets()
         for node in nodes.indices {

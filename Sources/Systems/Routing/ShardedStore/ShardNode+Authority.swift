@@ -9,11 +9,14 @@ struct Move: Sendable {
     /// The report of each new member that has copied what it gains.
     var copied: [CopyReport?]
     var isCopying = false
+    /// How often each node has been asked for its epoch since its last message.
+    var unanswered: [Int]
 
     init(nodes: Int, began: UInt64?) {
         self.began = began
         fenced = Array(repeating: nil, count: nodes)
         copied = Array(repeating: nil, count: nodes)
+        unanswered = Array(repeating: 0, count: nodes)
     }
 }
 
@@ -33,6 +36,9 @@ extension SystemEvent {
 }
 
 extension ShardNode {
+    /// A node is silent after this many questions without an answer. A wrong suspicion only merges changes.
+    private static let mostUnanswered = 10
+
     /// Accepts a change, which waits for the changes before it.
     mutating func accept(_ order: OperatorOrder, _ token: RequestToken, _ now: UInt64, _ effects: inout Effects<Self>) {
         if let objection = objection(to: order) {
@@ -40,19 +46,24 @@ extension ShardNode {
             // The objection may rest on a change that isn't durable yet.
             return effects.reply(.refused(.rejected(objection)), to: token, after: effects.lastTicket)
         }
-        let change = MemberChange(node: order.node, isJoin: order == .join(order.node))
-        state.accepted.append(change)
         effects.count(own: .changeAccepted)
-        let ticket = disk.append(ShardState.Record.accepted.rawValue, change.encoded(), effects: &effects)
+        let change = MemberChange(node: order.node, kind: order == .join(order.node) ? .join : .leave)
+        let ticket = enqueue(change, &effects)
         effects.reply(.done, to: token, after: ticket)
         beginNextChange(now, &effects)
+    }
+
+    @discardableResult
+    mutating func enqueue(_ change: MemberChange, _ effects: inout Effects<Self>) -> Ticket {
+        state.accepted.append(change)
+        return disk.append(ShardState.Record.accepted.rawValue, change.encoded(), effects: &effects)
     }
 
     private func objection(to order: OperatorOrder) -> String? {
         guard id == Self.authority else { return "send orders to node \(Self.authority), the authority" }
         guard state.accepted.count < MemberChange.limit else { return "a cluster takes \(MemberChange.limit) changes" }
         var roster = placements.roster
-        for change in state.accepted.dropFirst(state.layout.changes.count) { roster.note(change.order) }
+        for order in state.accepted.dropFirst(state.layout.changes.count).compactMap(\.order) { roster.note(order) }
         return roster.objection(to: order)
     }
 
@@ -69,17 +80,44 @@ extension ShardNode {
     }
 
     @discardableResult
-    private mutating func beginNextChange(_ now: UInt64, _ effects: inout Effects<Self>) -> Bool {
+    mutating func beginNextChange(_ now: UInt64, _ effects: inout Effects<Self>) -> Bool {
         let count = state.layout.changes.count
         guard move == nil, count < state.accepted.count else { return false }
-        enter(Layout(changes: Array(state.accepted[...count]), isMoving: true), now, &effects)
+        enter(Layout(changes: Array(state.accepted[...count]), moving: 1), now, &effects)
         move = Move(nodes: peers.count, began: now)
         urge(now, &effects)
         return true
     }
 
+    /// The members whose copies the change under way still needs.
+    var awaitedMembers: [NodeID] {
+        move.map { move in placements.roster.members.filter { move.copied[$0.place] == nil } } ?? []
+    }
+
+    /// Stops waiting for a silent member that a waiting change removes or repairs. The changes up to that one are merged
+    /// into the move, which begins again.
+    ///
+    /// That is safe at any time: the old replicas stay the same, and every operation has needed a majority of them.
+    private mutating func passSilentMembers(_ now: UInt64, _ effects: inout Effects<Self>) {
+        let (begun, awaited) = (state.layout.changes.count, awaitedMembers)
+        var asked: [NodeID] = []
+        for (place, change) in state.accepted.enumerated().dropFirst(begun)
+        where change.kind != .join && awaited.contains(change.node) && !asked.contains(change.node) {
+            guard move?.unanswered[change.node.place] ?? 0 < Self.mostUnanswered else {
+                let moving = state.layout.moving + place + 1 - begun
+                enter(Layout(changes: Array(state.accepted[...place]), moving: moving), now, &effects)
+                return move = Move(nodes: peers.count, began: nil)
+            }
+            asked.append(change.node)
+            move?.unanswered[change.node.place] += 1
+            // A node that is behind gets the layout anyway.
+            if peers[change.node.place].entered == epoch { sendLayout(to: change.node, &effects) }
+        }
+    }
+
     /// Repeats what the nodes haven't confirmed.
     mutating func urge(_ now: UInt64, _ effects: inout Effects<Self>) {
+        if state.accepted.count > state.layout.changes.count { passSilentMembers(now, &effects) }
         let behind = peers.indices.dropFirst().filter { peers[$0].entered < epoch }
         for peer in behind { sendLayout(to: NodeID(UInt32(peer)), &effects) }
         if move?.isCopying == true { orderCopying(&effects) }
@@ -87,13 +125,11 @@ extension ShardNode {
     }
 
     mutating func noteFenced(_ peer: NodeID, storedBytes: UInt64, _ effects: inout Effects<Self>) {
-        let old = placements.current.members
+        let old = placements.sources
         if old.contains(peer) { move?.fenced[peer.place] = storedBytes }
         guard let move else { return }
         if move.isCopying { return orderCopying(only: peer, &effects) }
-        guard old.count(where: { move.fenced[$0.place] == nil }) <= placements.copies - placements.quorum else {
-            return
-        }
+        guard old.count(where: { move.fenced[$0.place] == nil }) <= placements.sparedSources else { return }
         self.move?.isCopying = true
         orderCopying(&effects)
     }
@@ -120,7 +156,10 @@ extension ShardNode {
         func add(_ event: SystemEvent, _ amount: Double) { effects.count(own: event, times: UInt64(min(amount, 1e18))) }
         let (reports, stored) = (move.copied.compactMap(\.self), move.fenced.compactMap(\.self))
         let (before, after) = (placements.current.members.count, placements.roster.members.count)
-        effects.count(.membershipChanged)
+        let orders = state.layout.changes.suffix(state.layout.moving).compactMap(\.order)
+        for _ in orders { effects.count(.membershipChanged) }
+        // The figures compare one join or leave with its ideal, which repairs and merged changes don't have.
+        guard orders.count == 1, state.layout.moving == 1 else { return }
         add(.movedBytes, reports.reduce(0) { $0 + Double($1.moved) })
         add(.dueBytes, reports.reduce(0) { $0 + Double($1.due) })
         add(.listedBytes, reports.reduce(0) { $0 + Double($1.listed) })

@@ -5,7 +5,7 @@ extension ShardNode {
         guard state.layout.isMoving else { return }
         if copier == nil {
             // A node holds none of the keys that it gains, so it isn't a source for itself.
-            let sources = placements.current.members.filter { $0 != id }
+            let sources = placements.sources.filter { $0 != id }
             copier = Copier(sources: sources, bytesPerSecond: options.bytesPerSecond, at: now)
         }
         continueCopying(now, &effects)
@@ -22,8 +22,7 @@ extension ShardNode {
         guard var own = copier.take() else { return }
         defer { copier = own }
         own.review(state, at: now)
-        // Without this many sources, each key still has a majority of its old replicas among the others.
-        let spared = placements.copies - placements.quorum + (options.fault == .tooFewSources ? 1 : 0)
+        let spared = placements.sparedSources + (options.fault == .tooFewSources ? 1 : 0)
         guard own.unfinished > spared else {
             let report = CopyReport(
                 moved: state.copiedBytes &+ own.wastedBytes, due: own.dueBytes, listed: own.listedBytes)

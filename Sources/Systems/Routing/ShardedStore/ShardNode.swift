@@ -14,6 +14,8 @@ import Replication
 /// 3. Each member lists the keys that it gains at a majority of their old replicas, and fetches the versions that are
 ///    newer than its own (+Copying).
 /// 4. The authority issues an even epoch, in which only the new replicas count. The others drop the keys (+Sweep).
+///
+/// A node that has lost its data gets its keys back by the same steps (+Repair).
 public struct ShardNode: ProtocolNode {
     /// The type of the messages between nodes.
     public typealias Message = ShardMessage
@@ -37,8 +39,8 @@ public struct ShardNode: ProtocolNode {
     let id: NodeID
     let options: ShardOptions
     private(set) var incarnation = UInt64(0)
-    /// Whether the node has started without its data. It then takes no part, since it can't count in a majority again.
-    private(set) var hasLostData = false
+    /// Whether the node has started without its data. It then takes no part until the authority admits it.
+    var hasLostData = false
     var state = ShardState()
     var placements: Placements
     var disk: WriteLog<ShardState>
@@ -53,7 +55,7 @@ public struct ShardNode: ProtocolNode {
     var acknowledged: [Item] = []
     /// The messages to this node itself, each until its ticket is durable.
     private var own: [(message: Message, ticket: Ticket)] = []
-    private var isRetrySet = false
+    var isRetrySet = false
 
     init(id: NodeID, roster: Roster, options: ShardOptions) {
         self.id = id
@@ -69,6 +71,9 @@ public struct ShardNode: ProtocolNode {
     public var status: NodeStatus {
         let members = placements.roster.members
         let waiting = max(0, state.accepted.count - state.layout.changes.count)
+        let queue = [
+            ("changes_waiting", "\(waiting)"), ("waits_for", awaitedMembers.map(\.description).joined(separator: ",")),
+        ]
         return NodeStatus(
             role: hasLostData ? "lost" : id == Self.authority ? "authority" : members.contains(id) ? "member" : "spare",
             isLeader: id == Self.authority,
@@ -76,17 +81,14 @@ public struct ShardNode: ProtocolNode {
                 ("epoch", "\(epoch)"), ("moving", state.layout.isMoving ? "1" : "0"),
                 ("members", members.map(\.description).joined(separator: ",")), ("keys", "\(state.table.count)"),
                 ("stored_bytes", "\(state.storedBytes)"),
-            ] + (id == Self.authority ? [("changes_waiting", "\(waiting)")] : []))
+            ] + (id == Self.authority ? queue : []))
     }
 
     /// Handles one input.
     public mutating func step(_ input: Input<Self>, at time: Now, effects: inout Effects<Self>) {
         let now = time.monotonic
         acknowledged.removeAll(keepingCapacity: true)
-        if hasLostData {
-            if case .request(_, let token) = input { effects.reply(.refused(.noLeader), to: token) }
-            return
-        }
+        if hasLostData { return stepWithoutData(input, now, &effects) }
         switch input {
         case .start(let recovery): start(recovery, now, &effects)
         case .message(let message, let peer): receive(message, from: peer, now, &effects)
@@ -113,7 +115,7 @@ public struct ShardNode: ProtocolNode {
     private mutating func start(_ recovery: Recovery, _ now: UInt64, _ effects: inout Effects<Self>) {
         incarnation = recovery.incarnation
         hasLostData = recovery.isReplacement
-        guard !hasLostData else { return }
+        guard !hasLostData else { return askForRepair(now, &effects) }
         do {
             state = try disk.recover(recovery)
         } catch {
@@ -127,17 +129,22 @@ public struct ShardNode: ProtocolNode {
         }
         placements = stored
         if disk.lastIndex > .zero { effects.count(.recovered) }
-        if state.settings.isEmpty {
-            state.settings = Bytes(options.placing)
-            _ = disk.append(ShardState.Record.settings.rawValue, state.settings, effects: &effects)
-        }
+        if state.settings.isEmpty { recordSettings(&effects) }
         if epoch > 0 { beginSweep(now, &effects) }
         if id == Self.authority { resumeChanges(now, &effects) }
     }
 
+    mutating func recordSettings(_ effects: inout Effects<Self>) {
+        state.settings = Bytes(options.placing)
+        disk.append(ShardState.Record.settings.rawValue, state.settings, effects: &effects)
+    }
+
     private mutating func receive(_ message: Message, from peer: NodeID, _ now: UInt64, _ effects: inout Effects<Self>)
     {
-        guard peers.indices.contains(peer.place), agrees(with: message, of: peer, now, &effects) else { return }
+        guard peers.indices.contains(peer.place) else { return }
+        if case .lost(let lostIn) = message.body { return repair(peer, incarnation: lostIn, now, &effects) }
+        move?.unanswered[peer.place] = 0
+        guard agrees(with: message, of: peer, now, &effects) else { return }
         switch message.body {
         case .query(let operation, let key, let isRead):
             let held = state.held(key)
@@ -150,7 +157,7 @@ public struct ShardNode: ProtocolNode {
             send(.stored(operation: operation), in: message.epoch, to: peer, after: awaited, &effects)
         case .found(let operation, let version, let value): found(operation, version, value, at: peer, now, &effects)
         case .stored(let operation): stored(operation, at: peer, now, &effects)
-        case .layout: break
+        case .layout, .lost, .admit: break
         case .entered(let storedBytes): noteEntry(of: peer, storedBytes: storedBytes, now, &effects)
         case .copy: beginCopying(now, &effects)
         case .list(let incarnation, let from): list(for: peer, incarnation: incarnation, from: from, &effects)

@@ -120,7 +120,7 @@ public struct ShardedStoreSystem: ClusterSystem {
 
     /// Each key keeps a majority without this many nodes. A change ends only when all its new members are up.
     public func faultModel(nodes: Int) -> FaultModel {
-        FaultModel(tolerated: min(nodes - 1, (options.replicas - 1) / 2))
+        FaultModel(tolerated: min(nodes - 1, (options.replicas - 1) / 2), replacesNodes: true)
     }
 
     /// Frequent snapshots, slow transfers, and each of the placement functions.
