@@ -7,6 +7,8 @@ public struct Switchboard: Sendable {
     public enum Purpose: Sendable {
         /// To find any member.
         case bootstrap
+        /// To find a member that stays when this one leaves.
+        case departure
         /// To read or write a replica for the task with this number.
         case task(UInt32)
         /// A step of the lookup with this number.

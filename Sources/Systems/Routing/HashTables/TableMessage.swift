@@ -13,6 +13,8 @@ public struct TableMessage: WireCodable, Sendable {
         case notify
         /// Asks whether the member is alive. The answer is `done`.
         case ping
+        /// Asks whether the member stays, so that the sender may leave. The answer is `done`, or there is none.
+        case stay
         /// Asks the member to keep values. The answer is `done`.
         case store(Values)
         /// Asks for a key's value. The answer is `values`.
@@ -69,6 +71,7 @@ public struct TableMessage: WireCodable, Sendable {
             writer.write(UInt8(8))
             writer.write(values.items)
         case .done: writer.write(UInt8(9))
+        case .stay: writer.write(UInt8(10))
         }
     }
 }
@@ -92,6 +95,7 @@ extension TableMessage {
             body = .contacts(nearer, successors: try reader.readList(limit: limit, of: "contacts"))
         case 8: body = .values(Values(items: try reader.readList(limit: limit, of: "items")))
         case 9: body = .done
+        case 10: body = .stay
         case let tag: throw .unknownTag(what: "message", value: UInt64(tag))
         }
     }

@@ -25,6 +25,9 @@ public struct TableNode<Routes: Overlay>: ProtocolNode {
     var routes: Routes
     var board: Switchboard
     var data = TableData()
+    /// The orders that haven't been answered, and the search for the first of them if it is `LEAVE`.
+    var orders = Fifo<(order: OperatorOrder, token: RequestToken)>()
+    var departure: Departure?
     /// The number of the node's present life. Each life has another identifier.
     private var life = UInt64(0)
     /// The next node that is asked for a way in, and how many have been silent; nil unless the node looks for one.
@@ -59,7 +62,7 @@ public struct TableNode<Routes: Overlay>: ProtocolNode {
         case .start(let recovery): start(recovery, &effects)
         case .message(let message, let peer): receive(message, from: peer, &effects)
         case .request(.service(let request), let token): accept(request, token, wall: now.wall, &effects)
-        case .request(.order(let order), let token): effects.reply(carryOut(order, &effects), to: token)
+        case .request(.order(let order), let token): orders.append((order, token))
         case .timer(Self.maintenance): maintain(&effects)
         case .timer(Self.overdue):
             isOverdueSet = false
@@ -85,7 +88,7 @@ public struct TableNode<Routes: Overlay>: ProtocolNode {
                     if message.isMaintenance { maintenanceMessages += 1 }
                     effects.send(message, to: node)
                 }
-            } else {
+            } else if !advanceOrders(&effects) {
                 break
             }
         }
@@ -117,6 +120,10 @@ public struct TableNode<Routes: Overlay>: ProtocolNode {
             return conclude(message.body, from: sender, purpose, &effects)
         }
         guard routes.answers else { return }
+        if case .stay = message.body {
+            if departure == nil { board.tell(sender, .done, call: message.call, isMaintenance: false) }
+            return
+        }
         let answer = serve(message.body) ?? routes.answer(message.body, of: sender, &board)
         guard let answer, message.call != 0 else { return }
         board.tell(sender, answer, call: message.call, isMaintenance: message.isMaintenance)
@@ -132,6 +139,7 @@ public struct TableNode<Routes: Overlay>: ProtocolNode {
         case .bootstrap:
             search = nil
             routes.join(through: contact, &board)
+        case .departure: noteDeparture(isAllowed: answer != nil)
         case .task(let number): noteReplica(of: number, answer, &effects)
         default: routes.receive(answer, from: contact, to: purpose, &board)
         }
@@ -149,17 +157,6 @@ public struct TableNode<Routes: Overlay>: ProtocolNode {
         activate(&effects)
     }
 
-    private mutating func carryOut(_ order: OperatorOrder, _ effects: inout Effects<Self>) -> Response {
-        guard order.changesMembers else { return .refused(.rejected("a hash table takes only JOIN and LEAVE")) }
-        guard order.node == id else { return .refused(.rejected("this is node \(id); send the order to its node")) }
-        guard isActive == (order == .leave(id)) else {
-            return .refused(.rejected(isActive ? "node \(id) is a member already" : "node \(id) isn't a member"))
-        }
-        effects.count(.membershipChanged)
-        if isActive { leave(&effects) } else { join(&effects) }
-        return .done
-    }
-
     private mutating func activate(_ effects: inout Effects<Self>) {
         isActive = true
         // Members that all began together would do their maintenance in step.
@@ -169,7 +166,7 @@ public struct TableNode<Routes: Overlay>: ProtocolNode {
         effects.setTimer(Self.session, at: board.now + 1 + UInt64(session))
     }
 
-    private mutating func leave(_ effects: inout Effects<Self>) {
+    mutating func leave(_ effects: inout Effects<Self>) {
         abandonTasks(&effects)
         (isActive, data, search) = (false, TableData(), nil)
         forgetRoutes(as: board.me)
@@ -181,10 +178,10 @@ public struct TableNode<Routes: Overlay>: ProtocolNode {
     private mutating func forgetRoutes(as me: Contact) {
         let now = board.now
         (routes, board) = (options.routes, options.switchboard(of: me, nodes: nodes, random: board.random))
-        board.now = now
+        (board.now, departure) = (now, nil)
     }
 
-    private mutating func join(_ effects: inout Effects<Self>) {
+    mutating func join(_ effects: inout Effects<Self>) {
         activate(&effects)
         seekWayIn()
     }
