@@ -315,7 +315,7 @@ let package = Package(
                 "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Harness", "Isolation", "KeyValue",
                 "Ledgers",
                 "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics",
-                "Systems", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
+                "Systems", "Torture", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ],
             exclude: ["RealSystems/small_store.py", "RealSystems/split_brain.py"]),
     ],

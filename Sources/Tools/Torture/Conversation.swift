@@ -14,6 +14,8 @@ struct Conversation<Subject: Player>: Sendable {
     private let log: RoundLog
     private var node: Int
     private var isAuditing = false
+    /// Whether the last exchange had a refusal. A single redirection needs no pause.
+    private var wasRefused = false
 
     init(_ player: Subject, log: RoundLog, node: Int) {
         self.player = player
@@ -39,18 +41,19 @@ struct Conversation<Subject: Player>: Sendable {
         }
     }
 
-    /// Opens a connection and uses it until it ends.
+    /// Opens connections and uses them until one ends.
     ///
     /// - Returns: whether the player has nothing more to ask.
     private mutating func connect(to addresses: [MemberAddress], until isOver: () -> Bool) -> Bool {
+        var connections = Connections(addresses: addresses)
         do throws(RuntimeError) {
-            let connection = try ControlConnection(to: addresses[node].client, timeoutNanoseconds: .seconds(1))
+            let first = node
+            _ = try connections.open(to: first)
             // Notify the player before closing, so that a lock that the server frees on disconnect no longer counts as
             // held.
-            defer { withExtendedLifetime(connection) { player.loseConnection() } }
-            let talksTo = node
-            while !isOver(), node == talksTo {
-                if try exchange(on: connection, members: addresses.count) == 0 { return true }
+            defer { withExtendedLifetime(connections) { player.loseConnection() } }
+            while !isOver(), node == first || Subject.keepsConnections {
+                if try exchange(on: &connections) == 0 { return true }
             }
         } catch {
             if case .malformedAnswer = error { log.find("\(error)") }
@@ -60,14 +63,16 @@ struct Conversation<Subject: Player>: Sendable {
         return false
     }
 
-    private mutating func exchange(on connection: ControlConnection, members: Int) throws(RuntimeError) -> Int {
+    private mutating func exchange(on connections: inout Connections) throws(RuntimeError) -> Int {
         var writer = ByteWriter(capacity: 1 << 10)
         let count = player.ask(into: &writer)
         guard count > 0 else { return 0 }
+        let (asked, members) = (player.destination ?? node, connections.addresses.count)
         let deadline = MonotonicClock.now() + Self.answerTimeout
         var answered = 0
         var isRefused = false
         defer { log.count(.unanswered, count - answered) }
+        let connection = try connections.open(to: asked)
         try connection.send(&writer, until: deadline)
         while answered < count {
             let answer = try connection.receive(until: deadline)
@@ -77,13 +82,16 @@ struct Conversation<Subject: Player>: Sendable {
                 log.count(.refused)
                 isRefused = true
                 if case .redirect(let other) = refusal, other.rawValue < members { node = Int(other.rawValue) }
+                // A node that has lost its data may never serve again.
+                if refusal == .noLeader, wasRefused { node = (asked + 1) % members }
             } else if let wrong = player.take(answer) {
-                log.find("node \(node): \(wrong)")
+                log.find("node \(asked): \(wrong)")
             } else {
                 log.count(isAuditing ? .keyChecked : .command)
             }
         }
-        if isRefused { Pause.milliseconds(5) }
+        if isRefused, wasRefused { Pause.milliseconds(5) }
+        wasRefused = isRefused
         return count
     }
 
@@ -93,5 +101,18 @@ struct Conversation<Subject: Player>: Sendable {
         let refusal = Refusal(errorLine: line)
         if case .rejected = refusal { return nil }
         return refusal
+    }
+}
+
+/// A player's connections, each of which is opened when it is first needed.
+private struct Connections {
+    let addresses: [MemberAddress]
+    var opened: [Int: ControlConnection] = [:]
+
+    mutating func open(to node: Int) throws(RuntimeError) -> ControlConnection {
+        if let connection = opened[node] { return connection }
+        let connection = try ControlConnection(to: addresses[node].client, timeoutNanoseconds: .seconds(1))
+        opened[node] = connection
+        return connection
     }
 }

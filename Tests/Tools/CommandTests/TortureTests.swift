@@ -17,6 +17,17 @@ struct TortureTests {
         }
     }
 
+    @Test(
+        "torture commits and audits transactions in each way in which a store commits",
+        arguments: ["mvcc", "percolator", "sharded-db-txn"])
+    func transactions(system: String) async throws {
+        try await TemporaryFolder.with { folder in
+            let result = try await Command.run(
+                ["torture", system, "--time", "1ms", "--round", "500ms", "--torments", "kill", "--output", folder.path])
+            #expect(result.status == 0 && result.output.contains("checked after faults"), "\(result)")
+        }
+    }
+
     @Test("torture finds the writes that a log loses by skipping syncs, and keeps the evidence")
     func catchesSkippedSync() async throws {
         try await TemporaryFolder.with { folder in

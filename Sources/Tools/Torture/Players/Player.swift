@@ -6,6 +6,12 @@ import RESP
 /// A player owns its keys, accounts or lock owners: no other client changes them, so a model of its own commands is
 /// exact.
 protocol Player: Sendable {
+    /// Whether the player talks to several nodes, and keeps its connections to all of them until one fails.
+    static var keepsConnections: Bool { get }
+
+    /// The node that must get the commands of the last ``ask(into:)``; nil if any node takes or redirects them.
+    var destination: Int? { get }
+
     /// Appends the next commands, which are sent together, and returns their number; 0 ends an audit.
     mutating func ask(into writer: inout ByteWriter) -> Int
 
@@ -22,6 +28,11 @@ protocol Player: Sendable {
 
     /// Makes ``ask(into:)`` read back all of the player's data once.
     mutating func beginAudit()
+}
+
+extension Player {
+    static var keepsConnections: Bool { false }
+    var destination: Int? { nil }
 }
 
 extension ByteWriter {

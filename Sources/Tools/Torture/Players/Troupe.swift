@@ -8,23 +8,53 @@ protocol Troupe {
     associatedtype Member: Player
 
     /// Returns nil if the system doesn't have the operations that the players send.
-    init?(kinds: [String], promise: any ServicePromise)
+    init?(_ system: SystemTraits)
 
     /// The player with this number, counted from 1.
     func player(_ number: Int, random: SeededGenerator) -> Member
 }
 
+/// The facts about a system by which its players are chosen.
+struct SystemTraits {
+    let kinds: [String]
+    let promise: any ServicePromise
+    let roles: ClusterRoles
+}
+
 extension ClusterEntry {
-    /// The players for this system; nil if none know its operations.
+    /// Whether players know the commands of this system.
+    package var hasPlayers: Bool { (try? troupe(VariantOptions())) != nil }
+
+    /// The players for this system; nil if none know its commands.
     func troupe(_ options: VariantOptions) throws(OptionError) -> (any Troupe)? {
-        let all: [any Troupe.Type] = [
-            FileTroupe.self, LockTroupe.self, BankTroupe.self, PaymentTroupe.self, KeyValueTroupe.self,
-        ]
-        let promise = try promise(options)
+        let all: [any Troupe.Type] =
+            takesServiceCommands
+            ? [FileTroupe.self, LockTroupe.self, BankTroupe.self, PaymentTroupe.self, KeyValueTroupe.self]
+            : [TransactionTroupe.self]
+        let system = SystemTraits(
+            kinds: service.kinds, promise: try promise(options), roles: try faultRoles(options, descriptor.defaultNodes)
+        )
         for type in all {
-            if let troupe = type.init(kinds: service.kinds, promise: promise) { return troupe }
+            if let troupe = type.init(system) { return troupe }
         }
         return nil
+    }
+}
+
+private struct TransactionTroupe: Troupe {
+    private let commit: TransactionScript.Commit
+    private let nodes: Int
+
+    init?(_ system: SystemTraits) {
+        guard system.kinds.contains("list-append") else { return nil }
+        let roles = system.roles.names
+        commit =
+            roles.contains("coordinator") ? .byCoordinator : roles.contains("shard") ? .atPrimaryShard : .atPrimaryKey
+        nodes = system.roles.fixed.count
+    }
+
+    func player(_ number: Int, random: SeededGenerator) -> TransactionPlayer {
+        TransactionPlayer(number: number, commit: commit, nodes: nodes, random: random)
     }
 }
 
@@ -32,9 +62,9 @@ private struct LockTroupe: Troupe {
     private let board = LockBoard()
     private let isFenced: Bool
 
-    init?(kinds: [String], promise: any ServicePromise) {
-        guard kinds.contains("acquire") else { return nil }
-        isFenced = kinds.contains("fenced-write")
+    init?(_ system: SystemTraits) {
+        guard system.kinds.contains("acquire") else { return nil }
+        isFenced = system.kinds.contains("fenced-write")
     }
 
     func player(_ number: Int, random: SeededGenerator) -> LockPlayer {
@@ -43,24 +73,24 @@ private struct LockTroupe: Troupe {
 }
 
 private struct BankTroupe: Troupe {
-    init?(kinds: [String], promise: any ServicePromise) {
-        guard kinds.contains("transfer") else { return nil }
+    init?(_ system: SystemTraits) {
+        guard system.kinds.contains("transfer") else { return nil }
     }
 
     func player(_ number: Int, random: SeededGenerator) -> BankPlayer { BankPlayer(number: number, random: random) }
 }
 
 private struct FileTroupe: Troupe {
-    init?(kinds: [String], promise: any ServicePromise) {
-        guard kinds.contains("rename") else { return nil }
+    init?(_ system: SystemTraits) {
+        guard system.kinds.contains("rename") else { return nil }
     }
 
     func player(_ number: Int, random: SeededGenerator) -> FilePlayer { FilePlayer(number: number, random: random) }
 }
 
 private struct PaymentTroupe: Troupe {
-    init?(kinds: [String], promise: any ServicePromise) {
-        guard kinds.contains("pay") else { return nil }
+    init?(_ system: SystemTraits) {
+        guard system.kinds.contains("pay") else { return nil }
     }
 
     func player(_ number: Int, random: SeededGenerator) -> PaymentPlayer {
@@ -72,11 +102,11 @@ private struct KeyValueTroupe: Troupe {
     private let kinds: [String]
     private let reads: KeyValuePlayer.Reads
 
-    init?(kinds: [String], promise: any ServicePromise) {
-        guard kinds.contains("get") else { return nil }
-        self.kinds = kinds
+    init?(_ system: SystemTraits) {
+        guard system.kinds.contains("get") else { return nil }
+        kinds = system.kinds
         reads =
-            switch promise as? ConsistencyModel {
+            switch system.promise as? ConsistencyModel {
             case .linearizable: .exact
             case .sequential: .exactAfterWrite
             default: .anyWritten
