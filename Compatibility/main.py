@@ -38,7 +38,7 @@ def record(program: Program) -> None:
         with ThreadPoolExecutor(4) as pool:
             jobs = [
                 pool.submit(data_folders.write, program, variant, load, scratch / "served" / sample)
-                for sample, (variant, load) in data_folders.samples(systems).items()
+                for sample, (variant, load) in data_folders.samples(program, systems).items()
             ]
         for job in jobs:
             job.result()

@@ -58,6 +58,7 @@ class Program:
                 if not lines:
                     errors.seek(0)
                     raise RuntimeError(f"serve {' '.join(words)} didn't start: {errors.read().strip()}")
+                cluster.addresses = [line[1] for line in lines]
                 cluster.address = next((line for line in lines if "leader" in line), lines[0])[1]
                 yield cluster
             finally:
@@ -74,6 +75,15 @@ class Cluster:
         self.process = process
         self.address = ""
         self.connection: Connection | None = None
+        self.addresses: list[str] = []
+        self.connections: dict[int, Connection] = {}
+
+    def ask_node(self, node: int, command: str) -> Any:
+        """The answer of one node, on a connection that stays open."""
+        if node not in self.connections:
+            self.connections[node] = Connection(self.addresses[node])
+        self.connections[node].send(command)
+        return self.connections[node].receive()
 
     def ask(self, command: str) -> Any:
         """The answer to a command. Redirections are followed, and a cluster without a leader is asked again."""
@@ -98,6 +108,13 @@ class Cluster:
                     words = Path(f"/proc/{child}/cmdline").read_text().split("\0")
                     found[int(words[words.index("--id") + 1])] = int(child)
         return found
+
+    def pause(self, node: int) -> None:
+        """Stops a node's process, and waits until all its threads have stopped."""
+        process = self.nodes()[node]
+        os.kill(process, signal.SIGSTOP)
+        while any(") T " not in stat.read_text() for stat in Path(f"/proc/{process}/task").glob("*/stat")):
+            time.sleep(0.005)
 
     def kill(self) -> None:
         nodes = self.nodes().values()

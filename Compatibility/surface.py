@@ -64,6 +64,14 @@ REPLICATED = [
 LOCKS = ["TRYLOCK a me 9000", "RENEW a me 1 9000", "UNLOCK a me 1", "LOCK b me 9000", "RLOCK c me 9000", "CANCEL d me"]
 BANK = ["OPEN 0 9 100", "TRANSFER 1 0 1 5", "BALANCE 0", "BALANCES 0 2", "AUDIT"]
 STORE = ["SESSION.OPEN 9000", "SESSION 9999 0 SESSION.RENEW 9000", "FENCEDSET a 1", "WATCH /a", "GET /a"]
+TRANSACTION = ["BEGIN", "JOIN 9999", "BEGIN", "WRITE 0 1 7", "APPEND 0 1 8", "READ 0 1"]
+NEVER_ISSUED = 2**62
+# One node takes all commands of a transaction, and no timeout decides an answer.
+SERVED_AS = {
+    "mvcc": ["mvcc[lifetime=600000]", "--nodes", "1"],
+    "percolator": ["percolator[lifetime=600000,lock-ttl=60000]", "--nodes", "1"],
+    "chord": ["chord[timeout-ms=60000]"],
+}
 # One system for each set of commands.
 CLIENT_PORTS = {
     "unreplicated": EVERY_NODE + REPLICATED,
@@ -93,6 +101,22 @@ CLIENT_PORTS = {
     ],
     "2pc": [*BANK, "OUTCOME 1 0", "INDOUBT", "RESOLVE 1 ABORT", "FORGET 1"],
     "saga": [*BANK, "PARKED", "RETRY 1"],
+    "mvcc": [*TRANSACTION, "COMMIT 0", "BEGIN", "ABORT 0"],
+    "percolator": [*TRANSACTION, "PREWRITE 0 0", "STAMP 0", "COMMITAT 0 9000000000"],
+    "sharded-db-scan": [
+        *KEY_VALUE,
+        *["SETNX a 1", "CAS a 1 2", "INCRBY a 2", "APPEND a 0", "RANGE a z 9", "PARTITIONS", "TIMESTAMP", "READ 1 1"],
+        *[f"COMMITONE {NEVER_ISSUED} 1 1 7", "PREWRITE 2 2 2 1 7", f"COMMIT 2 {NEVER_ISSUED} 2", "ROLLBACK 4 4"],
+        *["PARTITION.SPLIT m", "PARTITION.MOVE n 1 2"],
+    ],
+    "sharded-store": ["SET a 1", "GET a", "JOIN 5", "LEAVE 1"],
+    "chord": ["SET a 1", "GET a", "LEAVE 0", "JOIN 0"],
+    "round-robin": ["SLOW 0 2", "FAILFAST 0"],
+    "proof-of-work": ["PAY 1 2"],
+    "file-system": [
+        *["FS.MKDIR /d", "FS.CREATE /d/a 1", "FS.RENAME /d/a /d/b", "FS.STAT /d/b", "FS.LIST /d", "FS.WRITE /d/b x"],
+        *["FS.READ /d/b 0 1", "FS.OPEN /d/b", "FS.APPEND 9999 x", "FS.SYNC 9999", "FS.CLOSE 9999", "FS.DELETE /d/b"],
+    ],
 }
 
 
@@ -146,7 +170,7 @@ def fields(value: Any, path: str) -> Iterator[str]:
 def of_client_port(program: Program, system: str) -> set[str]:
     """The commands that a system knows, with the form of their answers."""
     lines = set()
-    with program.serve(system, "--durability", "memory", "--isolation", "shared") as cluster:
+    with program.serve(*SERVED_AS.get(system, [system]), "--durability", "memory", "--isolation", "shared") as cluster:
         for command in CLIENT_PORTS[system]:
             answer = cluster.ask(command)
             if not (isinstance(answer, str) and "unknown command" in answer):

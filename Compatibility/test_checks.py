@@ -44,5 +44,11 @@ class Answers(unittest.TestCase):
     def test_tokens_must_grow(self):
         self.assertEqual([matches(a, {"above": 5}) for a in ([6, 0], [5, 0], None)], [True, False, False])
 
+    def test_a_coin_keeps_its_payee(self):
+        self.assertEqual([matches(a, {"first": 5}) for a in ([5, 0], [6, 0], "-ERR")], [True, False, False])
+
+    def test_a_word_is_whole(self):
+        self.assertEqual([matches(a, {"word": "a:1"}) for a in ("b:2\r\na:1", "a:12", None)], [True, False, False])
+
     def test_a_field_has_its_type(self):
         self.assertEqual(set(fields({"a": [{"b": 1}, {"b": "1"}], "c": None}, "")), {".a[].b number", ".a[].b text"})
