@@ -110,7 +110,8 @@ struct LostDataTests {
         try await TemporaryFolder.with { folder in
             let arguments = ["sharded-store", "--nodes", "5", "--data", folder.path]
             try await ServedCluster.withNodes(arguments) { nodes, _ in
-                #expect(try await ServedFolderTests.askLeader(nodes[1].address, ["SET", "k", "v"]) == .ok)
+                let answer = try await ServedFolderTests.askLeader(nodes[1].address, ["SET", "k", "v"])
+                #expect(answer == .ok)
             }
             try FileManager.default.removeItem(at: folder.appendingPathComponent("node-2"))
             try await Command.run(["serve"] + arguments).expect(status: 65, error: "--replace")

@@ -46,13 +46,14 @@ struct MajorityHolds: RestingInvariant {
     }
 
     func atRest(_ nodes: NodeStates<ShardNode>) -> RestingState {
-        // A change may wait for any node.
-        guard nodes.indices.allSatisfy({ nodes.isUp($0) && !nodes[$0].hasLostData }) else { return .reached }
+        // A change may wait for any node, and only the authority can repair one.
+        guard nodes.indices.allSatisfy({ nodes.isUp($0) }), !nodes[0].hasLostData else { return .reached }
         // No repair ends after more members have lost their data than the store tolerates.
         guard nodes[0].placements.sparedSources >= 0 else { return .reached }
         let last = UInt64(2 * nodes[0].state.accepted.count)
         var sets = ReplicaSets()
         for node in nodes.indices {
+            guard !nodes[node].hasLostData else { return .pending("node \(node) awaits its repair") }
             guard nodes[node].epoch == last else {
                 return .pending("node \(node) is in epoch \(nodes[node].epoch) of \(last)")
             }

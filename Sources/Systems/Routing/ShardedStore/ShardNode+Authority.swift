@@ -80,7 +80,7 @@ extension ShardNode {
     }
 
     @discardableResult
-    mutating func beginNextChange(_ now: UInt64, _ effects: inout Effects<Self>) -> Bool {
+    private mutating func beginNextChange(_ now: UInt64, _ effects: inout Effects<Self>) -> Bool {
         let count = state.layout.changes.count
         guard move == nil, count < state.accepted.count else { return false }
         enter(Layout(changes: Array(state.accepted[...count]), moving: 1), now, &effects)
@@ -94,19 +94,23 @@ extension ShardNode {
         move.map { move in placements.roster.members.filter { move.copied[$0.place] == nil } } ?? []
     }
 
-    /// Stops waiting for a silent member that a waiting change removes or repairs. The changes up to that one are merged
-    /// into the move, which begins again.
+    /// Begins one move for the changes under way and those that wait, up to the one at `place`.
     ///
     /// That is safe at any time: the old replicas stay the same, and every operation has needed a majority of them.
+    mutating func mergeChanges(through place: Int, _ now: UInt64, _ effects: inout Effects<Self>) {
+        let settled = state.layout.changes.count - state.layout.moving
+        enter(Layout(changes: Array(state.accepted[...place]), moving: place + 1 - settled), now, &effects)
+        move = Move(nodes: peers.count, began: nil)
+    }
+
+    /// Stops waiting for a silent member that a waiting change removes.
     private mutating func passSilentMembers(_ now: UInt64, _ effects: inout Effects<Self>) {
         let (begun, awaited) = (state.layout.changes.count, awaitedMembers)
         var asked: [NodeID] = []
         for (place, change) in state.accepted.enumerated().dropFirst(begun)
-        where change.kind != .join && awaited.contains(change.node) && !asked.contains(change.node) {
+        where change.kind == .leave && awaited.contains(change.node) && !asked.contains(change.node) {
             guard move?.unanswered[change.node.place] ?? 0 < Self.mostUnanswered else {
-                let moving = state.layout.moving + place + 1 - begun
-                enter(Layout(changes: Array(state.accepted[...place]), moving: moving), now, &effects)
-                return move = Move(nodes: peers.count, began: nil)
+                return mergeChanges(through: place, now, &effects)
             }
             asked.append(change.node)
             move?.unanswered[change.node.place] += 1

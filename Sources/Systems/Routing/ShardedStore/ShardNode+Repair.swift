@@ -36,15 +36,19 @@ extension ShardNode {
         setRetry(now, &effects)
     }
 
-    /// Queues the repair of a node once for each incarnation, and admits the node once the repair has begun.
+    /// Begins a repair once for each incarnation of a node, and admits the node.
+    ///
+    /// The repair doesn't wait its turn, because the changes before it would wait for the node.
     mutating func repair(_ peer: NodeID, incarnation: UInt64, _ now: UInt64, _ effects: inout Effects<Self>) {
         guard id == Self.authority, peer != id else { return }
-        if peers[peer.place].repair?.incarnation ?? 0 < incarnation, state.accepted.count < MemberChange.limit {
-            peers[peer.place].repair = (incarnation, state.accepted.count)
+        if peers[peer.place].repaired < incarnation {
+            guard state.accepted.count < MemberChange.limit else { return }
+            peers[peer.place].repaired = incarnation
             enqueue(MemberChange(node: peer, kind: .repair), &effects)
-            beginNextChange(now, &effects)
+            mergeChanges(through: state.accepted.count - 1, now, &effects)
+            urge(now, &effects)
         }
-        guard let repair = peers[peer.place].repair, repair.place < state.layout.changes.count else { return }
-        send(.admit(incarnation: repair.incarnation, state.layout), to: peer, after: layoutTicket, &effects)
+        let admission = Message.Body.admit(incarnation: peers[peer.place].repaired, state.layout)
+        send(admission, to: peer, after: layoutTicket, &effects)
     }
 }
