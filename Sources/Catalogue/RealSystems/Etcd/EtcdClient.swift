@@ -74,16 +74,29 @@ extension EtcdClient: WatchRequests {
         put(name(key), value, work, then: then)
     }
 
-    func watch(_ key: Int, _ work: Pending, onChange: @escaping (UInt64, Bytes, Bool) -> Void) {
+    func watch(_ key: Int, after revision: UInt64, _ work: Pending, deliver: @escaping (WatchDelivery) -> Void) {
+        route.use(work) { connection in
+            let watch = EtcdWatch(name(key), from: revision + 1, work) {
+                deliver(WatchDelivery(source: .event, revision: $0.revision, value: $0.value))
+            }
+            watch.onCompaction = { readAndWatch(key, work, deliver: deliver) }
+            connection.begin(watch)
+        }
+    }
+
+    /// Goes on from the key's present state, as a client must when the history that it lacks has been compacted.
+    private func readAndWatch(_ key: Int, _ work: Pending, deliver: @escaping (WatchDelivery) -> Void) {
         range(work) {
             $0.write(1, name(key))
         } then: { response in
-            route.use(work) {
-                $0.watch(name(key), from: response.revision + 1, work) { onChange($0.revision, $0.value, false) }
-            }
-            if let pair = response.message(2) { onChange(pair.number(3), pair.bytes(5), true) }
+            watch(key, after: response.revision, work, deliver: deliver)
+            guard let pair = response.message(2) else { return }
+            deliver(WatchDelivery(source: .read, revision: min(pair.number(3), 1 << 62), value: pair.bytes(5)))
         }
     }
+
+    /// An event may come any time after a read has shown its change, so a read proves nothing.
+    func probe(_ key: Int, _ work: Pending, deliver: @escaping (WatchDelivery) -> Void) { work.finish() }
 }
 
 extension ProtobufMessage {

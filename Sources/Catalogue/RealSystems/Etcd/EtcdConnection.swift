@@ -3,17 +3,12 @@ import ProtocolKit
 
 /// A connection to a member of etcd. Methods and field numbers are those of `api/etcdserverpb/rpc.proto`.
 final class EtcdConnection: GRPCConnection {
-    /// A change of a watched key.
-    struct Event {
-        let isDeletion: Bool
-        let revision: UInt64
-        let value: Bytes
-    }
-
     private let servers: EtcdServers
     private var watchStream: GRPCStream?
-    private var watches: [UInt64: (work: Pending, onEvent: (Event) -> Void)] = [:]
-    private var lastWatch: UInt64 = 0
+    /// The watches that the server has created, by its IDs.
+    private var watches: [UInt64: EtcdWatch] = [:]
+    /// The watches that it hasn't created yet. It has been asked for the first.
+    private var uncreated: [EtcdWatch] = []
 
     init(_ seat: Seat, server: Int, of servers: EtcdServers) {
         self.servers = servers
@@ -90,23 +85,28 @@ final class EtcdConnection: GRPCConnection {
 
     // MARK: Watches
 
-    /// Watches a key from a revision on. The work fails if the watch ends.
+    /// Begins a watch, whose work fails if the watch ends.
     ///
-    /// - Returns: the watch's ID.
-    @discardableResult
-    func watch(_ key: Bytes, from revision: UInt64, _ work: Pending, onEvent: @escaping (Event) -> Void) -> UInt64 {
-        lastWatch += 1
-        watches[lastWatch] = (work, onEvent)
-        sendToWatchStream(1) { [lastWatch] in
-            $0.write(1, key)
-            $0.write(3, revision)
-            $0.write(7, lastWatch)
-        }
-        return lastWatch
+    /// As in the Go client, the server chooses the ID and is asked for one watch at a time. etcd's gRPC proxy ignores
+    /// IDs that clients choose, and may confirm watches in any order.
+    func begin(_ watch: EtcdWatch) {
+        uncreated.append(watch)
+        if uncreated.count == 1 { askForNextWatch() }
     }
 
-    func cancelWatch(_ id: UInt64) {
-        if watches.removeValue(forKey: id) != nil { sendToWatchStream(2) { $0.write(1, id) } }
+    func cancel(_ watch: EtcdWatch) {
+        watch.isCancelled = true
+        guard let id = watch.id, watches.removeValue(forKey: id) != nil else { return }
+        sendToWatchStream(2) { $0.write(1, id) }
+    }
+
+    private func askForNextWatch() {
+        uncreated.removeAll { $0.isCancelled }
+        guard let watch = uncreated.first else { return }
+        sendToWatchStream(1) {
+            $0.write(1, watch.key)
+            $0.write(3, watch.revision)
+        }
     }
 
     private func sendToWatchStream(_ field: UInt8, _ fields: (inout ProtobufWriter) -> Void) {
@@ -122,20 +122,35 @@ final class EtcdConnection: GRPCConnection {
     private func take(watchResponse bytes: Bytes) {
         guard let response = ProtobufMessage(bytes) else { return end(.malformed("a watch's event can't be read")) }
         let id = response.number(2)
-        guard response.number(4) == 0 else {
-            let failure = Failure.unknown(.rejected, "the server cancelled a watch: \(response.bytes(6))")
-            // A watch that is refused has the ID -1.
-            if id == .max { return end(failure) }
-            return watches.removeValue(forKey: id).map { refuse($0.work, failure) } ?? ()
+        let (isCreated, isCancelled, isCompacted) = (
+            response.number(3) != 0, response.number(4) != 0, response.number(5) != 0
+        )
+        var failure: Failure { .unknown(.rejected, "the server cancelled a watch: \(response.bytes(6))") }
+        // A watch that is refused has the ID -1.
+        if isCancelled, id == .max { return end(failure) }
+        if isCreated, !uncreated.isEmpty {
+            let watch = uncreated.removeFirst()
+            (watch.id, watches[id]) = (id, watch)
+            if watch.isCancelled { cancel(watch) }
+            askForNextWatch()
+        }
+        guard let watch = watches[id] else { return }
+        guard !isCancelled, !isCompacted else {
+            cancel(watch)
+            guard isCompacted, let goOn = watch.onCompaction else { return refuse(watch.work, failure) }
+            seat.hub.note("a watch's revision has been compacted", of: server)
+            return goOn()
         }
         for event in response.list(11).compactMap(ProtobufMessage.init) {
-            guard let (work, onEvent) = watches[id], !work.isOver, let pair = event.message(2) else { return }
-            onEvent(Event(isDeletion: event.number(1) == 1, revision: pair.number(3), value: pair.bytes(5)))
+            guard !watch.isCancelled, !watch.work.isOver, let pair = event.message(2) else { return }
+            watch.onEvent(
+                EtcdWatch.Event(
+                    isDeletion: event.number(1) == 1, revision: min(pair.number(3), 1 << 62), value: pair.bytes(5)))
         }
     }
 
     override func takeUnanswered() -> [Pending] {
-        defer { (watches, watchStream) = ([:], nil) }
-        return super.takeUnanswered() + watches.values.map(\.work)
+        defer { (watches, uncreated, watchStream) = ([:], [], nil) }
+        return super.takeUnanswered() + (watches.values + uncreated).filter { !$0.isCancelled }.map(\.work)
     }
 }

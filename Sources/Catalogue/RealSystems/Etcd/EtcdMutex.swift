@@ -75,12 +75,13 @@ struct EtcdMutex: LockSessionRequests {
             client.route.use(work) { connection in
                 // A long queue is no reason to give up the connection, which other users share.
                 work.connection = nil
-                let id = connection.watch(ahead, from: response.revision, work) { event in
+                let watch = EtcdWatch(ahead, from: response.revision, work) { event in
                     guard event.isDeletion else { return }
                     work.giveBack.take()?()
                     wait(for: lock, before: created, work, then: then)
                 }
-                work.giveBack = { connection.cancelWatch(id) }
+                work.giveBack = { connection.cancel(watch) }
+                connection.begin(watch)
             }
         }
     }

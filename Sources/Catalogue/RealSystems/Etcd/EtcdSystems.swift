@@ -72,7 +72,7 @@ struct EtcdWatchSystem: RealSystem {
     init(_ options: inout OptionReader) { (watchers, product) = (WatchClients.option(&options), Etcd(&options)) }
 
     func makeClients(_ seats: [Seat], of servers: EtcdServers, _ settings: DriverSettings) -> [Client] {
-        WatchClients.make(seats, watchers: watchers) {
+        WatchClients.make(seats, watchers: watchers, promise: promise, notes: servers.notes) {
             EtcdClient($0, of: servers, first: product.contact.first(for: $1, settings))
         }
     }

@@ -35,7 +35,7 @@ extension Product {
 extension ServerGroup {
     /// Adds what this process's drivers have found.
     func reviewDrivers(_ record: inout TrialRecord) {
-        if record.plan.isJudged { record.verdicts += findings }
+        if record.plan.isJudged { record.verdicts += findings + (notes.watches.withLock { $0?.properties } ?? []) }
         guard let session = notes.sessionNanoseconds else { return }
         let (lease, length) = (record.plan.workload.leaseNanoseconds, Quantity.describe(nanoseconds: session))
         record.serverSettings = (record.serverSettings ?? []) + ["sessions of \(length)"]

@@ -4,6 +4,8 @@ import Synchronization
 final class ServerNotes: Sendable {
     private let texts = Mutex<[String]>([])
     private let session = Mutex<UInt64?>(nil)
+    /// The judge of this process's watches; nil if the load has none.
+    let watches = Mutex<WatchJudge?>(nil)
 
     /// How long the servers let a lock's session live, in nanoseconds; nil if none was opened.
     var sessionNanoseconds: UInt64? {

@@ -1,84 +1,164 @@
-import ByteCoding
 import Measurement
 import ProtocolKit
+import Synchronization
 
-/// The requests of a client that writes or watches keys, on one connection.
-protocol WatchRequests {
-    /// Writes a key. `then` gets the revision of the write.
-    func write(_ key: Int, _ value: Bytes, _ work: Pending, then: @escaping (UInt64) -> Void)
-    /// Reads a key, and reports it and every later change until the work fails.
-    func watch(
-        _ key: Int, _ work: Pending, onChange: @escaping (_ revision: UInt64, _ value: Bytes, _ isFirst: Bool) -> Void)
-}
-
-/// The writers and watchers of a load. Each watcher has a connection of its own, and watches every user's key.
+/// The writers and watchers of a load. Each watcher has a connection of its own, and watches every key.
 final class WatchClients {
-    private final class Key {
-        var report = WatchReport()
-        /// The latest write that each watcher has seen.
-        var seen: [UInt64]
-        var isWatched = false
-        /// The write that waits for watchers, and how many haven't seen it.
-        var awaited: (call: Call<WatchReport>, sequence: UInt64, missing: Int)?
-
-        init(watchers: Int) { seen = Array(repeating: 0, count: watchers) }
+    private struct Watcher {
+        /// The highest revision that it has seen. A new watch goes on from there.
+        var seen: UInt64
+        weak var watch: Pending?
+        var isProbing = false
     }
 
+    /// A write that hasn't ended.
+    private final class Write {
+        let call: Call<Void>
+        /// Its revision; `.max` until it is acknowledged.
+        var revision = UInt64.max
+        /// The number of watchers that haven't reached the revision.
+        var missing = Int.max
+
+        init(_ call: Call<Void>) { self.call = call }
+    }
+
+    private final class Key {
+        let number: Int
+        /// The acknowledgements after which the watches begin.
+        var backlog: Int
+        /// Empty until the watches begin.
+        var watchers: [Watcher] = []
+        var writes: [Write] = []
+        /// The lowest and the highest acknowledged revision.
+        var (first, latest) = (UInt64.max, UInt64(0))
+        /// The value of `latest` at the last patrol.
+        var due: UInt64 = 0
+
+        init(_ number: Int, backlog: Int) { (self.number, self.backlog) = (number, backlog) }
+    }
+
+    /// How long a watcher may lag behind an acknowledged write before it is probed, at least.
+    private static let patience = UInt64.milliseconds(100)
+
+    private let hub: ClientHub
     private let watchers: [any WatchRequests]
+    private let notes: ServerNotes
     private var keys: [Int: Key] = [:]
 
-    private init(watchers: [any WatchRequests]) { self.watchers = watchers }
+    private init(_ hub: ClientHub, watchers: [any WatchRequests], notes: ServerNotes) {
+        (self.hub, self.watchers, self.notes) = (hub, watchers, notes)
+    }
 
     /// Declares the number of watchers.
     static func option(_ options: inout OptionReader) -> Int {
         options.integer("watchers", 1...1_000, default: 10, "connections that each watch every user's key")
     }
 
-    /// - Parameter make: creates a client in a seat, given a number by which clients are spread over the servers.
+    /// - Parameters:
+    ///   - notes: gets the judge.
+    ///   - make: creates a client in a seat, given a number by which clients are spread over the servers.
     static func make(
-        _ seats: [Seat], watchers: Int, _ make: (Seat, _ number: Int) -> any WatchRequests
-    ) -> [(WatchedWrite, Call<WatchReport>) -> Void] {
-        let all = WatchClients(watchers: (0..<watchers).map { make(seats[$0 % seats.count], $0) })
+        _ seats: [Seat], watchers: Int, promise: WatchPromise, notes: ServerNotes,
+        _ make: (Seat, _ number: Int) -> any WatchRequests
+    ) -> [(WatchedWrite, Call<Void>) -> Void] {
+        notes.watches.withLock { $0 = WatchJudge(watchers: watchers, promise: promise) }
+        let all = WatchClients(
+            seats[0].hub, watchers: (0..<watchers).map { make(seats[$0 % seats.count], $0) }, notes: notes)
+        all.patrol()
         return seats.map { seat in
             let writer = make(seat, seat.number)
             return { all.perform($0, by: writer, $1) }
         }
     }
 
-    private func perform(_ write: WatchedWrite, by writer: any WatchRequests, _ call: Call<WatchReport>) {
-        let key = keys[write.key] ?? Key(watchers: watchers.count)
-        keys[write.key] = key
-        writer.write(write.key, write.value, call) { [self] revision in
-            call.connection = nil
-            key.report.acknowledged.append(.init(revision: revision, sequence: write.sequence))
-            key.awaited = (call, write.sequence, key.seen.count { $0 != write.sequence })
-            if !key.isWatched {
-                key.isWatched = true
-                for watcher in watchers.indices { watch(key, write.key, by: watcher, call.hub) }
+    // MARK: Writers
+
+    private func perform(_ order: WatchedWrite, by writer: any WatchRequests, _ call: Call<Void>) {
+        let key = keys[order.key] ?? Key(order.key, backlog: order.count)
+        keys[order.key] = key
+        guard order.count > 1 else { return write(key, bytes: order.valueBytes, by: writer, call) }
+        (call.restart, call.mayHaveEffect) = (nil, true)
+        var left = order.count
+        for _ in 0..<order.count {
+            let part = Call<Void>(hub, started: call.started) { [unowned self, unowned key] outcome in
+                left -= 1
+                guard case .failure(let failure) = outcome else { return left == 0 ? call.answer(()) : () }
+                countDown(key)
+                call.fail(.unknown(failure.error, failure.text))
             }
-            answerIfSeen(key)
+            hub.watch(part)
+            write(key, bytes: order.valueBytes, by: writer, part)
         }
     }
 
-    private func watch(_ key: Key, _ number: Int, by watcher: Int, _ hub: ClientHub) {
+    private func write(_ key: Key, bytes: Int, by writer: any WatchRequests, _ call: Call<Void>) {
+        key.writes.removeAll { $0.call.isOver || $0.call === call }
+        let (write, name, overlaps) = (Write(call), key.number, !key.writes.isEmpty)
+        key.writes.append(write)
+        guard let value = notes.watches.withLock({ $0?.send(to: name, bytes: bytes, overlaps: overlaps) }) else {
+            preconditionFailure("the judge is made with the clients")
+        }
+        writer.write(name, value.bytes, call) { [self] revision in
+            // A slow watcher is no reason to give up the writer's connection.
+            call.connection = nil
+            notes.watches.withLock { $0?.acknowledge(value, at: revision) }
+            (key.first, key.latest) = (min(key.first, revision), max(key.latest, revision))
+            write.revision = revision
+            write.missing = watchers.count - key.watchers.count { $0.seen >= revision }
+            countDown(key)
+            if write.missing == 0 { call.answer(()) }
+        }
+    }
+
+    /// Counts a write that is acknowledged or has failed, and begins the watches after the last of the backlog.
+    private func countDown(_ key: Key) {
+        key.backlog -= 1
+        guard key.backlog <= 0, key.watchers.isEmpty, key.first != .max else { return }
+        let (name, start) = (key.number, max(1, key.first) - 1)
+        notes.watches.withLock { $0?.watch(name, after: start) }
+        key.watchers = Array(repeating: Watcher(seen: start), count: watchers.count)
+        for watcher in watchers.indices { watch(key, by: watcher) }
+    }
+
+    // MARK: Watchers
+
+    private func watch(_ key: Key, by watcher: Int) {
         // A watch has no deadline.
         let work = Pending(hub, started: MonotonicClock.now())
-        work.onFailure = { [self] _ in hub.after(Pending.pause) { self.watch(key, number, by: watcher, hub) } }
-        watchers[watcher].watch(number, work) { [self] revision, value, isFirst in
-            let change = WatchReport.Change(revision: revision, sequence: WatchedWrite.sequence(of: value))
-            key.report.deliveries.append(.init(watcher: watcher, change: change, isFirst: isFirst))
-            if let awaited = key.awaited, key.seen[watcher] != awaited.sequence, change.sequence == awaited.sequence {
-                key.awaited?.missing -= 1
-            }
-            if key.seen[watcher] != key.awaited?.sequence { key.seen[watcher] = change.sequence }
-            answerIfSeen(key)
+        work.onFailure = { [self] _ in hub.after(Pending.pause) { self.watch(key, by: watcher) } }
+        key.watchers[watcher].watch = work
+        watchers[watcher].watch(key.number, after: key.watchers[watcher].seen, work) { [self] in
+            take($0, of: key, by: watcher)
         }
     }
 
-    private func answerIfSeen(_ key: Key) {
-        guard let awaited = key.awaited, awaited.missing == 0, !awaited.call.isOver else { return }
-        let report = key.report
-        (key.awaited, key.report) = (nil, WatchReport())
-        awaited.call.answer(report)
+    private func take(_ delivery: WatchDelivery, of key: Key, by watcher: Int) {
+        let (name, before) = (key.number, key.watchers[watcher].seen)
+        notes.watches.withLock { $0?.judge(delivery, of: name, to: watcher) }
+        guard delivery.revision > before else { return }
+        key.watchers[watcher].seen = delivery.revision
+        if delivery.source == .probe {
+            key.watchers[watcher].watch?.fail(.unknown(.disconnected, "the server has lost a watch"))
+        }
+        var reached: [Call<Void>] = []
+        for write in key.writes where before < write.revision && write.revision <= delivery.revision {
+            write.missing -= 1
+            if write.missing == 0 { reached.append(write.call) }
+        }
+        for call in reached { call.answer(()) }
+    }
+
+    /// Probes the watchers that lack a write which was acknowledged before the last patrol.
+    private func patrol() {
+        hub.after(Self.patience) { self.patrol() }
+        for key in keys.values {
+            for (number, watcher) in key.watchers.enumerated() where watcher.seen < key.due && !watcher.isProbing {
+                key.watchers[number].isProbing = true
+                let work = hub.background()
+                work.giveBack = { key.watchers[number].isProbing = false }
+                watchers[number].probe(key.number, work) { [self] in take($0, of: key, by: number) }
+            }
+            key.due = key.latest
+        }
     }
 }

@@ -89,20 +89,36 @@ extension ZooKeeperClient: WatchRequests {
         put(servers.path("w\(key)"), value, work, then: then)
     }
 
-    func watch(_ key: Int, _ work: Pending, onChange: @escaping (UInt64, Bytes, Bool) -> Void) {
+    /// ZooKeeper keeps no history, so each watch begins with a read. The client's last transaction keeps it from
+    /// servers that would show it an older state.
+    func watch(_ key: Int, after revision: UInt64, _ work: Pending, deliver: @escaping (WatchDelivery) -> Void) {
         let path = servers.path("w\(key)")
         route.use(work) { connection in
             // A watch fires once and carries no value, so each change costs a read.
-            func read(isFirst: Bool) {
+            func read(_ source: WatchDelivery.Source) {
                 connection.get(path, watching: true, work) { result in
                     guard case .success(let node) = result else {
                         return work.fail(.notDone(.rejected, "the server doesn't have the node yet"))
                     }
-                    connection.awaitChange(of: path, work) { read(isFirst: false) }
-                    onChange(node.stat.changed, node.value, isFirst)
+                    connection.awaitChange(of: path, work) { read(.event) }
+                    deliver(WatchDelivery(source: source, revision: node.stat.changed, value: node.value))
                 }
             }
-            read(isFirst: true)
+            read(.read)
+        }
+    }
+
+    /// ZooKeeper promises that a client gets a watch's notification before any read shows it the change.
+    func probe(_ key: Int, _ work: Pending, deliver: @escaping (WatchDelivery) -> Void) {
+        let path = servers.path("w\(key)")
+        guard let connection = route.current, connection.awaitsChange(of: path) else {
+            work.finish()
+            return
+        }
+        connection.get(path, work) { result in
+            work.finish()
+            guard case .success(let node) = result, connection.awaitsChange(of: path) else { return }
+            deliver(WatchDelivery(source: .probe, revision: node.stat.changed, value: node.value))
         }
     }
 }

@@ -112,6 +112,9 @@ final class ZooKeeperConnection: StreamConnection {
         watches[path] = (work, then)
     }
 
+    /// Whether a watch is set and hasn't fired.
+    func awaitsChange(of path: Bytes) -> Bool { watches[path]?.work.isOver == false }
+
     override func receive(_ input: UnsafeRawBufferPointer) throws(Failure) -> Int {
         guard input.count >= 4 else { return 0 }
         let end = 4 + Int(UInt32(bigEndian: input.loadUnaligned(as: UInt32.self)))

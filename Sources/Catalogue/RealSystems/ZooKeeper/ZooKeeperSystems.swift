@@ -71,7 +71,7 @@ struct ZooKeeperWatchSystem: RealSystem {
     init(_ options: inout OptionReader) { (watchers, product) = (WatchClients.option(&options), ZooKeeper(&options)) }
 
     func makeClients(_ seats: [Seat], of servers: ZooKeeperServers, _ settings: DriverSettings) -> [Client] {
-        WatchClients.make(seats, watchers: watchers) {
+        WatchClients.make(seats, watchers: watchers, promise: promise, notes: servers.notes) {
             ZooKeeperClient($0, of: servers, first: product.contact.first(for: $1, settings))
         }
     }
