@@ -115,6 +115,34 @@ struct LockEvidenceTests {
     }
 
     @Test(
+        "a lock whose release is denied within the lease must stay closed until the lease ends",
+        arguments: [(100, "violated"), (998, "violated"), (1_100, "correct")] as [(UInt64, String)], [false, true])
+    func deniedRelease(next: (granted: UInt64, word: String), settles: Bool) throws {
+        var history = try History()
+        history.hold(asked: 0, 10...50, release: .answered(.released(false)))
+        if settles { history.judge.settle(budgetNanoseconds: .seconds(10)) }
+        history.hold(asked: next.granted - 5, next.granted...next.granted + 50)
+        history.hold(asked: next.granted + 5, next.granted + 60...next.granted + 70)
+        #expect(history.words[0] == next.word)
+    }
+
+    @Test("a release that is denied after the lease may have ended shows no loss")
+    func lateDenial() throws {
+        var history = try History()
+        history.hold(asked: 0, 10...996, release: .answered(.released(false)))
+        history.hold(asked: 20, 997...1_010)
+        #expect(history.words[0] == "correct")
+    }
+
+    @Test("exclusion is unknown if the server denies every release")
+    func onlyDenials() throws {
+        var history = try History()
+        history.hold(asked: 0, 10...50, release: .answered(.released(false)))
+        history.hold(asked: 15, 1_010...1_050, waited: 990, release: .answered(.released(false)))
+        #expect(history.properties[0].verdict.reason?.contains("denied 2 releases") == true)
+    }
+
+    @Test(
         "only a lost connection excuses a hold, and no answer to its release does",
         arguments: [
             (.answered(.released(false)), "violated"), (.failed(.rejected), "violated"),

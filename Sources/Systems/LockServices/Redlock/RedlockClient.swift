@@ -231,19 +231,33 @@ public struct RedlockClient: ProtocolClient, Sendable {
             claims[place].stage = .holding
             claims[place].due = .max
             if isAgreed, now < end { planExtension(place, validUntil: end, &effects) }
-        case .releasing:
-            // Only a majority's answers show whether the lock was still held, and an error isn't such an answer.
-            let majority = servers.count / 2 + 1
-            let served = claim.heard.count - claim.erred.count
-            if isAgreed || served >= majority {
-                self.end(place, .answered(.released(isAgreed)), &effects)
-            } else if claim.erred.count == servers.count {
-                self.end(place, .failed(.rejected), &effects)
-            } else if served + open < majority {
-                let error: OperationError = !claim.erred.isEmpty ? .rejected : isOver ? .timedOut : .disconnected
-                self.end(place, .indeterminate(error), &effects)
-            }
+        case .releasing: settleRelease(place, open: open, isOver: isOver, now, &effects)
         case .free, .pausing, .holding: break
+        }
+    }
+
+    /// Completes a release once the answers show whether the lock was still held. An error isn't such an answer.
+    ///
+    /// Within the lease, only the answers of all servers show a loss. A lock that a bare majority has granted survives
+    /// the failure of one of them, though no majority can then confirm its release.
+    ///
+    /// - Parameter open: the number of servers that may still answer.
+    private mutating func settleRelease(
+        _ place: Int, open: Int, isOver: Bool, _ now: UInt64, _ effects: inout ClientEffects<Self>
+    ) {
+        let claim = claims[place]
+        let majority = servers.count / 2 + 1
+        let served = claim.heard.count - claim.erred.count
+        let hasExpired = now >= claim.validUntil + RedlockRules.drift(of: claim.lease)
+        if claim.agreed.count >= quorum {
+            end(place, .answered(.released(true)), &effects)
+        } else if hasExpired ? served >= majority : served == servers.count && claim.agreed == NodeSet() {
+            end(place, .answered(.released(false)), &effects)
+        } else if claim.erred.count == servers.count {
+            end(place, .failed(.rejected), &effects)
+        } else if open == 0 || served + open < majority {
+            let error: OperationError = !claim.erred.isEmpty ? .rejected : isOver ? .timedOut : .disconnected
+            end(place, .indeterminate(error), &effects)
         }
     }
 

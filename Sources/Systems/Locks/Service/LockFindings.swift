@@ -21,6 +21,9 @@ struct LockFindings: Sendable {
     var overtakes = 0
     /// Releases that the server answered with an error.
     var refusedReleases = 0
+    /// Releases that the server confirmed, and those that it answered with "not the holder" within the lease.
+    var confirmedReleases = 0
+    var deniedReleases = 0
     /// Whether a hold overlapped another, and it isn't known whether its connection had ended.
     var hasDoubtfulOverlap = false
     var writes = 0
@@ -33,12 +36,16 @@ struct LockFindings: Sendable {
     /// The properties that were promised.
     func properties(locks: Int, _ promise: LockPromise) -> [JudgedProperty] {
         let doubt = "two holds overlapped, and a release without an answer leaves open whether its connection had ended"
-        let exclusion = hasDoubtfulOverlap ? exclusion.combined(with: .unknown(reason: doubt)) : exclusion
+        var exclusion = hasDoubtfulOverlap ? exclusion.combined(with: .unknown(reason: doubt)) : exclusion
+        let denials = "the server denied \(deniedReleases) releases within their leases"
+        if deniedReleases > 0, confirmedReleases == 0 {
+            exclusion = exclusion.combined(with: .unknown(reason: "\(denials), and confirmed none"))
+        }
         var properties = [
             JudgedProperty(
                 property: "mutual-exclusion", verdict: verdict(exclusion, collisions, exclusionLack),
                 basis: "\(holds) holds of \(locks) locks; \(collisions) requests met a lock that another user "
-                    + "surely held")
+                    + "surely held" + (deniedReleases > 0 ? "; \(denials)" : ""))
         ]
         if promise.isFenced {
             let stale = staleRefused + staleAccepted

@@ -8,6 +8,9 @@ import Verification
 /// the server, plus the lease, minus 0.1 % for clock drift. If a lock may be lost with its connection, a hold counts
 /// only if its release was answered on that connection, whatever the answer.
 ///
+/// A release that is answered with "not the holder" has freed nothing. If that answer comes within the lease, the lock
+/// must not be granted again before the lease ends (``DeniedReleases``).
+///
 /// A property is `correct` only if the history could have refuted it (``LockFindings``).
 ///
 /// A paused user may continue after that time and overlap with the next holder, which no lease-based lock can prevent.
@@ -35,6 +38,7 @@ public struct LockJudge: HistoryJudge {
     private var lateHolds: [Hold] = []
     private var writes = RunList<Write>()
     private var refusals = RunList<LockRefusalRecord>()
+    private var denials = DeniedReleases()
     /// The shortest time in which a lock was granted or released, in nanoseconds.
     private var roundTrip = UInt64.max
     /// The findings about the holds and writes that were dropped.
@@ -73,9 +77,14 @@ public struct LockJudge: HistoryJudge {
             open[owner]?.released = max(hold.released, sent + Self.sureNanoseconds(lease))
         case (.release(let lock, let owner, let token), _):
             guard var hold = open.removeValue(forKey: owner), hold.lock == lock, hold.token == token else { return }
+            if case .answered(.released(false)) = completion, received < hold.released {
+                denials.add(hold, sent: sent, received: received)
+                settled.deniedReleases += 1
+            }
             (hold.released, hold.ended) = (min(sent, hold.released), sent)
             if case .answered(.released(true)) = completion {
                 hold.wasKept = true
+                settled.confirmedReleases += 1
                 roundTrip = min(roundTrip, received - min(received, sent))
             }
             hold.isCertain = promise.exclusion != .whileConnected || Self.showsConnection(completion)
@@ -126,7 +135,7 @@ public struct LockJudge: HistoryJudge {
     }
 
     /// The number of holds and writes kept in memory.
-    public var heldCount: Int { holds.count + lateHolds.count + writes.count + refusals.count }
+    public var heldCount: Int { holds.count + lateHolds.count + writes.count + refusals.count + denials.count }
 
     /// Returns true: the history can always be checked in pieces.
     public static func canSettle(options: WorkloadOptions, promise: LockPromise) -> Bool { true }
@@ -139,6 +148,7 @@ public struct LockJudge: HistoryJudge {
         overlaps = allOverlaps
         lateHolds = []
         refusals = RunList()
+        denials.settle()
         var highest: [UInt32: Hold] = [:]
         var latest: [UInt32: Hold] = [:]
         for hold in holds {
@@ -273,6 +283,9 @@ public struct LockJudge: HistoryJudge {
         let found = MutualExclusionChecker.check(
             records(of: certainHolds, numbers, tokens: false, arrivals: nil, isLosable: false), deadline: deadline)
         findings.exclusion.add(found)
+        if denials.count > 0, let loss = denials.loss(to: certainHolds) {
+            findings.exclusion = findings.exclusion.combined(with: .violated(loss))
+        }
         guard holds.contains(where: \.isInDoubt) else { return }
         let unexcused = RunList(holds.lazy.filter { $0.isCertain || $0.isInDoubt })
         let doubtful = MutualExclusionChecker.check(

@@ -38,6 +38,16 @@ struct RedlockClientTests {
         #expect(bench.keyCount == 0)
     }
 
+    @Test("a lock isn't reported as lost if a server of its bare majority falls silent")
+    func bareMajority() throws {
+        bench.silent = [3, 4]
+        #expect(bench.grant(bench.acquire(0, leaseMilliseconds: 10_000)) != nil)
+        bench.silent = [0]
+        let release = bench.release(0)
+        bench.advance(milliseconds: 500)
+        #expect(bench.completions[release]?.indefiniteError == .timedOut)
+    }
+
     @Test("after a failed attempt the key is deleted on all servers, and the next attempt has another value")
     func retreats() throws {
         _ = bench.acquire(0, leaseMilliseconds: 10_000)

@@ -6,12 +6,25 @@ extension Lie {
     /// The lies of lock services, for each of their protocols.
     static let locks = [
         doubleGrant, deniedDoubleGrant, oldToken, overtaking, staleWrite, doubleKey, hiddenKey, oldRevision,
-        hiddenNodes, oldNode,
+        hiddenNodes, oldNode, lostLock, lostKey, lostEntry, lostNode,
     ]
 
     private static let exclusion: Set = ["mutual-exclusion"]
     /// A token that is also the number of the request's arrival.
     private static let tokenAndOrder: Set = ["fencing", "first-come-first-served"]
+
+    /// Frees a lock, and answers its release with "not the holder".
+    private static func denial(of release: Bytes, by commands: Set<Bytes>) -> Lie {
+        Lie(
+            name: "loses a lock, and answers 0 to \(release)", breaks: exclusion, kind: "acquire", commands: commands,
+            answer: { value, words, liar in
+                if words.contains(release), liar.lies(if: value == .integer(1)) { value = .integer(0) }
+            })
+    }
+
+    private static let lostLock = denial(of: "UNLOCK", by: ["LOCK"])
+    private static let lostEntry = denial(of: "DELETE", by: ["CREATE", "PLACE"])
+    private static let lostNode = denial(of: "DELETE", by: ["CHILDREN"])
 
     // MARK: LOCK and UNLOCK
 
@@ -74,6 +87,14 @@ extension Lie {
             let value = words[key + 1]
             if liar.memory[[value]] == nil { liar.memory[[value]] = liar.lies() ? value : words[key] }
             words[key] = liar.memory[[value]] ?? words[key]
+        })
+
+    private static let lostKey = Lie(
+        name: "loses a key, and answers 0 to its release", breaks: exclusion, kind: "acquire", commands: ["SET", "NX"],
+        answer: { value, words, liar in
+            guard words.first == "EVAL", let owner = words.last else { return }
+            if liar.memory[[owner]] == nil { liar.memory[[owner]] = liar.lies() ? "lost" : "kept" }
+            if liar.memory[[owner]] == "lost" { value = .integer(0) }
         })
 
     // MARK: Keys with revisions
