@@ -33,7 +33,12 @@ struct LedgerTests {
         let interval = figure("double_spend_low_share", spender)...figure("double_spend_high_share", spender)
         #expect(interval.contains(0.432) && figure("double_spends_tried", spender) > 200)
         #expect(abs(figure("selfish_revenue_share", selfish) - figure("selfish_revenue_formula_share", selfish)) < 0.03)
-        #expect(run.result.output.contains("confirmed blocks were undone"))
+        let words = run.result.output.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        let (tried, won, _) = spender.doubleSpends
+        let line =
+            "is correct (users-coins-spent-once); payments were promised to be probably final after 2 blocks (57 % "
+            + "against this attacker), and \(won) of \(tried) double spends succeeded."
+        #expect(words.contains(line) && words.contains("correct, not final"), "\(words)")
     }
 
     @Test(

@@ -16,9 +16,17 @@ extension TrialRecord {
     /// The blocks that were abandoned after they had been confirmed; nil for a system without mining.
     package var undoneBlocks: UInt64? { isMined ? count(named: "confirmedBlockAbandoned") : nil }
 
+    /// The attacker's double spends that ended, those that succeeded, and how many of them the formula expects.
+    package var doubleSpends: (tried: UInt64, won: UInt64, expected: Double) {
+        (
+            count(named: "doubleSpendTried"), count(named: "doubleSpendSucceeded"),
+            Double(count(named: "doubleSpendsByFormulaInBillionths")) / 1e9
+        )
+    }
+
     /// The 95 % interval of the chance of a double spend.
     var doubleSpendInterval: ConfidenceInterval? {
-        let (tried, won) = (count(named: "doubleSpendTried"), count(named: "doubleSpendSucceeded"))
+        let (tried, won, _) = doubleSpends
         guard (1...1 << 32).contains(tried), won <= tried else { return nil }
         return binomialInterval(successes: Int(won), trials: Int(tried))
     }

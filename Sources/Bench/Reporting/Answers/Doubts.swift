@@ -5,7 +5,7 @@ enum Doubts {
     static func sentences(for results: LoadedResults) -> [Sentence] {
         unsound(results.records) + causes(results.records) + unproved(results.records)
             + beyondAssumptions(results.records) + unfinishedChanges(results.records) + sparse(results.records)
-            + undone(results.records) + idle(results.records) + incomplete(results)
+            + Finality.sentences(for: results.records) + idle(results.records) + incomplete(results)
             + single(results.records) + simulated(results.records) + unequal(results.records)
     }
 
@@ -106,15 +106,6 @@ enum Doubts {
             "At most 1,000 of the \(HumanUnits.number(Double(keys))) keys are loaded beforehand, and only written keys "
             + "move. A full store needs a --warm-up that writes the others."
         return [Sentence(topic: "In doubt", text: text)]
-    }
-
-    private static func undone(_ records: [TrialRecord]) -> [Sentence] {
-        let struck = records.filter { $0.undoneBlocks ?? 0 > 0 }
-        guard !struck.isEmpty else { return [] }
-        let text =
-            "In \(of(struck.count, records.count)), confirmed blocks were undone, so payments weren't final. The verdict says "
-            + "only that no coin of the load was seen with two payees."
-        return [doubt(text)]
     }
 
     /// Says that the gaps between rare arrivals count as time without service.

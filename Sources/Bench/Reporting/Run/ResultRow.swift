@@ -46,8 +46,8 @@ struct ResultRow: Sendable {
 
     var verdictCell: Table.Cell {
         Table.Cell(
-            text: verdict.word, detail: properties, tone: verdict.isCorrect ? .good : verdict.isViolated ? .bad : .doubt
-        )
+            text: Finality(of: records)?.qualifying(verdict.word) ?? verdict.word, detail: properties,
+            tone: verdict.isCorrect ? .good : verdict.isViolated ? .bad : .doubt)
     }
 
     /// The share of operations that were served in the worst repetition, if it is below 99 %: `40 % served`.

@@ -127,8 +127,9 @@ enum TrialDetails {
         return record.verdicts.flatMap { judged -> [Block] in
             let reason = judged.verdict.reason.map { " (\($0))" } ?? ""
             let tone: Tone = judged.verdict.isCorrect ? .good : judged.verdict.isViolated ? .bad : .doubt
+            let finality = Finality(of: [record]).map { "; \($0.words)" } ?? ""
             let sentence = Sentence(
-                text: "\(judged.property): \(judged.verdict.word)\(reason); \(judged.basis).", tone: tone)
+                text: "\(judged.property): \(judged.verdict.word)\(reason); \(judged.basis)\(finality).", tone: tone)
             guard let example = judged.verdict.counterexample else { return [.sentences([sentence])] }
             return [.sentences([sentence]), .code(example.text)]
                 + drawing(of: example, against: judged.property, record)
