@@ -317,7 +317,7 @@ let package = Package(
                 "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics",
                 "Systems", "Torture", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ],
-            exclude: ["RealSystems/small_store.py", "RealSystems/split_brain.py"]),
+            exclude: ["Lies/products", "RealSystems/small_store.py", "RealSystems/split_brain.py"]),
     ],
     swiftLanguageModes: [.v6]
 )

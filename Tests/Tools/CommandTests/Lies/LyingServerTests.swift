@@ -1,6 +1,5 @@
 import Foundation
 import Harness
-import Measurement
 import ProtocolKit
 import Records
 import Synchronization
@@ -113,18 +112,6 @@ struct LyingServerTests {
             (self.system, self.arguments, self.nodes) = (system, arguments, nodes)
         }
 
-        /// One for all trials, since measuring the machine's floor takes longer than a short trial.
-        private static let environment = Result {
-            // External servers need no data folder.
-            let folder = NSTemporaryDirectory() + "coordbench-\(UUID().uuidString)"
-            try AtomicFile.makeFolder(folder)
-            defer { FileTree.remove(folder) }
-            return TrialEnvironment(
-                host: try HostFacts.current(folder: folder), floor: try MachineFloor.measure(folder: folder),
-                allocations: .unavailable, dataFolder: NSTemporaryDirectory(), executable: "/none",
-                interruption: Interruption())
-        }
-
         /// Runs the trial of `coordbench run SYSTEM --connect ...`, with the default duration if `duration` is nil.
         func run(
             _ lie: Lie?, oneIn interval: Int = 1, for duration: String? = nil
@@ -139,23 +126,16 @@ struct LyingServerTests {
             }
             return try await LyingProxy.with(lie, oneIn: interval, before: nodes) { addresses in
                 try await onThread {
-                    var flags: [(field: TrialSetting, values: [String])] = [
-                        (.systems, [system]), (.connect, [addresses.joined(separator: ",")]),
-                    ]
+                    var flags = lie?.flags ?? []
                     if let duration { flags += [(.duration, [duration]), (.warmUp, ["0"])] }
-                    let scenario = try Scenario(flags: flags + (lie?.flags ?? []))
-                    let servers = try KnownServers(of: [scenario], passwords: ServerPasswords(), catalogue: .all)
-                    let trial = try Plan([scenario], catalogue: .all, servers: servers).trials[0]
-                    func verdicts() throws -> [JudgedProperty] {
-                        try SystemCatalogue.all.perform(trial, in: try Self.environment.get())?.verdicts ?? []
-                    }
+                    let trial = try ConnectedTrial(system, at: addresses, flags: flags)
                     // Other tests may keep this process busy for longer than an operation's timeout.
                     for _ in 0..<5 {
-                        do { return try verdicts() } catch TrialError.preparationFailed(_, _, let cause)
+                        do { return try trial.verdicts() } catch TrialError.preparationFailed(_, _, let cause)
                             where cause.hasPrefix("timed_out")
                         {}
                     }
-                    return try verdicts()
+                    return try trial.verdicts()
                 }
             }
         }

@@ -1,0 +1,100 @@
+"""The part of etcd's API that its drivers use, by `api/etcdserverpb/rpc.proto`. Leases end only when revoked."""
+
+import collections
+
+from etcd_watches import Watches
+from grpc import GRPCConnection, decode, encode
+from liar import Values
+
+Entry = collections.namedtuple("Entry", "created changed lease")
+
+
+def pair(key, entry, value=b""):
+    return encode((1, key), (2, entry.created), (3, entry.changed), (5, value))
+
+
+class Server:
+    def __init__(self, loop, liar):
+        self.loop, self.liar = loop, liar
+        self.values, self.entries = Values(liar), {}
+        self.revision, self.last_lease = 2, 0
+        self.watches = Watches(loop, liar)
+
+    def accept(self, client):
+        Client(self, client)
+
+    def put(self, request):
+        key, value = request[1], request.get(2, b"")
+        self.revision += 1
+        created = self.entries[key].created if key in self.entries else self.revision
+        self.entries[key] = Entry(created, self.revision, request.get(3, 0))
+        self.values.put(key, value)
+        self.watches.publish(key, self.revision, value)
+
+    def delete(self, keys):
+        self.revision += bool(keys)
+        for key in keys:
+            del self.entries[key], self.values.current[key]
+            self.watches.publish(key, self.revision, None)
+        return len(keys)
+
+    def select(self, request):
+        """The keys of a range, by the revisions that created them."""
+        if 2 not in request:
+            return [request[1]] if request[1] in self.entries else []
+        newest = request.get(13, self.revision)
+        keys = [
+            key for key, entry in self.entries.items() if request[1] <= key < request[2] and entry.created <= newest
+        ]
+        return (keys[::-1] if request.get(5) == 2 else keys)[: request.get(3)]
+
+    def enqueue(self, request):
+        """The transaction of a lock: puts a key and reads the oldest. Returns its revision and the response."""
+        put, oldest = (dict(decode(decode(operation)[0][1])) for field, operation in request if field == 2)
+        self.put(put)
+        revision, first = self.revision, self.select(oldest)[0]
+        if self.liar.lies("double-grant", first != put[1]):
+            first = put[1]
+        entry = self.entries[first]
+        if self.liar.lies("old-token", first == put[1]):
+            revision = self.liar.old_token()
+            entry = entry._replace(created=revision)
+        return revision, [(2, 1), (3, encode((1, encode((2, pair(first, entry))))))]
+
+
+class Client(GRPCConnection):
+    def call(self, stream, method, fields):
+        server, request = self.server, dict(fields)
+        if method == "Watch":
+            return server.watches.serve(self, stream, request)
+        revision, response = server.enqueue(fields) if method == "Txn" else (None, self.serve(method, request))
+        is_loading = method == "Put" and not server.values.is_loaded and not server.watches.count
+        is_write = method in ("Put", "Txn") or (method == "DeleteRange" and 2 not in request)
+        if is_write and self.liar.troubles(self, not is_loading):
+            return self.end(stream, 14, b"etcdserver: leader changed")
+        self.respond(stream, encode((1, encode((1, 1), (2, 1), (3, revision or server.revision))), *response))
+        self.end(stream)
+
+    def serve(self, method, request):
+        server = self.server
+        match method:
+            case "Status":
+                return [(2, b"3.5.0"), (3, 1), (4, 1), (6, 1)]
+            case "Range":
+                return [(2, pair(key, server.entries[key], server.values.get(key))) for key in server.select(request)]
+            case "Put":
+                server.put(request)
+            case "DeleteRange":
+                count = server.delete(server.select(request))
+                return [(2, 0 if self.liar.lies("lost-lock", 2 not in request) else count)]
+            case "LeaseGrant":
+                server.last_lease += 1
+                return [(2, server.last_lease), (3, request[1])]
+            case "LeaseKeepAlive":
+                return [(3, 1)]
+            case "LeaseRevoke":
+                server.delete([key for key, entry in server.entries.items() if entry.lease == request[1]])
+        return []
+
+    def closed(self):
+        self.server.watches.forget(self)
