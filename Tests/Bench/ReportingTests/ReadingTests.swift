@@ -66,10 +66,10 @@ struct ReadingTests {
         record.timeline = Fixtures.latencies(center: 60_000, perInterval: 100, intervals: 30, seed: 9).timeline
         let steps = TrialTimeline.steps(of: record, most: 100)
         #expect(steps.count == 50)
-        #expect(TrialTimeline.outages(in: steps, of: record) == [3...5])
+        #expect(TrialTimeline.emptySpans(in: steps, of: record) == [3...5])
         let chart = try #require(TrialTimeline.chart(of: record, title: "raft"))
         let text = TextRenderer(style: TextStyle(width: 80)).text(Document(title: "", blocks: [.chart(chart)]))
-        #expect(text.contains("no service for 2.00 s"), "\(text)")
+        #expect(text.contains("no service for at least 2.00 s"), "\(text)")
         let course = try #require(text.split(separator: "\n").first { $0.hasPrefix("served a second") })
         #expect(course.contains("▁▁▁▁▁▁▁▁"), "\(course)")
         let wide = TextRenderer(style: TextStyle(width: 200)).text(Document(title: "", blocks: [.chart(chart)]))
@@ -90,7 +90,7 @@ struct ReadingTests {
         ]
         let text = Report.summary(of: Self.results([record]), in: TextStyle(width: 200))
         #expect(text.contains("time without service was at least 4.00 s"), "\(text)")
-        #expect(text.contains("no service for 4.00 s"), "\(text)")
+        #expect(text.contains("no service for at least 4.00 s"), "\(text)")
     }
 
     @Test("the report describes a fault's impact on clients")

@@ -7,6 +7,8 @@ struct AvailabilityLedger {
         var kinds: [KindAvailability]
         var lastAnswer: UInt64
         var longestSilence: UInt64 = 0
+        /// The longest outage that an answer in the period has ended, however short it was.
+        var longestWait: Range<UInt64> = 0..<0
         /// Slots with an answer, and the newest of them.
         var servedSlots: UInt64 = 0
         var lastSlot = UInt64.max
@@ -24,7 +26,10 @@ struct AvailabilityLedger {
     private let kinds: [String]
     /// The side of each client: 0 for those that a partition names, 1 for the rest.
     private let sideOfClient: [Int]
+    private let sideOfUser: [Int]
     private let sideCount: Int
+    /// Whether other generators have a share of the load.
+    private let isShared: Bool
     private let nodes: Int
     /// The number of nodes on the named side; nil before the first partition.
     private var nodesOnNamedSide: Int?
@@ -35,8 +40,10 @@ struct AvailabilityLedger {
     /// Whether any operation has been answered without being declined.
     private var hasUsefulAnswer = false
 
+    private var silencesBySide: [Silences]
+
     /// The times without an answer on each side, for joining with other generators'; empty if there are none.
-    private(set) var silences: [Silences] = []
+    var silences: [Silences] { isShared ? silencesBySide : [] }
 
     init(_ plan: PlannedTrial, kinds: [String], share: LoadShare? = nil) {
         windowNanoseconds = plan.windowNanoseconds
@@ -46,10 +53,10 @@ struct AvailabilityLedger {
         let all = (0..<plan.clients).map { client in named.map { $0.contains(client) ? 0 : 1 } ?? 0 }
         let sides = Array(all[share?.clients ?? all.indices])
         (sideOfClient, sideCount) = (sides, (all.max() ?? 0) + 1)
-        if share?.isWhole == false { silences = Array(repeating: Silences(), count: sideCount) }
-        demand = DemandLedger(
-            isClosed: plan.isClosedLoop, sideOfUser: (0..<sides.count * plan.inFlight).map { sides[$0 % sides.count] },
-            sideCount: sideCount)
+        sideOfUser = (0..<sides.count * plan.inFlight).map { sides[$0 % sides.count] }
+        isShared = share?.isWhole == false
+        silencesBySide = (0..<sideCount).map { _ in Silences() }
+        demand = DemandLedger(isClosed: plan.isClosedLoop, sideOfUser: sideOfUser, sideCount: sideCount)
     }
 
     func side(ofClient client: Int) -> Int { sideOfClient[client] }
@@ -71,9 +78,16 @@ struct AvailabilityLedger {
         case .declined: break
         case .failed, .indeterminate: hasFailed = true
         }
+        let isServed = serves(ending)
         demand.ended(
-            user: user, isServed: serves(ending), hasFailed: hasFailed, intended: intended, at: now,
-            windowEnd: windowEnd)
+            user: user, isServed: isServed, hasFailed: hasFailed, intended: intended, at: now, windowEnd: windowEnd)
+        guard now >= windowStart, let period = periods.indices.last else { return }
+        let (side, wait) = (sideOfUser[user], min(now, max(intended, windowStart)) - windowStart..<now - windowStart)
+        guard isServed else { return silencesBySide[side].fail(after: wait) }
+        let outage = silencesBySide[side].serve(after: wait)
+        if now < windowEnd, outage.count > periods[period].cells[side].longestWait.count {
+            periods[period].cells[side].longestWait = outage
+        }
     }
 
     mutating func begin(at time: UInt64) {
@@ -117,7 +131,6 @@ struct AvailabilityLedger {
             guard serves(ending), let now = periods.indices.last, received >= periods[now].from else { return }
             // Nothing is offered after the window, so a gap between two late answers is no silence.
             guard periods[now].cells[side].lastAnswer < windowStart &+ windowNanoseconds else { return }
-            if !silences.isEmpty { silences[side].answer(at: received &- windowStart) }
             let silence = received &- min(received, periods[now].cells[side].lastAnswer)
             periods[now].cells[side].longestSilence = max(periods[now].cells[side].longestSilence, silence)
             periods[now].cells[side].lastAnswer = max(periods[now].cells[side].lastAnswer, received)
@@ -132,18 +145,21 @@ struct AvailabilityLedger {
 
     mutating func records(windowEnd: UInt64) -> [AvailabilityRecord] {
         close(at: windowEnd)
-        for side in silences.indices { silences[side].end() }
+        for side in silencesBySide.indices { silencesBySide[side].end() }
+        let outages = silencesBySide.map { $0.outages(windowNanoseconds: windowEnd &- windowStart) }
         var records: [AvailabilityRecord] = []
         for (place, period) in periods.enumerated() {
             let end = place + 1 < periods.count ? periods[place + 1].from : windowEnd
             for (side, cell) in period.cells.enumerated() {
-                records.append(
-                    AvailabilityRecord(
-                        side: name(ofSide: side), since: period.fault, fromNanoseconds: period.from &- windowStart,
-                        toNanoseconds: end &- windowStart, clients: sideOfClient.count { $0 == side },
-                        kinds: cell.kinds.filter { $0.attempted > 0 },
-                        longestSilenceNanoseconds: min(cell.longestSilence, end &- period.from),
-                        servedShare: Self.share(cell.servedSlots, of: end &- min(end, period.from))))
+                var record = AvailabilityRecord(
+                    side: name(ofSide: side), since: period.fault, fromNanoseconds: period.from &- windowStart,
+                    toNanoseconds: end &- windowStart, clients: sideOfClient.count { $0 == side },
+                    kinds: cell.kinds.filter { $0.attempted > 0 },
+                    longestSilenceNanoseconds: min(cell.longestSilence, end &- period.from),
+                    servedShare: Self.share(cell.servedSlots, of: end &- min(end, period.from)))
+                record.outages = cell.longestWait.isEmpty ? [] : [OutageRecord(cell.longestWait)]
+                if !isShared { record.list(outages[side], shortest: silencesBySide[side].shortest) }
+                records.append(record)
             }
         }
         for (place, cell) in demand.finish(windowEnd: windowEnd).enumerated() {

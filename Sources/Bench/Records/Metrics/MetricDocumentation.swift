@@ -73,7 +73,7 @@ package enum MetricDocumentation {
             "arrivals",
             "The outcomes of all operations offered in the window. If they don't add up, the trial is marked."
         ),
-        ("availability", "Between faults, on each side of a partition: tried, answered, refused, the longest silence."),
+        ("availability", "Between faults, on each side of a partition: tried, answered, refused, the longest outages."),
         ("blocks", "If the trial was measured in turns with others: its throughput in each block, for rankings."),
         ("completedPerClient", "Useful operations of each client, by its number."),
         ("consistency", "Under faults: the models that the history satisfies, and how stale its reads were."),

@@ -72,6 +72,8 @@ public struct AvailabilityRecord: Sendable, Codable, Hashable {
     package var demand: UInt64?
     /// The part of ``demand`` that wasn't met in time, whether the clients waited, failed or tried again meanwhile.
     package var unmetDemand: UInt64?
+    /// The longest outages that reach into the period, each in its whole length; nil in records of earlier revisions.
+    package var outages: [OutageRecord]?
 
     /// The share of the demand that was met in time, 0...1; nil if there was none or it wasn't measured.
     package var timelyShare: Double? { Self.timelyShare(of: [self]) }

@@ -1,45 +1,7 @@
 import Measurement
 import ProtocolKit
 
-/// The time without service after one fault.
-package struct Outage: Sendable, Hashable {
-    package var nanoseconds: UInt64
-    /// Whether service wasn't back before the next occurrence or the window's end, so that the time is a lower bound.
-    package var isUnended: Bool
-
-    package init(nanoseconds: UInt64, isUnended: Bool) { (self.nanoseconds, self.isUnended) = (nanoseconds, isUnended) }
-}
-
 extension TrialRecord {
-    /// The time without service after each occurrence of a repeated fault, on the side with most nodes.
-    package var outages: [Outage] {
-        let periods = availability.filter { $0.side != "minority" }.dropFirst()
-        // Each fault that happened has begun one period.
-        let struck = zip(plan.faults, faults).filter { $1.failure == nil || $1.wasReached == false }.map(\.0)
-        guard periods.count == struck.count else { return [] }
-        var outages: [Outage] = []
-        for (fault, period) in zip(struck, periods) {
-            if fault.isOccurrence { outages.append(Outage(nanoseconds: 0, isUnended: true)) }
-            guard let last = outages.indices.last, outages[last].isUnended else { continue }
-            let length = period.toNanoseconds - min(period.toNanoseconds, period.fromNanoseconds)
-            outages[last].nanoseconds &+= period.longestSilenceNanoseconds
-            // Answers that were on their way at the fault arrive a little later.
-            let slack = Double(plan.surroundings.longestRoundTrip) + 0.02 * Double(length)
-            outages[last].isUnended = Double(period.longestSilenceNanoseconds) + slack >= Double(length)
-        }
-        return outages
-    }
-
-    /// The median of ``outages``; nil without any.
-    package var medianOutage: Outage? {
-        let sorted = outages.sorted { $0.nanoseconds < $1.nanoseconds }
-        guard !sorted.isEmpty else { return nil }
-        let (low, high) = ((sorted.count - 1) / 2, sorted.count / 2)
-        return Outage(
-            nanoseconds: sorted[low].nanoseconds + (sorted[high].nanoseconds - sorted[low].nanoseconds) / 2,
-            isUnended: sorted[...high].contains(where: \.isUnended))
-    }
-
     /// The time from each restart until the node answered; nil where it hadn't before it was stopped again or the window
     /// ended, and where restarts aren't timed.
     package var restartTimes: [UInt64?] {

@@ -160,11 +160,11 @@ package enum TrialValidity {
     /// The share of the window that a system may spend without an answer at the window's end, after planned faults.
     private static let silenceBound = 0.1
 
-    /// The length of an outage that lost operations and lasted until the window's end, if any.
+    /// The time without an answer at the window's end, if the system never recovered.
     ///
     /// Failures are expected under faults, but a trial whose system never recovers is invalid.
     private static func finalSilence(_ record: TrialRecord) -> UInt64? {
-        guard let timeline = record.timeline, record.allOperations.unservedCount > 0 else { return nil }
+        guard let timeline = record.timeline, endsInOutage(record) else { return nil }
         let answered = (0..<timeline.count).last {
             timeline[$0].completed > 0 || !timeline.histogram(ofInterval: $0).isEmpty
         }
@@ -172,6 +172,17 @@ package enum TrialValidity {
         let served = min(record.windowNanoseconds, last * timeline.intervalNanoseconds)
         let silence = record.windowNanoseconds - served
         return Double(silence) > silenceBound * Double(record.windowNanoseconds) ? silence : nil
+    }
+
+    /// Whether operations failed, or waited for unusually long, until the window's end.
+    ///
+    /// Pauses and cuts end with the window, so operations that wait may still be served in the drain.
+    private static func endsInOutage(_ record: TrialRecord) -> Bool {
+        guard record.listsOutages else { return record.allOperations.unservedCount > 0 }
+        let long = max(silenceBound * Double(record.windowNanoseconds), Double(record.usualOutageNanoseconds))
+        return record.availability.contains { period in
+            (period.outages ?? []).contains { $0.end == .window && ($0.hasFailures || Double($0.nanoseconds) > long) }
+        }
     }
 
     /// Adds a caveat if there are too few samples for p99, without invalidating the trial.

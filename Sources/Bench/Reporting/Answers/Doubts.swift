@@ -108,14 +108,15 @@ enum Doubts {
         return [Sentence(topic: "In doubt", text: text)]
     }
 
-    /// Says that the gaps between rare arrivals count as time without service.
+    /// Says that the gaps between rare arrivals count as time without service, in records that don't list their outages.
     static func idle(_ records: [TrialRecord]) -> [Sentence] {
-        let rates = records.filter { !$0.plan.faults.isEmpty }.compactMap(\.plan.offeredPerSecond)
+        let rates = records.filter { !$0.plan.faults.isEmpty && !$0.listsOutages }.compactMap(\.plan.offeredPerSecond)
         guard let rate = rates.min(), rate > 0, rate < 50 else { return [] }
         return [
             doubt(
                 "At \(HumanUnits.rate(rate)), operations arrive \(HumanUnits.duration(1e9 / rate)) apart on average, and "
-                    + "such gaps count as time without service. Outages need a higher --rate.")
+                    + "such gaps count as time without service. This revision doesn't count them; run the trials again."
+            )
         ]
     }
 

@@ -39,8 +39,9 @@ enum TrialTimeline {
         }
     }
 
-    /// The periods without any answer, in a trial that normally has answers in every step.
-    static func outages(in steps: [Step], of record: TrialRecord) -> [ClosedRange<Double>] {
+    /// The periods without any answer, in a trial that normally has answers in every step. They stand for the outages
+    /// of a record that doesn't list them.
+    static func emptySpans(in steps: [Step], of record: TrialRecord) -> [ClosedRange<Double>] {
         // A fault can empty most steps. Without one, that is a load with pauses.
         let isStruck = !record.faults.isEmpty || record.validity.refusals.contains(.serverLost)
         let served = steps.map { Double($0.served) }.filter { $0 > 0 || !isStruck }.sorted()
@@ -100,16 +101,51 @@ enum TrialTimeline {
                     rules: record.faults.compactMap { fault in
                         fault.happenedAfterNanoseconds.map { Plot.Rule(value: Double($0) / 1e9, text: fault.fault) }
                     },
-                    bands: outages(in: steps, of: record).map {
-                        Plot.Band(range: $0, text: words($0, step: steps[0].range.upperBound, record))
-                    },
+                    bands: bands(in: steps, of: record),
                     isOverTime: true
                 )),
             file: file)
     }
 
-    /// Describes an outage, using its exact length from the availability records if possible.
-    private static func words(_ outage: ClosedRange<Double>, step: Double, _ record: TrialRecord) -> String {
+    /// The times in which no side had service.
+    static func bands(in steps: [Step], of record: TrialRecord) -> [Plot.Band] {
+        guard let step = steps.first?.range.upperBound, let end = steps.last?.range.upperBound else { return [] }
+        func band(_ range: ClosedRange<Double>, _ nanoseconds: Double, isLowerBound: Bool) -> Plot.Band {
+            Plot.Band(
+                range: range.clamped(to: 0...end),
+                text: "no service for \(isLowerBound ? "at least " : "")\(HumanUnits.duration(nanoseconds))")
+        }
+        guard record.listsOutages else {
+            return emptySpans(in: steps, of: record).map {
+                band($0, nanoseconds(of: $0, step: step, record), isLowerBound: $0.upperBound == end)
+            }
+        }
+        let least = max(OutageRecord.noteworthyNanoseconds, record.usualOutageNanoseconds)
+        // As in the sentences, an outage begins no earlier than the first fault.
+        let struck = record.availability.first { !$0.since.isEmpty }?.fromNanoseconds ?? 0
+        return commonOutages(of: record).compactMap { outage in
+            let (length, last) = (outage.nanoseconds(from: struck, to: .max), outage.toNanoseconds)
+            guard length > least else { return nil }
+            return band(
+                Double(last - length) / 1e9...Double(last) / 1e9, Double(length), isLowerBound: outage.end != .served)
+        }
+    }
+
+    /// The parts of outages that both sides have.
+    private static func commonOutages(of record: TrialRecord) -> [OutageRecord] {
+        let sides = record.sides.map { $0.flatMap { $0.outages ?? [] }.uniqued() }
+        guard sides.count > 1 else { return sides.first ?? [] }
+        return sides[0].flatMap { one in
+            sides[1].filter { $0.nanoseconds(from: one.fromNanoseconds, to: one.toNanoseconds) > 0 }.map { other in
+                var common = one.toNanoseconds <= other.toNanoseconds ? one : other
+                common.fromNanoseconds = max(one.fromNanoseconds, other.fromNanoseconds)
+                return common
+            }
+        }
+    }
+
+    /// The length of an empty span, exact if the availability records have it.
+    private static func nanoseconds(of outage: ClosedRange<Double>, step: Double, _ record: TrialRecord) -> Double {
         let middle = (outage.lowerBound + outage.upperBound) / 2 * 1e9
         let silences = record.availability.filter {
             Double($0.fromNanoseconds) <= middle && middle <= Double($0.toNanoseconds)
@@ -119,7 +155,7 @@ enum TrialTimeline {
         let exact = silences.min().map { Double($0) }.flatMap {
             (length...length + 2 * step * 1e9).contains($0) ? $0 : nil
         }
-        return "no service for \(HumanUnits.duration(exact ?? length))"
+        return exact ?? length
     }
 
     /// The chart's data.

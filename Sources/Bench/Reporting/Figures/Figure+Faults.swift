@@ -11,17 +11,14 @@ extension Figure {
             blockedAccounts, blockedLocksMet,
         ] + ofRoutingFaults + ofFileFaults
 
-    static let outage = Figure(
-        "no service for", "the longest time without service", priority: 1, format: HumanUnits.duration
-    ) { FirstFault($0.record)?.outage?.nanoseconds }
-    .with { $0.isLowerBound = { FirstFault($0.record)?.outage?.isUnended == true } }
+    static let outage = outages("no service for", "the longest time without service") { FirstFault($0)?.outage }
 
     /// The figures of all occurrences of repeated faults.
     static let ofRepeatedFaults = [
         outages("median outage", "the median time without service", \.medianOutage),
         outages("longest outage", "the longest") { record in
             record.outages.map(\.nanoseconds).max().map {
-                Outage(nanoseconds: $0, isUnended: record.outages.contains(where: \.isUnended))
+                Outage(nanoseconds: $0, isUnended: false, isLowerBound: record.outages.contains(where: \.isLowerBound))
             }
         },
     ]
@@ -32,13 +29,12 @@ extension Figure {
         Figure(title, noun, priority: 1, format: HumanUnits.duration) {
             outage($0.record).map { Double($0.nanoseconds) }
         }
-        .with { $0.isLowerBound = { outage($0.record)?.isUnended == true } }
+        .with { $0.isLowerBound = { outage($0.record)?.isLowerBound == true } }
     }
 
-    static let minorityOutage = Figure(
-        "on the small side", "on the other side, the longest time without service", priority: 2,
-        format: HumanUnits.duration
-    ) { FirstFault($0.record)?.minorityOutageNanoseconds }
+    static let minorityOutage = outages("on the small side", "on the other side, the longest time without service") {
+        FirstFault($0)?.minorityOutage
+    }.with { $0.priority = 2 }
 
     static let servedAfterFault = Figure(
         "then served", "the share served in time until the next event", priority: 2, format: HumanUnits.percent

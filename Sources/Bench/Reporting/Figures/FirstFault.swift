@@ -28,47 +28,64 @@ struct FirstFault {
             .filter { $0.failure == nil }
     }
 
-    /// The availability on each side in the period that the fault began.
-    private var period: [AvailabilityRecord] {
+    /// Each side's periods from the one that the fault began, through those of the faults that only end it.
+    private var sides: [[AvailabilityRecord]] {
         // The clock is read twice, so the two times may differ a little.
         let time = together.last?.afterNanoseconds ?? fault.afterNanoseconds
         func distance(_ start: UInt64) -> UInt64 { max(start, time) - min(start, time) }
-        let struck = record.availability.filter { !$0.since.isEmpty && $0.toNanoseconds > $0.fromNanoseconds }
-        let start = struck.map(\.fromNanoseconds).min { distance($0) < distance($1) }
-        return struck.filter { $0.fromNanoseconds == start }
+        func isStruck(_ period: AvailabilityRecord) -> Bool {
+            !period.since.isEmpty && period.toNanoseconds > period.fromNanoseconds
+        }
+        let start = record.availability.filter(isStruck).map(\.fromNanoseconds).min { distance($0) < distance($1) }
+        return record.sides.compactMap { periods in
+            let rest = periods.drop { !isStruck($0) || $0.fromNanoseconds != start }
+            return rest.first.map { [$0] + rest.dropFirst().prefix { Self.endsFault($0.since) } }
+        }
     }
 
-    /// The longest time without an answer, on the side with most nodes, and whether it lasted to the window's end.
+    private static func endsFault(_ text: String) -> Bool {
+        ["restart", "resume", "heal"].contains(where: text.hasPrefix)
+    }
+
+    /// The availability on each side in the period that the fault began.
+    private var period: [AvailabilityRecord] { sides.map { $0[0] } }
+
+    /// The longest outage, on the side with most nodes that has clients.
     ///
     /// A bad server behind a balancer has none, since the other servers go on.
-    var outage: (nanoseconds: Double, isUnended: Bool)? {
+    var outage: Outage? {
         if case .order(let order)? = try? Fault(parsing: fault.fault), !order.changesMembers { return nil }
-        guard let main = period.first(where: { $0.side != "minority" }) ?? period.first else { return nil }
+        guard let main = sides.first else { return nil }
+        return record.listsOutages ? main.longestOutage(isCutOff: false) : outage(fromSilenceOf: main[0])
+    }
+
+    /// Estimates the outage in a record that doesn't list them.
+    private func outage(fromSilenceOf period: AvailabilityRecord) -> Outage {
         // The next fault ends the period but not the outage: a server may wait for a while after its restart.
         let steps = TrialTimeline.steps(of: record, most: Timeline.largestIntervalCount)
         let windowEnd = steps.last?.range.upperBound ?? 0
-        let end = min(windowEnd, Double(main.toNanoseconds) / 1e9)
-        let outage = TrialTimeline.outages(in: steps, of: record).first {
-            $0.lowerBound + Double(FaultSection.noteworthySilence) / 1e9 < end && end <= $0.upperBound
+        let end = min(windowEnd, Double(period.toNanoseconds) / 1e9)
+        let empty = TrialTimeline.emptySpans(in: steps, of: record).first {
+            $0.lowerBound + Double(OutageRecord.noteworthyNanoseconds) / 1e9 < end && end <= $0.upperBound
         }
-        let length = outage.map { ($0.upperBound - $0.lowerBound) * 1e9 } ?? 0
-        return (max(Double(main.longestSilenceNanoseconds), length), outage?.upperBound == windowEnd)
+        let length = empty.flatMap { UInt64(exactly: (($0.upperBound - $0.lowerBound) * 1e9).rounded()) } ?? 0
+        return Outage(
+            nanoseconds: max(period.longestSilenceNanoseconds, length), isUnended: empty?.upperBound == windowEnd)
     }
 
-    /// The longest time without an answer on the minority side of a partition, if both sides have clients.
-    var minorityOutageNanoseconds: Double? {
-        guard period.count > 1 else { return nil }
-        return period.first { $0.side == "minority" }.map { Double($0.longestSilenceNanoseconds) }
+    /// The longest outage on the minority side of a partition, if both sides have clients.
+    var minorityOutage: Outage? {
+        guard let minority = sides.dropFirst().first else { return nil }
+        guard !record.listsOutages else { return minority.longestOutage(isCutOff: false) }
+        return Outage(nanoseconds: minority[0].longestSilenceNanoseconds, isUnended: false)
     }
 
-    /// The share of the demand in the period that was met in time, on the side with most nodes.
-    var servedShare: Double? { (period.first { $0.side != "minority" } ?? period.first)?.timelyShare }
+    /// The share of the demand in the period that was met in time, on the same side as ``outage``.
+    var servedShare: Double? { period.first?.timelyShare }
 
     /// The operations that began in the period and got no answer; nil if a later fault may have caused that.
     var failedOperations: Double? {
-        let isAlone = record.faults.dropFirst().allSatisfy { later in
-            ["restart", "resume", "heal"].contains { later.fault.hasPrefix($0) }
-        }
+        let isAlone = record.faults.dropFirst().allSatisfy { Self.endsFault($0.fault) }
         return period.isEmpty || !isAlone
             ? nil : period.flatMap(\.kinds).reduce(0) { $0 + Double($1.refused) + Double($1.indeterminate) }
     }

@@ -32,8 +32,8 @@ enum FaultSection {
     private static let explanation =
         "Served is the share of the users' time (closed loop) or of the operations (open loop) without a failure or an "
         + "unusually long wait, so it doesn't depend on whether clients wait or give up. A kind's share is the part of "
-        + "its operations begun in the period that were answered. Silent is the longest time in which no client on "
-        + "that side was served. "
+        + "its operations begun in the period that were answered. Silent is the longest time in which an operation "
+        + "waited and no client on that side was served. "
         + "Earned is the strongest model that the history is proved to satisfy, whatever was promised: "
         + "linearizable, sequential, regular, session or eventual. A read is stale if a newer version was "
         + "acknowledged before it began. Staleness is the number of such versions, and the time since the first."
@@ -44,7 +44,7 @@ enum FaultSection {
         let titles = ["system", "side"] + names + ["verdict", "earned", "stale reads"]
         var rows: [[String]] = []
         for record in records {
-            for (side, own) in record.availability.orderedGroups(by: { $0.side }) {
+            for (side, own) in record.availability.filter({ $0.clients > 0 }).orderedGroups(by: \.side) {
                 let promise = record.verdicts.map(\.property).joined(separator: ", ")
                 rows.append(
                     [record.plan.overloadName, side] + cells(of: own, record)
@@ -86,8 +86,12 @@ enum FaultSection {
         } else if let share = period.servedShare, share < 1 {
             remarks.append("\(HumanUnits.percent(share)) of the time")
         }
-        let silence = period.longestSilenceNanoseconds
-        if silence > noteworthySilence { remarks.append("silent \(HumanUnits.duration(Double(silence)))") }
+        let outages = period.outages?.map { $0.nanoseconds(from: period.fromNanoseconds, to: period.toNanoseconds) }
+        if let silence = (outages ?? [period.longestSilenceNanoseconds]).max(),
+            silence > OutageRecord.noteworthyNanoseconds
+        {
+            remarks.append("silent \(HumanUnits.duration(Double(silence)))")
+        }
         return (role.map { "\($0): " } ?? "") + main + (remarks.isEmpty ? "" : " (\(remarks.joined(separator: ", ")))")
     }
 
@@ -105,9 +109,6 @@ enum FaultSection {
         return "\(HumanUnits.percent(report.staleShare)), up to \(HumanUnits.count(Int(report.versions.max))) version"
             + (report.versions.max == 1 ? "" : "s") + " or " + HumanUnits.duration(Double(report.nanoseconds.max))
     }
-
-    /// The shortest silence worth reporting; shorter ones occur under any load.
-    static let noteworthySilence: UInt64 = 50_000_000
 
     private static func failures(_ records: [TrialRecord]) -> [Block] {
         let failed = records.flatMap { record in

@@ -67,5 +67,5 @@ package struct StudyReport {
 
 extension Outage {
     /// The time, marked if it is a lower bound.
-    var words: String { (isUnended ? "≥ " : "") + HumanUnits.duration(Double(nanoseconds)) }
+    var words: String { (isLowerBound ? "≥ " : "") + HumanUnits.duration(Double(nanoseconds)) }
 }

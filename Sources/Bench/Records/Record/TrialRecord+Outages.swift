@@ -1,0 +1,96 @@
+/// The time without service after one fault.
+package struct Outage: Sendable, Hashable {
+    package var nanoseconds: UInt64
+    /// Whether service wasn't back before the next occurrence or the window's end.
+    package var isUnended: Bool
+    /// Whether the outage may have been longer: it is unended, or no operation was offered when it ended.
+    package var isLowerBound: Bool
+
+    package init(nanoseconds: UInt64, isUnended: Bool, isLowerBound: Bool = false) {
+        (self.nanoseconds, self.isUnended, self.isLowerBound) = (nanoseconds, isUnended, isUnended || isLowerBound)
+    }
+}
+
+extension [AvailabilityRecord] {
+    /// The longest outage in consecutive periods of one side, from their start on; nil if no operation waited in them.
+    ///
+    /// - Parameter isCutOff: whether an outage that goes on after the periods counts only until their end.
+    package func longestOutage(isCutOff: Bool) -> Outage? {
+        guard let from = first?.fromNanoseconds, let to = last?.toNanoseconds, from <= to,
+            let longest = flatMap({ $0.outages ?? [] })
+                .max(by: { $0.nanoseconds(from: from, to: to) < $1.nanoseconds(from: from, to: to) })
+        else { return nil }
+        let inside = longest.nanoseconds(from: from, to: to)
+        // The outage of the next fault begins with the last answer before that fault.
+        let isOwn = inside >= Swift.min(OutageRecord.noteworthyNanoseconds, (to - from) / 2)
+        guard longest.toNanoseconds <= to || (isOwn && !isCutOff) else {
+            return Outage(nanoseconds: inside, isUnended: isOwn)
+        }
+        return Outage(
+            nanoseconds: longest.nanoseconds(from: from, to: .max), isUnended: longest.end == .window,
+            isLowerBound: longest.end == .idle)
+    }
+}
+
+extension TrialRecord {
+    /// Whether the record lists its outages. One without faults doesn't, nor one of an earlier revision.
+    package var listsOutages: Bool { availability.first?.outages != nil }
+
+    /// The periods of each side that has clients, the side with most nodes first.
+    package var sides: [[AvailabilityRecord]] {
+        let all = availability.filter { $0.clients > 0 }.orderedGroups(by: \.side)
+        return (all.filter { $0.key != "minority" } + all.filter { $0.key == "minority" }).map(\.members)
+    }
+
+    /// The longest outage that the load explains by itself, as a long round trip or the hold of a lock does: twice the
+    /// longest before the first fault, or twice the shortest latency.
+    package var usualOutageNanoseconds: UInt64 {
+        let before = availability.filter(\.since.isEmpty).flatMap { period in
+            (period.outages ?? []).map { $0.nanoseconds(from: 0, to: period.toNanoseconds) }
+        }
+        return 2 &* max(before.max() ?? 0, operations.compactMap(\.latency.min).min() ?? 0)
+    }
+
+    /// The time without service after each occurrence of a repeated fault, on the first of ``sides``.
+    package var outages: [Outage] {
+        let periods = (sides.first ?? []).dropFirst()
+        // Each fault that happened has begun one period.
+        let struck = zip(plan.faults, faults).filter { $1.failure == nil || $1.wasReached == false }.map(\.0)
+        guard periods.count == struck.count else { return [] }
+        var occurrences: [[AvailabilityRecord]] = []
+        for (fault, period) in zip(struck, periods) {
+            if fault.isOccurrence { occurrences.append([]) }
+            if let last = occurrences.indices.last { occurrences[last].append(period) }
+        }
+        guard listsOutages else { return occurrences.map(outage(fromSilencesOf:)) }
+        return occurrences.map {
+            $0.longestOutage(isCutOff: true) ?? Outage(nanoseconds: 0, isUnended: false, isLowerBound: true)
+        }
+    }
+
+    /// Estimates an outage in a record that doesn't list them.
+    private func outage(fromSilencesOf periods: [AvailabilityRecord]) -> Outage {
+        var sum: UInt64 = 0
+        for period in periods {
+            let length = period.toNanoseconds - min(period.toNanoseconds, period.fromNanoseconds)
+            sum &+= period.longestSilenceNanoseconds
+            // Answers that were on their way at the fault arrive a little later.
+            let slack = Double(plan.surroundings.longestRoundTrip) + 0.02 * Double(length)
+            if Double(period.longestSilenceNanoseconds) + slack < Double(length) {
+                return Outage(nanoseconds: sum, isUnended: false)
+            }
+        }
+        return Outage(nanoseconds: sum, isUnended: true)
+    }
+
+    /// The median of ``outages``; nil without any.
+    package var medianOutage: Outage? {
+        let sorted = outages.sorted { $0.nanoseconds < $1.nanoseconds }
+        guard !sorted.isEmpty else { return nil }
+        let (low, high) = ((sorted.count - 1) / 2, sorted.count / 2)
+        return Outage(
+            nanoseconds: sorted[low].nanoseconds + (sorted[high].nanoseconds - sorted[low].nanoseconds) / 2,
+            isUnended: sorted[...high].contains(where: \.isUnended),
+            isLowerBound: sorted[...high].contains(where: \.isLowerBound))
+    }
+}
