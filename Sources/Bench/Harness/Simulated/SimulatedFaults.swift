@@ -19,6 +19,7 @@ struct SimulatedFaults {
     private var armed: [(node: Int, record: Int)] = []
     private var fullDisks: Set<NodeID> = []
     private var clients = StoppedClients()
+    private var links = CutLinks()
     private var catchUps = CatchUps()
     private var holder = PausedHolder()
     /// Whether `pause holder` is due, and waits for a client that goes on with a lock.
@@ -121,13 +122,14 @@ struct SimulatedFaults {
         case .order(let order):
             let receiver = resolver.roles.roster?.receiver(of: order) ?? order.node
             return run.isUp(Int(receiver.rawValue)) ? nil : "node \(receiver) was down"
-        default: return clients.obstacle(to: fault)
+        default: return clients.obstacle(to: fault) ?? links.obstacle(to: fault, at: run.now)
         }
     }
 
     /// Follows what a fault is about to do. Its record is the next one.
     private mutating func note(_ fault: Fault, _ run: SimulatedRun) {
         clients.note(fault)
+        links.note(fault, at: run.now)
         let node = fault.nodes.first.map { Int($0.rawValue) } ?? 0
         if case .diskFull(let full) = fault { fullDisks.insert(full) }
         switch fault {

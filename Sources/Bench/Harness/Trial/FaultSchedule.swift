@@ -19,6 +19,7 @@ struct FaultSchedule {
     /// The nodes that faults have ended.
     private var dead: Set<Int> = []
     private var clients = StoppedClients()
+    private var links = CutLinks()
     private var catchUps = CatchUps()
     private var holder = PausedHolder()
     /// The faults after the one that is being injected.
@@ -114,13 +115,14 @@ struct FaultSchedule {
         case .pause(let node) where dead.contains(Int(node.rawValue)): "node \(node) was down"
         case .pause(let node): resolver.isPaused(node) ? "node \(node) was paused already" : nil
         case .resume(let node): resolver.isPaused(node) ? nil : "node \(node) wasn't paused"
-        default: clients.obstacle(to: fault)
+        default: clients.obstacle(to: fault) ?? links.obstacle(to: fault, at: MonotonicClock.now())
         }
     }
 
     /// Follows which nodes are dead and which are armed. The fault's record is the next one.
     private mutating func note(_ fault: Fault) {
         clients.note(fault)
+        links.note(fault, at: MonotonicClock.now())
         switch fault {
         case .pause(let node): catchUps.forget(Int(node.rawValue))
         case .kill(let node):
