@@ -34,13 +34,16 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
                 session.onPhase = { phase, _ in onPhase(generator, phase) }
                 sessions.append(session)
             }
+            // Poll the nodes often, to measure how long they were stopped.
+            watch = Mutex(
+                try ProcessWatch(sessions.map(\.loop), isRank: plan.ranks != nil) {
+                    try StandstillWatch { _ = servers.incidents() }
+                })
         } catch {
             for session in sessions { session.close() }
             throw error
         }
         (self.sessions, self.plan, self.servers) = (sessions, plan, servers)
-        // Poll the nodes often, to measure how long they were stopped.
-        watch = Mutex(ProcessWatch(sessions.map(\.loop), isRank: plan.ranks != nil) { _ = servers.incidents() })
     }
 
     /// Carries out an order whose times are this host's.

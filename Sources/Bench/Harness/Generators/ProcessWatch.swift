@@ -36,10 +36,15 @@ final class ProcessWatch {
     private var begun: Reading?
     private(set) var use = ProcessUse()
 
-    /// - Parameter onBeat: called fifty times a second.
-    init(_ loops: [EventLoop], isRank: Bool, onBeat: @escaping @Sendable () -> Void) {
+    /// - Parameter start: starts the watch for standstills, which a process without generators doesn't need.
+    /// - Throws: ``DeploymentError`` if that fails, since a trial that stood still would then pass as valid.
+    init(_ loops: [EventLoop], isRank: Bool, start: () throws -> StandstillWatch) throws(DeploymentError) {
         (self.loops, self.isRank) = (loops, isRank)
-        standstill = loops.isEmpty ? nil : try? StandstillWatch(onBeat: onBeat)
+        do {
+            standstill = loops.isEmpty ? nil : try start()
+        } catch {
+            throw DeploymentError("the thread that notices a stopped generator or server can't start: \(error)")
+        }
         use.loops = loops.map { _ in 0 }
     }
 
