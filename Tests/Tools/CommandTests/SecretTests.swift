@@ -59,7 +59,7 @@ struct SecretTests {
                 launch.secret = secret
                 return try launch.processes.start(node, former: nil, earlierStarts: 0)
             }
-            defer { for node in nodes { node.kill() } }
+            defer { for node in nodes { try? node.kill() } }
             var addresses = nodes.map(\.address)
             for node in nodes.reversed() { node.tell(addresses) }
             for (place, secret) in secrets.enumerated() { addresses[place].client.login = secret?.login }

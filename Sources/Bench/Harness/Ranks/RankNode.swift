@@ -88,7 +88,7 @@ final class RankNode: RankService, @unchecked Sendable {  // `lock` guards all t
             switch command {
             case .start(let former, let starts):
                 guard !isClosed else { throw RankError("the trial has ended") }
-                process?.kill()
+                try process?.kill()
                 let started = try launch.processes.start(node, former: former?.member(node), earlierStarts: starts)
                 (process, held, told, isArmed) = (started, nil, News(earlierStarts: starts), false)
                 return RankMessage(Started(addresses: Addresses(started.address), process: started.process))
@@ -98,8 +98,8 @@ final class RankNode: RankService, @unchecked Sendable {  // `lock` guards all t
             case .crash(let point):
                 isArmed = point != nil
                 process?.kill(at: point)
-            case .pause(let isPaused): process?.setPaused(isPaused)
-            case .kill: process?.kill()
+            case .pause(let isPaused): try process?.setPaused(isPaused)
+            case .kill: try process?.kill()
             case .askToStop: process?.askToStop()
             case .awaitEnd(let limit): process?.awaitEnd(by: MonotonicClock.now() + limit)
             }
@@ -110,7 +110,7 @@ final class RankNode: RankService, @unchecked Sendable {  // `lock` guards all t
     func close() {
         lock.withLock {
             isClosed = true
-            process?.kill()
+            try? process?.kill()
             held = nil
         }
         FileTree.remove(launch.dataFolder)

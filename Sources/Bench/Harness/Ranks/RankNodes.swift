@@ -7,7 +7,7 @@ import Synchronization
 /// The nodes of one of our algorithms on ranks, from rank 0's side.
 final class RankNodes: Sendable {
     /// The latest news about a node.
-    fileprivate final class Latest: Sendable {
+    final class Latest: Sendable {
         let news = Mutex<RankNode.News?>(nil)
     }
 
@@ -49,8 +49,8 @@ final class RankNodes: Sendable {
     func close() { for answer in nodes.map({ $0.service.close() }) { _ = try? answer?.wait() } }
 }
 
-/// One start of a node on a rank. A rank that is lost ends the run, so commands to it needn't fail.
-private final class RemoteNode: ControlledNode {
+/// One start of a node on a rank.
+final class RemoteNode: ControlledNode {
     let address: MemberAddress
     let process: Int32
     private let service: RemoteService
@@ -77,14 +77,21 @@ private final class RemoteNode: ControlledNode {
     func cut(_ cut: PeerCut) { order(.cut(cut)) }
     func moveClock(byNanoseconds jump: Int64) { order(.moveClock(jump)) }
     func kill(at point: String?) { order(.crash(point: point)) }
-    func setPaused(_ isPaused: Bool) { wait(for: .pause(isPaused)) }
-    func kill() { wait(for: .kill) }
+    func setPaused(_ isPaused: Bool) throws(RuntimeError) { try wait(for: .pause(isPaused)) }
+    func kill() throws(RuntimeError) { try wait(for: .kill) }
     func askToStop() { order(.askToStop) }
     func awaitEnd(by deadline: UInt64) {
-        wait(for: .awaitEnd(nanoseconds: deadline - min(deadline, MonotonicClock.now())))
+        // The rank kills the node when its service is closed.
+        try? wait(for: .awaitEnd(nanoseconds: deadline - min(deadline, MonotonicClock.now())))
     }
 
     private func order(_ command: RankNode.Command) { service.tell(RankMessage(command)) }
 
-    private func wait(for command: RankNode.Command) { _ = try? service.ask(RankMessage(command)).wait() }
+    private func wait(for command: RankNode.Command) throws(RuntimeError) {
+        do {
+            _ = try service.ask(RankMessage(command)).wait()
+        } catch {
+            throw .nodeFailed(node: address.id.rawValue, reason: "\(error)")
+        }
+    }
 }

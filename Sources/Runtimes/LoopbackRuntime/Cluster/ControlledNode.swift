@@ -15,10 +15,11 @@ package protocol ControlledNode: AnyObject, Sendable {
     /// Has the node end itself when it next reaches a named point; nil cancels this.
     func kill(at point: String?)
     /// Stops the process from running, or lets it run again.
-    func setPaused(_ isPaused: Bool)
+    func setPaused(_ isPaused: Bool) throws(RuntimeError)
     /// The process's unplanned end, or the time for which it was stopped; nil if there was neither. It doesn't block.
     func incident(at now: UInt64) -> NodeIncident?
-    func kill()
+    /// Ends the process at once. Like ``setPaused(_:)``, it throws if the other host doesn't confirm that.
+    func kill() throws(RuntimeError)
     /// Asks the process to end gracefully; ``awaitEnd(by:)`` waits for it.
     func askToStop()
     /// Waits for the process to exit, and kills it at the deadline.

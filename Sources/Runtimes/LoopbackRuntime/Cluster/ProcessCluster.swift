@@ -54,20 +54,21 @@ public final class ProcessCluster: RunningCluster {
         var incidents: [NodeIncident] = []
 
         /// Forgets a member's process, and keeps its incident.
-        mutating func drop(_ node: Int) {
-            if var incident = running[node]?.incident(at: MonotonicClock.now()) {
+        mutating func drop(_ node: Int) throws(RuntimeError) {
+            guard let process = running[node] else { return }
+            let incident = process.incident(at: MonotonicClock.now())
+            try process.kill()
+            if var incident {
                 incident.isReplaced = true
                 incidents.append(incident)
             }
-            guard let process = running[node] else { return }
-            process.kill()
             running[node] = nil
             held[node] = HeldPorts(of: addresses[node])
         }
 
-        mutating func dropIfEnded(_ node: Int) {
+        mutating func dropIfEnded(_ node: Int) throws(RuntimeError) {
             _ = running[node]?.incident(at: MonotonicClock.now())
-            if running[node]?.isRunning == false { drop(node) }
+            if running[node]?.isRunning == false { try drop(node) }
         }
     }
 
@@ -83,7 +84,7 @@ public final class ProcessCluster: RunningCluster {
                 started.append(try launch.start(node, former: nil, earlierStarts: 0))
             }
         } catch {
-            for process in started { process.kill() }
+            for process in started { try? process.kill() }
             throw error
         }
         let addresses = started.map { $0.address.knowing(launch.secret) }
@@ -93,7 +94,7 @@ public final class ProcessCluster: RunningCluster {
     }
 
     deinit {
-        members.withLock { for process in $0.running { process?.kill() } }
+        members.withLock { for process in $0.running { try? process?.kill() } }
     }
 
     /// The members' addresses.
@@ -106,7 +107,7 @@ public final class ProcessCluster: RunningCluster {
 
     /// Ends a member with SIGKILL.
     public func kill(_ node: Int) throws(RuntimeError) {
-        members.withLock { $0.drop(node) }
+        try members.withLock { (members) throws(RuntimeError) in try members.drop(node) }
     }
 
     /// Kills a member with SIGKILL when it next reaches a crash point; nil cancels this.
@@ -125,7 +126,7 @@ public final class ProcessCluster: RunningCluster {
     /// Restarts a member from its folder, at its previous addresses.
     public func restart(_ node: Int) throws(RuntimeError) {
         let (former, starts) = try members.withLock { (members) throws(RuntimeError) in
-            members.dropIfEnded(node)
+            try members.dropIfEnded(node)
             guard members.running[node] == nil else { throw .stillRuns(node: node) }
             members.starts[node] += 1
             return (members.addresses[node], members.starts[node] - 1)
@@ -169,7 +170,7 @@ public final class ProcessCluster: RunningCluster {
 
     /// Pauses or resumes a member's process, keeping its connections open.
     public func setPaused(_ node: Int, _ isPaused: Bool) throws(RuntimeError) {
-        members.withLock { $0.running[node]?.setPaused(isPaused) }
+        try members.withLock { (members) throws(RuntimeError) in try members.running[node]?.setPaused(isPaused) }
     }
 
     /// Unplanned events of members.
