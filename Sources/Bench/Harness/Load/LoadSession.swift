@@ -75,9 +75,9 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     var deadline = UInt64.max
     /// How long after a window its operations are waited for.
     var drainNanoseconds: UInt64
-    private(set) lazy var scripts = ScriptRunner(timeoutNanoseconds: plan.timeoutNanoseconds) { [unowned self] in
-        sendScripted($0, $1, at: $2)
-    }
+    private(set) lazy var scripts = ScriptRunner(
+        timeoutNanoseconds: plan.timeoutNanoseconds, setAlarm: { [unowned self] in loop.alarms.set(at: $0, $1) },
+        send: { [unowned self] in sendScripted($0, $1, at: $2) })
     var failure: TrialError?
     /// Whether an operation that writes has ended without failing, or its outcome isn't known.
     var mayHaveWritten = false

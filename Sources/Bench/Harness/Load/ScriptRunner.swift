@@ -19,25 +19,32 @@ final class ScriptRunner {
 
     /// The most operations under way at once; a short script is done strictly in order.
     private static let depth = 32
-    private static let tries = 50
+    /// A script that must succeed gives up after this many failures in a row, if they have taken at least this long.
+    private static let patience = (failures: 50, nanoseconds: UInt64.seconds(1))
+    /// The pause before another attempt grows by a millisecond with each failure in a row, up to this.
+    private static let longestPause = UInt64.milliseconds(20)
 
     private let timeout: UInt64
+    private let setAlarm: (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void
     private let send: (_ place: Int, OperationID, _ now: UInt64) -> Void
     /// IDs go on from script to script, because abandoned operations may end during a later one.
     private var nextID: UInt64 = 1 << 40
+    /// The operations in flight, and those that wait for another attempt.
     private var underWay: [UInt64: (place: Int, sent: UInt64)] = [:]
     private var count = 0
     private var unsent = 0..<0
-    private var retries: [Int] = []
-    /// How often operations may still be tried again; nil if the script needn't succeed.
-    private var triesLeft: Int?
+    private var mustSucceed = false
+    /// The attempts that have failed since the last answer.
+    private var failures = 0
     /// When an operation was answered last; before the first, when the script began.
     private var lastAnswer: UInt64 = 0
     private var onEnd: ((Failure?) -> Void)?
 
-    init(timeoutNanoseconds: UInt64, send: @escaping (_ place: Int, OperationID, _ now: UInt64) -> Void) {
-        timeout = timeoutNanoseconds
-        self.send = send
+    init(
+        timeoutNanoseconds: UInt64, setAlarm: @escaping (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void,
+        send: @escaping (_ place: Int, OperationID, _ now: UInt64) -> Void
+    ) {
+        (timeout, self.setAlarm, self.send) = (timeoutNanoseconds, setAlarm, send)
     }
 
     var isBusy: Bool { !underWay.isEmpty }
@@ -45,23 +52,32 @@ final class ScriptRunner {
     /// Runs the operations `0..<count`, in place of any earlier script.
     func run(count: Int, mustSucceed: Bool, then done: @escaping (Failure?) -> Void) {
         abandon()
-        (self.count, unsent, triesLeft) = (count, 0..<count, mustSucceed ? Self.tries : nil)
+        (self.count, unsent, self.mustSucceed, failures) = (count, 0..<count, mustSucceed, 0)
         (lastAnswer, onEnd) = (MonotonicClock.now(), done)
         advance()
     }
 
-    func abandon() { (underWay, unsent, retries, onEnd) = ([:], 0..<0, [], nil) }
+    func abandon() { (underWay, unsent, onEnd) = ([:], 0..<0, nil) }
 
     private func advance() {
         let now = MonotonicClock.now()
-        while underWay.count < (count <= 2 * Self.depth ? 1 : Self.depth),
-            let place = retries.popLast() ?? unsent.popFirst()
-        {
+        while underWay.count < (count <= 2 * Self.depth ? 1 : Self.depth), let place = unsent.popFirst() {
             nextID += 1
             underWay[nextID] = (place, now)
             send(place, OperationID(nextID), now)
         }
         if underWay.isEmpty { onEnd.take()?(nil) }
+    }
+
+    /// Sends an operation again after a pause. It keeps its place among those under way, so a busy server gets fewer.
+    private func retry(_ place: Int, at due: UInt64) {
+        nextID += 1
+        underWay[nextID] = (place, due)
+        setAlarm(due) { [weak self, id = nextID] now in
+            guard let self, underWay[id] != nil else { return }
+            underWay[id] = (place, now)
+            send(place, OperationID(id), now)
+        }
     }
 
     /// Completes an operation and starts further ones.
@@ -72,22 +88,23 @@ final class ScriptRunner {
         guard let (place, sent) = underWay.removeValue(forKey: id.rawValue) else { return }
         record(place, sent)
         switch ending {
-        case .answered, .declined: lastAnswer = received
+        case .answered, .declined: (lastAnswer, failures) = (received, 0)
         case .failed(let error), .indeterminate(let error):
             let silence = received - min(received, lastAnswer)
-            guard let left = triesLeft else {
+            guard mustSucceed else {
                 // Give up, or dead servers would cause another timeout every few operations.
                 if silence >= timeout { unsent = 0..<0 }
                 break
             }
-            guard left > 0, silence <= max(timeout, .seconds(2)) else {
+            failures += 1
+            let isRefused = failures > Self.patience.failures && silence > Self.patience.nanoseconds
+            guard !isRefused, silence <= max(timeout, .seconds(2)) else {
                 // The callback may begin the next script.
                 let done = onEnd
                 abandon()
                 return done?((place, count, error)) ?? ()
             }
-            triesLeft = left - 1
-            retries.append(place)
+            retry(place, at: received + min(Self.longestPause, .milliseconds(UInt64(failures))))
         }
         advance()
     }

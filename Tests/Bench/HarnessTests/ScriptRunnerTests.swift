@@ -1,0 +1,56 @@
+import Measurement
+import ProtocolKit
+import Testing
+
+@testable import Harness
+
+@Suite("A script that must succeed")
+struct ScriptRunnerTests {
+    /// Runs a script against a server that answers at once, on a clock that only pauses advance.
+    private func run(count: Int, isRefused: (_ attempt: Int, _ place: Int, _ elapsed: UInt64) -> Bool) throws
+        -> (failure: ScriptRunner.Failure?, answered: [Int], elapsed: UInt64)
+    {
+        var sent: [(place: Int, id: OperationID)] = []
+        var alarms: [(due: UInt64, body: (UInt64) -> Void)] = []
+        let runner = ScriptRunner(
+            timeoutNanoseconds: .seconds(600), setAlarm: { alarms.append(($0, $1)) },
+            send: { place, id, _ in sent.append((place, id)) })
+        var ends: [ScriptRunner.Failure?] = []
+        runner.run(count: count, mustSucceed: true) { ends.append($0) }
+        let start = MonotonicClock.now()
+        var (now, attempts, answered) = (start, 0, [Int]())
+        while ends.isEmpty {
+            guard !sent.isEmpty else {
+                let alarm = alarms.remove(at: try #require(alarms.indices.min { alarms[$0].due < alarms[$1].due }))
+                now = max(now, alarm.due)
+                alarm.body(now)
+                continue
+            }
+            let (place, id) = sent.removeFirst()
+            attempts += 1
+            let fails = isRefused(attempts, place, now - start)
+            if !fails { answered.append(place) }
+            runner.ended(id, fails ? .failed(.overloaded) : .answered, at: now) { _, _ in }
+        }
+        return (ends[0], answered, now - start)
+    }
+
+    @Test("a script goes on while a busy server answers some attempts", arguments: [60, 1_000])
+    func busy(count: Int) throws {
+        let result = try run(count: count) { attempt, _, _ in attempt % 4 != 0 }
+        #expect(result.failure == nil && result.answered.sorted() == Array(0..<count))
+        #expect(count > 64 || result.answered == Array(0..<count), "a short script keeps its order")
+    }
+
+    @Test("a script outlasts a server that refuses everything for a moment")
+    func moment() throws {
+        let result = try run(count: 1_000) { attempt, _, elapsed in attempt > 1 && elapsed < .milliseconds(500) }
+        #expect(result.failure == nil && result.answered.count == 1_000)
+    }
+
+    @Test("a script gives up soon at an operation that is always refused", arguments: [10, 1_000])
+    func refused(count: Int) throws {
+        let result = try run(count: count) { _, place, _ in place == 7 }
+        #expect(result.failure?.place == 7 && result.elapsed < .seconds(2))
+    }
+}
