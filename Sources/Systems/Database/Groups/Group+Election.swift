@@ -21,6 +21,7 @@ extension Group {
         case _ where part.term < term: station.send(message(.hello), to: peer, &effects)
         default:
             if part.term > term {
+                countLoss(&effects)
                 stepDown(&station, &effects)
                 (term, vote) = (part.term, nil)
                 storeVote(&station, &effects)
@@ -49,7 +50,10 @@ extension Group {
             // The request left after the candidate's own vote was durable.
             votes.insert(peer.place)
             if votes.count >= quorum { lead(&station, &effects) }
-        case .takeOver: if role != .leader { campaign(&station, &effects) }
+        case .takeOver:
+            guard role != .leader else { break }
+            isTakingOver = true
+            campaign(&station, &effects)
         case .hello, .fetch, .piece, .errand: break
         }
         return false
@@ -85,6 +89,7 @@ extension Group {
     }
 
     mutating func askForPreVotes(_ station: inout Station, _ effects: inout NodeEffects) {
+        isTakingOver = false
         guard quorum > 1 else { return campaign(&station, &effects) }
         (role, leader, votes) = (.preCandidate, nil, NodeSet(station.id.place))
         restartTimeout(&station)
@@ -110,6 +115,11 @@ extension Group {
 
     private mutating func storeVote(_ station: inout Station, _ effects: inout NodeEffects) {
         ticket = station.log(.vote, voteRecord, &effects)
+    }
+
+    /// Counts a partition's leader that is forced to step down. One that hands over or retires isn't lost.
+    func countLoss(_ effects: inout NodeEffects) {
+        if role == .leader, id != .catalogue, !state.isRetired { effects.count(.leaderSteppedDown) }
     }
 
     /// Becomes a follower that knows no leader. Its proposals go on waiting, since they may still be committed.

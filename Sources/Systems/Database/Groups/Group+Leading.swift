@@ -47,7 +47,10 @@ extension Group {
         leadership.followers = members.filter { $0 != station.id }.map {
             Leadership.Follower(id: $0, progress: Progress(window: Self.window, after: log.lastIndex))
         }
-        id == .catalogue ? effects.count(.leaderElected) : effects.count(own: .partitionLeaderElected)
+        // A partition's first leader and one that was handed the lead replace no lost leader.
+        let replacesLeader = log.lastTag > Self.firstMark.tag && !isTakingOver && !state.isRetired
+        if id == .catalogue || replacesLeader { effects.count(.leaderElected) }
+        if id != .catalogue { effects.count(own: .partitionLeaderElected) }
         append(Bytes(), &station)
     }
 
@@ -190,6 +193,7 @@ extension Group {
             members.count(where: station.isAlive) >= quorum
                 || station.now < leadership.since + station.options.electionTimeout
         else {
+            countLoss(&effects)
             stepDown(&station, &effects)
             return abandonProposals(&effects)
         }

@@ -39,6 +39,8 @@ struct Group: Sendable {
     /// The random part of the election timeout.
     var patience: UInt64 = 0
     var votes = NodeSet()
+    /// Whether the last leader has asked this replica to campaign.
+    var isTakingOver = false
     var leadership = Leadership()
     var proposals = Fifo<Proposal>()
     /// Payload bytes of the applied entries that the log still has.
@@ -144,7 +146,7 @@ struct Group: Sendable {
     }
 }
 
-// The usual events of elections are about the node that is the cluster's leader, so only the catalogue's group counts them.
+// The usual events of elections tell of lost leaders, so a partition counts them only when it loses one.
 extension SystemEvent {
     static let partitionLeaderElected = SystemEvent("partitionLeaderElected")
     static let partitionSplit = SystemEvent("partitionSplit")
