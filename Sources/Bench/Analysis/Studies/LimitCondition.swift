@@ -97,9 +97,11 @@ package enum LimitCondition: Sendable, CustomStringConvertible {
         case .threshold(let threshold):
             let result = threshold.judge(record, as: .require)
             guard result.hasPassed || threshold.judge(record, as: .failIf).hasPassed else {
+                let isHidden = row(of: record).map(threshold.metric.hidesStall) ?? false
                 throw Undecided(
                     description: "\(threshold.metric.name) "
-                        + (result.value == nil ? "wasn't measured" : "is known only as a lower bound"))
+                        + (result.value == nil ? "wasn't measured" : "is known only as a lower bound")
+                        + (isHidden ? " in a closed loop that stalls; give a --rate" : ""))
             }
             return result.hasPassed
         }

@@ -38,8 +38,6 @@ package struct Interleaving: Sendable, Codable, Hashable {
 }
 
 extension PlannedTrial {
-    var isClosedLoop: Bool { if case .closed = arrival { true } else { false } }
-
     /// The shortest time for which the load must run without a break, in nanoseconds: ten rounds of the slowest user's
     /// pause and its wait for the holds of the others.
     var shortestTurnNanoseconds: UInt64 {

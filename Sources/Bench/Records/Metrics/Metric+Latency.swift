@@ -55,12 +55,14 @@ extension Metric {
     private static let latencyPercentiles: [Metric] = percentiles.map { percentile, name, words in
         .number(
             "latency_\(name)_ns", .nanoseconds, .lower, .measured, aliases: ["latency_\(name)", name],
-            "Latency from the intended start, \(words); a lower bound if it falls among operations that were never served."
+            "Latency from the intended start, \(words); a lower bound if it falls among operations that were never served, "
+                + "or if a closed loop hides a fault's stall."
         ) { row in row.operation.latency(atQuantile: percentile / 100).map { Double($0.nanoseconds) } }
     }
 
-    /// Whether the value in a row is a lower bound, because of operations that were never served.
+    /// Whether the value in a row is a lower bound, as when operations were never served.
     package func isLowerBound(in row: MetricRow) -> Bool {
+        if hidesStall(in: row) { return true }
         if let latencyQuantile { return row.operation.latency(atQuantile: latencyQuantile)?.isLowerBound == true }
         switch name {
         case "latency_max_ns", "latency_mean_ns": return row.operation.longestLatency?.isLowerBound == true

@@ -122,9 +122,12 @@ public struct Threshold: Sendable, CustomStringConvertible {
         let unit = metric.unit == .text || metric.unit == .number ? "" : " \(metric.unit.rawValue)"
         if case .number(let number) = figure, metric.isLowerBound(in: row) {
             let holds = holds(forAtLeast: number, against: bound)
+            let cause =
+                metric.hidesStall(in: row)
+                ? "a closed loop hides a stall (give a --rate)" : "operations were not served"
             return result(
                 holds,
-                "\(metric.name) is at least \(MetricText.number(number))\(unit), because operations were not served: "
+                "\(metric.name) is at least \(MetricText.number(number))\(unit), because \(cause): "
                     + (holds.map(ending) ?? "how much longer isn't known, so '\(text)' fails"))
         }
         guard let value = figure, let holds = holds(for: value) else {

@@ -211,6 +211,8 @@ package enum TrialValidity {
 }
 
 extension PlannedTrial {
+    package var isClosedLoop: Bool { if case .closed = arrival { true } else { false } }
+
     /// Whether the load is meant to be constant over the window.
     package var isSteadyLoad: Bool {
         switch arrival {

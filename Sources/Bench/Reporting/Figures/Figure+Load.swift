@@ -29,12 +29,12 @@ extension Figure {
 
     /// The median latency of one kind of operation.
     static func medianLatency(of kind: String, _ noun: String) -> Figure {
-        @Sendable func median(_ row: MetricRow) -> LatencyPercentile? {
-            row.record.operations.first { $0.kind == kind }?.latency(atQuantile: 0.5)
+        @Sendable func own(_ row: MetricRow) -> MetricRow? {
+            MetricRow.rows(of: row.record).first { $0.operation.kind == kind }
         }
         return Figure("p50 \(kind)", "the median latency of \(noun)", priority: 7, format: HumanUnits.duration) {
-            median($0).map { Double($0.nanoseconds) }
-        }.with { $0.isLowerBound = { median($0)?.isLowerBound == true } }
+            own($0)?.operation.latency(atQuantile: 0.5).map { Double($0.nanoseconds) }
+        }.with { $0.isLowerBound = { own($0).map(p50.isLowerBound) ?? false } }
     }
 
     // MARK: Locks

@@ -107,12 +107,16 @@ struct Figure: Sendable {
     func cell(of row: ResultRow) -> Table.Cell {
         guard let reading = reading(of: row) else { return Table.Cell(text: "–") }
         if let quantile, row.repetitions.count == 1 || reading.certainty == .tooFewSamples,
-            var cell = PercentileText.cell(row.repetitions[0].operation, quantile: quantile)
+            var cell = PercentileText.cell(row.repetitions[0], quantile: quantile)
         {
             cell.text = reading.text
             return cell
         }
         let range = "\(format(reading.low)) – \(format(reading.high))"
-        return Table.Cell(text: reading.text, detail: row.repetitions.count > 1 ? range : "")
+        var cell = Table.Cell(text: reading.text, detail: row.repetitions.count > 1 ? range : "")
+        if let quantile, row.repetitions.contains(where: { $0.hidesStall(atQuantile: quantile) }) {
+            cell.footnote = PercentileText.hiddenStall
+        }
+        return cell
     }
 }

@@ -31,18 +31,12 @@ enum FaultEffects {
             })
         let rest = Array(sentences(for: records).dropFirst(told))
         let isBlocked = Figure.blockedParts.isShown(for: rows.map(\.row))
-        let isClosed = rows.contains { $0.row.plan.offeredPerSecond == nil }
         return [
             .section(
                 "What the first fault did",
-                (rest.isEmpty ? [] : [.sentences(rest)]) + [.table(table)] + (isBlocked ? [.paragraph(blocking)] : [])
-                    + (isClosed ? [.paragraph(percentiles)] : []))
+                (rest.isEmpty ? [] : [.sentences(rest)]) + [.table(table)] + (isBlocked ? [.paragraph(blocking)] : []))
         ]
     }
-
-    private static let percentiles =
-        "Don't compare the percentiles of closed loops under faults: a client that waits out an outage has one slow operation,"
-        + " and one that gives up has many. Compare the outage and the share served, or use --rate."
 
     private static let blocking =
         "A participant is blocked when it has voted yes and doesn't learn the outcome in time: it keeps its locks and can't"

@@ -107,14 +107,19 @@ struct ResultTable {
 
 /// A latency percentile in words.
 enum PercentileText {
+    static let hiddenStall = "≥: a closed loop hides a stall from its percentiles; --rate shows it"
+
     /// Formats a percentile with its interval, or returns nil if there are no samples.
     ///
     /// `n/a` means too few independent samples, and `±?` too few intervals to estimate their number. `≥ 2.97 s` means
-    /// that the percentile falls among unserved operations.
-    static func cell(_ operation: OperationRecord, quantile: Double) -> Table.Cell? {
-        guard let value = operation.latency(atQuantile: quantile) else { return nil }
+    /// that the percentile falls among unserved operations, or that a closed loop hides a stall from it.
+    static func cell(_ row: MetricRow, quantile: Double) -> Table.Cell? {
+        guard let value = row.operation.latency(atQuantile: quantile) else { return nil }
         let point = HumanUnits.duration(Double(value.nanoseconds))
-        switch operation.interval(ofQuantile: quantile) {
+        if row.hidesStall(atQuantile: quantile) {
+            return Table.Cell(text: "≥ \(point)", detail: "hides a stall", footnote: hiddenStall)
+        }
+        switch row.operation.interval(ofQuantile: quantile) {
         case .interval(let interval):
             let upper = interval.upper.isFinite ? "– \(HumanUnits.duration(interval.upper))" : "or more"
             return Table.Cell(text: point, detail: "\(HumanUnits.duration(interval.lower)) \(upper)")

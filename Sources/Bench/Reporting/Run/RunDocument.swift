@@ -193,7 +193,8 @@ enum RunDocument {
             text:
                 "The percentile falls among operations that were offered and never served. Each counts with the time from its"
                 + " intended start to the window's end at least; in a closed loop, so do the operations that its user would"
-                + " have begun meanwhile."),
+                + " have begun meanwhile. Or a fault has stalled a closed loop, whose users have one slow operation each."
+        ),
         Sentence(
             topic: "× floor",
             text:

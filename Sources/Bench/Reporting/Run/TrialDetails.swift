@@ -29,7 +29,7 @@ enum TrialDetails {
             rows: shown.map { row in
                 let operation = row.operation
                 func percentile(_ quantile: Double) -> Table.Cell {
-                    PercentileText.cell(operation, quantile: quantile) ?? Table.Cell(text: "–")
+                    PercentileText.cell(row, quantile: quantile) ?? Table.Cell(text: "–")
                 }
                 func bounded(_ name: String, _ text: (Double) -> String) -> String {
                     guard let metric = Metric.named(name), let number = metric.number(in: row) else { return "–" }

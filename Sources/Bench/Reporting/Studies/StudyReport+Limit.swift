@@ -75,18 +75,9 @@ private struct LimitWords {
     /// The ways in which the load, and not the system, may have decided a threshold.
     var caveats: [Sentence] {
         guard case .threshold = study.condition else { return [] }
-        var texts: [String] = []
-        if let most = study.decisive.map(\.arrivals.completed).max(), most < 100 {
-            texts.append(
-                "The trials that decide served at most \(most) operations each, so the limit depends on --duration.")
-        }
-        if study.condition.metric?.name.hasPrefix("latency_") == true,
-            study.trials.contains(where: { $0.record.plan.offeredPerSecond == nil && !$0.record.plan.faults.isEmpty })
-        {
-            texts.append(
-                "In a closed loop only one operation of each user sees a stall, so percentiles hide it; give a --rate.")
-        }
-        return texts.map { Sentence(topic: "In doubt", text: $0, tone: .doubt) }
+        guard let most = study.decisive.map(\.arrivals.completed).max(), most < 100 else { return [] }
+        let text = "The trials that decide served at most \(most) operations each, so the limit depends on --duration."
+        return [Sentence(topic: "In doubt", text: text, tone: .doubt)]
     }
 
     /// The time that a factor on syncs stands for, as a further sentence.
