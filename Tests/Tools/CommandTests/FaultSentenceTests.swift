@@ -1,0 +1,77 @@
+import Records
+import Testing
+
+@Suite("What a run says about its faults", .timeLimit(.minutes(20)))
+struct FaultSentenceTests {
+    /// A simulated run, and its output on one line.
+    private func run(_ line: String) async throws -> (record: TrialRecord, text: String) {
+        let run = try await RealRun("\(line) --runtime simulator --warm-up 100ms --key-count 8")
+        let text = (run.result.output + run.result.errors).split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        return (try #require(run.records.first, "\(run.result.testDescription)"), text)
+    }
+
+    @Test("an outage until the window's end reads 'at least' at a low rate", arguments: ["kill 0", "pause 0"])
+    func unended(fault: String) async throws {
+        let (record, text) = try await run("unreplicated --rate 10 --timeout 10s --fault '1050ms \(fault)'")
+        #expect(text.contains("the longest time without service was at least 3.90 s"), "\(text)")
+        #expect(text.contains("no service for at least 3.90 s") && record.validity.has(.errors), "\(text)")
+    }
+
+    @Test("the gaps between rare arrivals aren't reported as an outage")
+    func rare() async throws {
+        let (record, text) = try await run("raft --rate 1 --fault '1500ms kill follower'")
+        #expect(text.contains(#/without service was [0-9.]+ [µm]s;/#) && !text.contains("silent"), "\(text)")
+        #expect(!record.validity.has(.errors))
+    }
+
+    @Test("a side of a partition without clients has no outage", arguments: ["leader", "follower,follower"])
+    func emptySide(nodes: String) async throws {
+        let (record, text) = try await run(
+            "raft --rate 100 --duration 3s --fault '1s partition \(nodes)|rest; 2s heal'")
+        #expect(record.sides.count == 1 && !text.contains("other side") && !text.contains("nothing tried"), "\(text)")
+    }
+
+    @Test("a heal happens only while a link is cut, delayed or clogged")
+    func heal() async throws {
+        let faults =
+            "100ms heal; 200ms delay 0>1 1ms; 300ms heal; 400ms heal; 500ms clog 0>1 200ms; 600ms heal; "
+            + "700ms clog 0>1 10ms; 800ms heal"
+        let (record, text) = try await run("raft --rate 100 --duration 1s --fault '\(faults)'")
+        #expect(
+            record.faults.filter { $0.fault == "heal" }.map { $0.failure == nil } == [false, true, false, true, false])
+        #expect(text.contains("'heal' never happened") && record.validity.has(.faultMissed), "\(text)")
+    }
+
+    @Test("a heal without a cut doesn't happen on sockets")
+    func healOnSockets() async throws {
+        let run = try await RealRun(
+            "unreplicated --rate 100 --duration 1s --warm-up 0s --key-count 8 --fault '0s heal'")
+        #expect(try #require(run.records.first).faults[0].happenedAfterNanoseconds == nil)
+    }
+
+    @Test("a closed loop's percentile is a lower bound if it hides a pause")
+    func hiddenPause() async throws {
+        let line = "unreplicated --clients 1 --duration 2s --fault '1s pause 0; 1400ms resume 0'"
+        func bounds(_ record: TrialRecord) -> [Bool?] {
+            ["p50", "p99", "max"].map { Metric.named($0)?.isLowerBound(in: .whole(record)) }
+        }
+        let (closed, text) = try await run("\(line) --think 1ms")
+        #expect(bounds(closed) == [false, true, false] && text.contains("a closed loop hides a stall"), "\(text)")
+        let result = try Threshold(parsing: "p99 > 50ms").judge(closed, as: .failIf)
+        #expect(!result.hasPassed && result.words.contains("--rate"))
+        #expect(bounds(try await run("\(line) --rate 1000").record) == [false, false, false])
+    }
+
+    @Test("the lost leader of a partition counts, and a leader after a split or a move doesn't")
+    func partitionLeaders() async throws {
+        let paused = try await run(
+            "sharded-db[partitions=3] --rate 100 --duration 3s --fault '500ms pause follower; 2s resume follower'")
+        #expect(
+            paused.record.extra("elections") ?? 0 > 0 && paused.text.contains("The leader was lost"), "\(paused.text)")
+        let reshaped = try await run(
+            "sharded-db[partitions=2,reshape-ms=200,reshapes=8] --nodes 5 --rate 100 --duration 3s"
+        ).record
+        #expect(Metric.named("partition_elections")?.number(in: .whole(reshaped)) ?? 0 > 0)
+        #expect(reshaped.extra("elections") == 0 && reshaped.extra("leader_step_downs") == 0)
+    }
+}
