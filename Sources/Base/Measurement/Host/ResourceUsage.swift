@@ -25,7 +25,13 @@ public struct ResourceUsage: Sendable, Codable, Equatable {
         return ResourceUsage(
             userNanoseconds: nanoseconds(usage.ru_utime), systemNanoseconds: nanoseconds(usage.ru_stime),
             processorNanoseconds: MonotonicClock.processCPU(), voluntarySwitches: UInt64(usage.ru_nvcsw),
-            involuntarySwitches: UInt64(usage.ru_nivcsw), peakResidentBytes: UInt64(usage.ru_maxrss) * 1024)
+            involuntarySwitches: UInt64(usage.ru_nivcsw),
+            peakResidentBytes: (ownPeakKibibytes() ?? UInt64(usage.ru_maxrss)) * 1024)
+    }
+
+    /// The peak since the program began. `ru_maxrss` outlasts `exec`, so it is at least the peak of the parent.
+    private static func ownPeakKibibytes() -> UInt64? {
+        (try? ProcFile.text("/proc/self/status")).flatMap { ProcFile.number("VmHWM", in: $0) }
     }
 
     static var nanosecondsPerTick: UInt64 { 1_000_000_000 / UInt64(max(1, sysconf(Int32(_SC_CLK_TCK)))) }

@@ -29,7 +29,7 @@ extension Metric {
         ) { $0.perOperation($0.record.server.allocatedBytes) },
         .number(
             "server_peak_memory_bytes", .bytes, .lower, .measured,
-            "The peak resident memory of any server process."
+            "The peak resident memory of any server process; empty for nodes that have no process of their own."
         ) { row in row.ofTrial(row.record.server.peakResidentBytes.map { Double($0) }) },
     ]
 

@@ -122,14 +122,15 @@ extension Metric {
         ) { $0.ofTrial($0.record.fairness?.relativeStandardDeviation) },
         .number(
             "overtakes", .number, .lower, .measured,
-            "Pairs of lock requests of which the later was served first: 0 is first come, first served."
+            "For thread locks: pairs of requests of which the later was served first: 0 is first come, first served."
         ) { $0.ofTrial($0.record.extra("overtakes")) },
         .number("longest_wait_ns", .nanoseconds, .lower, .measured, "The longest time from lock request to grant.") {
             $0.ofTrial($0.record.extra("longest_wait_ns"))
         },
         .number(
             "acquisitions_to_reacquire", .number, .neither, .measured,
-            "Median number of grants between two grants to the same client: the number of clients when they take turns."
+            "For thread locks: the median number of grants from one grant to a thread until its next; the number of "
+                + "threads when they take turns."
         ) { $0.ofTrial($0.record.extra("acquisitions_to_reacquire")) },
         .number(
             "hand_over_ns", .nanoseconds, .lower, .measured,
