@@ -29,7 +29,7 @@ trials:
       - "proof-of-work[attack=selfish,attacker=40,gamma=50]"
 
   - group: honest miners far apart
-    systems: proof-of-work
+    systems: "proof-of-work[block-ms=20]"
     nodes: 8
     clients: 8
     rtt: [1ms, 5ms, 20ms]

@@ -16,6 +16,7 @@ public struct OptionReader: Sendable {
     private let given: VariantOptions
     private let mutation: String?
     private var error: OptionError?
+    var declaredPace: Pace?
 
     init(_ given: VariantOptions = VariantOptions(), mutation: String? = nil) {
         self.given = given
@@ -88,7 +89,7 @@ public struct OptionReader: Sendable {
     }
 
     /// Registers an option and returns the user's value; nil if it is absent or invalid.
-    private mutating func declare(_ option: OptionSpecification) -> String? {
+    mutating func declare(_ option: OptionSpecification) -> String? {
         if specifications.contains(where: { $0.name == option.name }) {
             contradictions.append("option \(option.name) is declared twice")
         }
@@ -173,8 +174,10 @@ extension SystemDescriptor {
     ) {
         var reader = OptionReader()
         _ = Options(&reader)
+        let declared = reader.specifications
         self.init(
-            name: name, family: family, summary: summary, source: source, options: reader.specifications,
+            name: name, family: family, summary: summary, source: source,
+            options: declared.filter { $0.name != Pace.option } + declared.filter { $0.name == Pace.option },
             defaultNodes: defaultNodes, nodeRange: nodeRange, mutations: reader.mutations)
         contradictions = reader.contradictions
     }

@@ -99,6 +99,8 @@ public struct OptionSpecification: Sendable, Hashable {
     public var help: String
     /// What any other text than the words of its kind stands for, such as `a path`; nil if it takes no other.
     var freeText: String?
+    /// How the default follows the pace; nil if it doesn't.
+    package var rule: Pace.Rule?
 
     /// Creates an option.
     public init(_ name: String, _ kind: Kind, default defaultValue: String, help: String) {

@@ -30,16 +30,16 @@ struct FileSystemOptions: SystemOptions {
         fileBytes = options.integer("file-bytes", 16...1 << 38, default: 1 << 30, "most bytes of a file")
         capacityBytes = options.integer(
             "capacity-bytes", 1_024...1 << 40, default: 1 << 30, "most bytes of blocks on a data node, all in memory")
-        leaseNanoseconds = options.milliseconds(
+        leaseNanoseconds = options.timeout(
             "lease-ms", 10...3_600_000, default: 10_000, "idle time after which a writer gives up its lease")
-        deadNanoseconds = options.milliseconds(
+        deadNanoseconds = options.timeout(
             "dead-ms", 50...600_000, default: 2_000,
             "silence after which a data node counts as dead; heartbeats come ten times as often")
         rot = options.integer(
             "rot", 0...1_000_000, default: 0,
             "the last node flips a bit in one of this many appends that it stores; 0 for none")
         let replica = ReplicaOptions(&options)
-        let election = options.milliseconds(
+        let election = options.timeout(
             "election-ms", 10...60_000, default: 300, "shortest election timeout of the name nodes in milliseconds")
         raft = RaftOptions(replica: replica, electionTimeout: election)
         fault = options.plantedFault()

@@ -48,7 +48,11 @@ struct ShardedStoreTests {
 
     @Test("a key whose source is silent is fetched from the next, and each key is asked of one source at a time")
     func silentSource() {
-        var (copier, state) = (Copier(sources: [NodeID(1), NodeID(2)], bytesPerSecond: 1 << 30, at: 0), ShardState())
+        var (copier, state) = (
+            Copier(
+                sources: [NodeID(1), NodeID(2)], bytesPerSecond: 1 << 30, retryNanoseconds: .milliseconds(100), at: 0),
+            ShardState()
+        )
         let item = Item(key: Bytes("k"), version: Version(sequence: 1, writer: 1), value: Bytes("v"))
         for (node, _) in copier.listings(at: 0) {
             let offer = Offer(key: item.key, version: item.version, valueBytes: 1)
@@ -67,7 +71,10 @@ struct ShardedStoreTests {
 
     @Test("on a link that is a tenth as fast as the transfer rate, almost nothing is fetched twice")
     func slowLink() {
-        var (copier, state) = (Copier(sources: [NodeID(1)], bytesPerSecond: 2_000_000, at: 0), ShardState())
+        var (copier, state) = (
+            Copier(sources: [NodeID(1)], bytesPerSecond: 2_000_000, retryNanoseconds: .milliseconds(100), at: 0),
+            ShardState()
+        )
         let (version, value) = (Version(sequence: 1, writer: 1), Bytes(Array(repeating: 0, count: 20_000)))
         let offers = (0..<200).map { Offer(key: Bytes("\($0)"), version: version, valueBytes: 20_000) }
         _ = copier.listings(at: 0)

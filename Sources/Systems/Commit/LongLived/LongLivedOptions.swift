@@ -14,7 +14,7 @@ struct LongLivedOptions: Sendable {
 
     /// Declares the options, and a protocol's planted faults.
     init(_ options: inout OptionReader, faults: [LongLivedFault]) {
-        patience = options.milliseconds(
+        patience = options.timeout(
             "step-timeout", 10...60_000, default: 1_000,
             "milliseconds to wait for participants before a rollback; requests are resent after a "
                 + "quarter of it")

@@ -11,11 +11,11 @@ struct BankOptions: SystemOptions {
     let waits: Bool
     let retries: Int
     /// The delay before a transaction is retried after a lock conflict.
-    let retryDelay: UInt64 = .milliseconds(2)
+    let retryDelay: UInt64
     let voteTimeout: UInt64
     let checkpointInterval: UInt64
     /// Limits on how long acknowledgements wait to be piggybacked on a vote, and on how many may wait.
-    let acknowledgementDelay: UInt64 = .milliseconds(20)
+    let acknowledgementDelay: UInt64
     let acknowledgementBatch = 512
     /// Limits on the undecided transactions, and on the transactions started since the oldest of them.
     let transactionLimit = 1 << 16
@@ -35,10 +35,12 @@ struct BankOptions: SystemOptions {
             "locking", default: Locking.waitDie,
             "how lock conflicts are resolved: older transactions wait and younger ones abort, or all abort")
         waits = locking == .waitDie
+        retryDelay = options.pace().pause(.milliseconds(2))
+        acknowledgementDelay = options.pace().timeout(.milliseconds(20))
         retries = options.integer(
             "retries", 0...1_000, default: 20,
             "how many times the coordinator retries a transaction after lock conflicts")
-        voteTimeout = options.milliseconds(
+        voteTimeout = options.timeout(
             "vote-timeout", 10...60_000, default: 1_000,
             "milliseconds the coordinator waits for votes; in-doubt participants ask after a quarter of it")
         let interval = options.integer(

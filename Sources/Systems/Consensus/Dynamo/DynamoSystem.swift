@@ -58,9 +58,11 @@ public struct DynamoOptions: SystemOptions {
     /// The chunk size for writing snapshots.
     var snapshotChunkBytes = 64 << 10
     var fault: DynamoFault?
+    private let pace: Pace
 
     /// Declares and reads the options.
     public init(_ options: inout OptionReader) {
+        pace = options.pace()
         let replicas = options.integer("n", 0...16, default: 0, "replicas of a key; 0: all nodes, but at most 3")
         self.replicas = replicas == 0 ? 3 : replicas
         readQuorum = options.integer("r", 0...16, default: 0, "answers that a read waits for; 0: a majority of n")
@@ -72,13 +74,13 @@ public struct DynamoOptions: SystemOptions {
             "hints", default: true,
             "sloppy quorums: other nodes stand in for replicas that can't be reached, and hand over later")
         hasReadRepair = options.toggle("read-repair", default: true, "a read brings stale replicas up to date")
-        antiEntropyInterval = options.milliseconds(
+        antiEntropyInterval = options.timeout(
             "anti-entropy-ms", 0...3_600_000, default: 1_000,
             "milliseconds between a node's comparisons with a peer; 0: never")
         tombstoneGrace = options.milliseconds(
             "tombstone-grace-ms", 1...2_592_000_000, default: 86_400_000,
             "milliseconds that a deletion is remembered: must exceed the longest partition")
-        quorumTimeout = options.milliseconds(
+        quorumTimeout = options.timeout(
             "timeout-ms", 10...60_000, default: 1_000,
             "quorum timeout in milliseconds; a silent replica is suspected after a quarter of it")
         routing = options.choice(
@@ -111,9 +113,9 @@ public struct DynamoOptions: SystemOptions {
     /// How long a replica may be silent before the coordinator asks another node to stand in for it.
     var silence: UInt64 { quorumTimeout / 4 }
     /// How often a node looks for hints that can be delivered, in nanoseconds.
-    var handoffInterval: UInt64 { .milliseconds(100) }
+    var handoffInterval: UInt64 { pace.timeout(.milliseconds(100)) }
     /// How long an unresponsive node stays suspected unless it sends a message, in nanoseconds.
-    var suspicion: UInt64 { .seconds(1) }
+    var suspicion: UInt64 { pace.timeout(.seconds(1)) }
 }
 
 /// Planted faults that each disable one rule, to test the checkers.

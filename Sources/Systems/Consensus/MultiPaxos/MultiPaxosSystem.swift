@@ -103,7 +103,7 @@ public struct MultiPaxosOptions: SystemOptions {
         quorums = QuorumOptions(&options)
         reads = options.choice("reads", default: .log, "how reads are made linearizable")
         replica = ReplicaOptions(&options)
-        electionTimeout = options.milliseconds(
+        electionTimeout = options.timeout(
             "election-ms", 10...60_000, default: 300,
             "shortest election timeout in milliseconds; heartbeats come six times as often")
         hasSessions = options.toggle(

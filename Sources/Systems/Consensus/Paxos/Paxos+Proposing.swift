@@ -183,11 +183,11 @@ extension Paxos {
         pause(for: meanBackOff, at: now, effects: &effects)
     }
 
-    /// The mean backoff, which doubles with each preemption up to a second.
+    /// The mean backoff, which doubles with each preemption up to a limit.
     ///
     /// Pauses eventually outlast a ballot, even with slow disks and links, so one proposer succeeds.
     private var meanBackOff: UInt64 {
-        max(options.backOff, min(options.backOff << UInt64(min(preemptions - 1, 20)), .seconds(1)))
+        max(options.backOff, min(options.backOff << UInt64(min(preemptions - 1, 20)), options.longestBackOff))
     }
 
     /// Backs off for a random time with the given mean.

@@ -10,8 +10,10 @@ struct PaxosOptions: SystemOptions {
     var batchBytes = 1 << 20
     /// The mean of the first pause after a preemption, in nanoseconds.
     var backOff: UInt64
+    /// The mean at which pauses stop doubling, in nanoseconds.
+    var longestBackOff: UInt64
     /// The interval for retransmissions and for announcing decisions, in nanoseconds.
-    var resendInterval = UInt64.milliseconds(50)
+    var resendInterval: UInt64
     var quorums: QuorumOptions
     var replica: ReplicaOptions
     /// The maximum number of requests waiting to be proposed.
@@ -21,10 +23,12 @@ struct PaxosOptions: SystemOptions {
 
     init(_ options: inout OptionReader) {
         batchCommands = options.integer("batch", 1...4_096, default: 64, "maximum commands per decree")
-        let pause = options.integer(
-            "backoff-us", 1...1_000_000, default: 1_000,
+        let pause = options.time(
+            "backoff-us", 1...1_000_000, default: 1_000, following: .pause,
             "mean pause after a preemption in microseconds; doubles with each further one, up to a second")
         backOff = .microseconds(UInt64(pause))
+        longestBackOff = options.pace().timeout(.seconds(1))
+        resendInterval = options.pace().timeout(.milliseconds(50))
         quorums = QuorumOptions(&options)
         replica = ReplicaOptions(&options)
         hasSessions = options.toggle(

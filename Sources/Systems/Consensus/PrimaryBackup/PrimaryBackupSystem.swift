@@ -143,7 +143,7 @@ public struct PrimaryBackupOptions: SystemOptions {
             "batch", 1...65_536, default: 1_024, "maximum entries per update; 1 sends each request at once")
         window = options.integer("pipeline", 1...256, default: 16, "maximum unanswered updates per backup (sync)")
         replica = ReplicaOptions(&options)
-        timeout = options.milliseconds(
+        timeout = options.timeout(
             "timeout-ms", 10...60_000, default: 300,
             "shortest failure detection timeout in milliseconds; heartbeats come six times as often")
         hasSessions = options.toggle(

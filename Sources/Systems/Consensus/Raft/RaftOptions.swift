@@ -39,7 +39,7 @@ public struct RaftOptions: SystemOptions {
         replica.maximumUncommittedEntries = options.integer(
             "backlog", 1...65_536, default: replica.maximumUncommittedEntries,
             "commands that a leader holds before they are applied; it refuses further ones")
-        electionTimeout = options.milliseconds(
+        electionTimeout = options.timeout(
             "election-ms", 10...60_000, default: 300,
             "shortest election timeout in milliseconds; heartbeats come six times as often")
         hasSessions = options.toggle(

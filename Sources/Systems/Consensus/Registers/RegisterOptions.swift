@@ -19,8 +19,8 @@ struct RegisterOptions: SystemOptions {
     var batchBytes = 1 << 20
     /// The maximum number of rounds in flight per phase; further operations share the next round.
     var window: Int
-    /// Nanoseconds after which an unanswered message is sent again; doubled every time.
-    var resendInterval = UInt64.milliseconds(100)
+    /// Nanoseconds after which an unanswered message is sent again; doubled every time, up to twenty times as long.
+    var resendInterval: UInt64
     var snapshotBytes: Int
     /// The chunk size for writing snapshots.
     var snapshotChunkBytes = 64 << 10
@@ -30,6 +30,7 @@ struct RegisterOptions: SystemOptions {
     var fault: RegisterFault?
 
     init(_ options: inout OptionReader) {
+        resendInterval = options.pace().timeout(.milliseconds(100))
         batchOperations = options.integer(
             "batch", 1...65_536, default: 1_024, "maximum operations per message; 1 sends each by itself")
         window = options.integer("pipeline", 1...256, default: 16, "maximum rounds in flight per phase and node")

@@ -222,7 +222,7 @@ extension RegisterReplica {
         var next = UInt64.max
         for number in rounds.numbers where rounds.phase(of: number) != .done {
             if rounds[number].resendAt <= now.monotonic {
-                rounds[number].resendInterval = min(2 * rounds[number].resendInterval, .seconds(2))
+                rounds[number].resendInterval = min(2 * rounds[number].resendInterval, 20 * options.resendInterval)
                 rounds[number].resendAt = now.monotonic + rounds[number].resendInterval
                 resend(number, to: others, effects: &effects)
             }

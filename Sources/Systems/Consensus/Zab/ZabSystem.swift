@@ -130,7 +130,7 @@ public struct ZabOptions: SystemOptions {
         serving = options.choice(
             "serves", default: .any, "which nodes serve clients; the others redirect them")
         replica = ReplicaOptions(&options)
-        electionTimeout = options.milliseconds(
+        electionTimeout = options.timeout(
             "election-ms", 10...60_000, default: 300,
             "failure detection timeout in milliseconds; heartbeats come six times as often")
         mutation = options.plantedFault()

@@ -38,14 +38,14 @@ public struct DatabaseOptions: Sendable {
             options.integer(
                 "split-keys", 0...1 << 30, default: splitKeys,
                 "keys beyond which a partition splits in the middle; 0 for never"))
-        let pause = options.milliseconds(
+        let pause = options.timeout(
             "reshape-ms", 0...600_000, default: 0,
             "each node splits or moves a random partition this often, at a heartbeat; 0 for never")
         churnPause = pause == 0 ? nil : pause
         churnLimit = unlessZero(
             options.integer(
                 "reshapes", 0...1 << 20, default: 0, "how often a node does that after its start; 0 for no end"))
-        electionTimeout = options.milliseconds(
+        electionTimeout = options.timeout(
             "election-ms", 10...60_000, default: 300,
             "shortest election timeout in milliseconds; heartbeats come six times as often")
         checkpointBytes = options.integer(

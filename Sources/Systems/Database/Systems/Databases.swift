@@ -137,7 +137,7 @@ public struct TransactionalDatabaseSystem: DatabaseSystem {
     /// Declares the options.
     public init(_ options: inout OptionReader) {
         retries = RetryPolicy(&options)
-        let lockTime = options.milliseconds(
+        let lockTime = options.timeout(
             "lock-ttl", 10...60_000, default: 500,
             "milliseconds between a partition's looks at its locks; it aborts an undecided transaction that is as old as a lock of the look before"
         )

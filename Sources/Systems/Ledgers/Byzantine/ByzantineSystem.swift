@@ -17,7 +17,7 @@ struct ByzantineOptions: Sendable {
         batch = options.integer("batch", 1...Block.mostTransactions, default: 1_024, "most transactions in a block")
         scheme = options.choice(
             "signatures", default: .ed25519, "how replicas sign; hash is free to forge, and shows what signatures cost")
-        timeoutNanoseconds = options.milliseconds(
+        timeoutNanoseconds = options.timeout(
             "election-ms", 10...60_000, default: 300,
             "time that a transaction waits before a replica wants the next view; it doubles with each fruitless view")
         snapshotBytes = options.integer(

@@ -16,7 +16,6 @@ public struct Miner: ProtocolNode {
 
     private static let mining = TimerID(1)
     private static let tick = TimerID(2)
-    private static let tickNanoseconds = UInt64.milliseconds(100)
 
     let id: NodeID
     let nodes: Int
@@ -64,7 +63,7 @@ public struct Miner: ProtocolNode {
             setMiningTimer(&effects)
             if nodes == 1 || (hasCaughtUp && links.count > 0), !tree.isFull { mine(&effects) }
         case .timer:
-            effects.setTimer(Self.tick, at: now + Self.tickNanoseconds)
+            effects.setTimer(Self.tick, at: now + options.tickNanoseconds)
             broadcast(.tip(tree.tip, height: tree.height), &effects)
         case .linkUp(let peer):
             links.insert(Int(peer.rawValue))
@@ -95,7 +94,7 @@ public struct Miner: ProtocolNode {
         if best != nil { effects.count(.recovered) }
         attack?.begin(on: tree)
         setMiningTimer(&effects)
-        effects.setTimer(Self.tick, at: now + Self.tickNanoseconds)
+        effects.setTimer(Self.tick, at: now + options.tickNanoseconds)
     }
 
     private mutating func setMiningTimer(_ effects: inout Effects<Self>) {
@@ -189,7 +188,7 @@ public struct Miner: ProtocolNode {
 
     private mutating func fetch(from peer: NodeID, after last: Digest? = nil, _ effects: inout Effects<Self>) {
         guard nextFetch <= now else { return }
-        nextFetch = now + Self.tickNanoseconds / 2
+        nextFetch = now + options.tickNanoseconds / 2
         effects.send(Message(.fetch((last.map { [$0] } ?? []) + tree.locator)), to: peer)
     }
 }

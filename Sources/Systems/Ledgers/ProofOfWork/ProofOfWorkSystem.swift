@@ -3,6 +3,8 @@ import ProtocolKit
 /// The options of proof of work.
 struct MiningOptions: SystemOptions {
     let blockNanoseconds: UInt64
+    /// The interval at which a miner repeats its announcements and requests.
+    let tickNanoseconds: UInt64
     let blockPayments: Int
     let depth: Int
     let strategy: Attack.Strategy
@@ -11,8 +13,11 @@ struct MiningOptions: SystemOptions {
     let fault: MiningFault?
 
     init(_ options: inout OptionReader) {
-        blockNanoseconds = options.milliseconds(
-            "block-ms", 1...3_600_000, default: 20, "mean time between blocks, of all miners together")
+        let interval = options.time(
+            "block-ms", 1...3_600_000, default: 20, following: .pause,
+            "mean time between blocks, of all miners together")
+        blockNanoseconds = .milliseconds(UInt64(interval))
+        tickNanoseconds = options.pace().timeout(.milliseconds(100))
         blockPayments = options.integer(
             "batch", 1...MinedBlock.mostPayments, default: 4_096, "most payments in a block")
         depth = options.integer(

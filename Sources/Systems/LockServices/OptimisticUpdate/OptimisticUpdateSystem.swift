@@ -6,10 +6,11 @@ import Verification
 
 struct OptimisticUpdateOptions: SystemOptions {
     let pause: RandomPause
+    let pace: Pace
     let fault: OptimisticUpdateFault?
 
     init(_ options: inout OptionReader) {
-        pause = RandomPause(&options)
+        (pause, pace) = (RandomPause(&options), options.pace())
         fault = options.plantedFault()
     }
 }
@@ -45,7 +46,7 @@ public struct OptimisticUpdateSystem: ClusterSystem {
     /// Creates the system with the given options and, for tests, a planted fault.
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try OptimisticUpdateOptions(options, mutation: mutation, for: Self.descriptor)
-        store = try RaftSystem(options: VariantOptions())
+        store = try RaftSystem(options: VariantOptions().following(settings.pace))
     }
 
     /// A server of the store.

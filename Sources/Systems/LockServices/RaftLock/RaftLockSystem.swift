@@ -13,11 +13,11 @@ struct RaftLockOptions: SystemOptions {
     init(_ options: inout OptionReader) {
         let queue = options.integer("queue", 1...100_000, default: 10_000, "maximum number of waiters per lock")
         sessionMilliseconds = UInt32(
-            options.integer(
-                "session-ms", 100...3_600_000, default: 5_000,
+            options.time(
+                "session-ms", 100...3_600_000, default: 5_000, following: .timeout,
                 "milliseconds of silence after which a client is removed from all queues; it keeps its leases"))
         let replica = ReplicaOptions(&options)
-        let election = options.milliseconds(
+        let election = options.timeout(
             "election-ms", 10...60_000, default: 300,
             "shortest election timeout in milliseconds; lease expiry is checked six times per timeout")
         raft = RaftOptions(replica: replica, electionTimeout: election)

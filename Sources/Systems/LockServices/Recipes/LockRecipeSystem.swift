@@ -19,7 +19,7 @@ public struct RecipeOptions: SystemOptions {
     /// Declares the options and reads their values.
     public init(_ options: inout OptionReader) {
         replica = ReplicaOptions(&options)
-        electionTimeout = options.milliseconds(
+        electionTimeout = options.timeout(
             "election-ms", 10...60_000, default: 300, "election timeout in milliseconds")
         fault = options.plantedFault()
     }

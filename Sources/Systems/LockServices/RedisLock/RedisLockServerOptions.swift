@@ -22,7 +22,7 @@ struct RedisLockServerOptions: Sendable {
             "restart", default: RestartRule.delay,
             "how a server restarts: wait until earlier leases have expired, replay a synced log, or forget its keys"
         )
-        longestLease = options.milliseconds(
+        longestLease = options.timeout(
             "longest-lease", 1...3_600_000, default: 30_000, "longest lease in ms, which a delayed restart waits for")
     }
 

@@ -19,7 +19,7 @@ struct RedlockRules: Sendable {
             fault = options.plantedFault(among: [.deleteUnchecked, .fullValidity])
             return
         }
-        serverTimeout = options.milliseconds(
+        serverTimeout = options.timeout(
             "server-timeout", 1...60_000, default: 50, "how long in ms a client waits for one server")
         fault = options.plantedFault()
     }

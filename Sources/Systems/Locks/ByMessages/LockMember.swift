@@ -48,6 +48,7 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
     /// The algorithm's initial state, which is copied for each new lock.
     private let unused: Algorithm
     private let followsClocks: Bool
+    private let resendInterval: UInt64
     var table = LockTable()
     var leases = LeaseHeap()
     /// The algorithm's state for each lock of the table.
@@ -68,13 +69,15 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
     ///   - unused: the algorithm's initial state at this node.
     ///   - followsClocks: whether the logical clock advances to the time of arriving messages; false is a planted
     ///     fault.
-    public init(_ id: NodeID, nodes: Int, unused: Algorithm, followsClocks: Bool = true) {
+    ///   - pace: the pace at which lost messages are sent again.
+    public init(_ id: NodeID, nodes: Int, unused: Algorithm, followsClocks: Bool = true, pace: Pace = .loopback) {
         site = Int(id.rawValue)
         sites = nodes
         self.unused = unused
         self.followsClocks = followsClocks
         gathering = Gathering(site: site, sites: nodes, start: 0)
-        links = ReliableLinks(nodes: nodes, incarnation: 0, timer: Self.linkTimer)
+        resendInterval = pace.timeout(.milliseconds(100))
+        links = ReliableLinks(nodes: nodes, incarnation: 0, timer: Self.linkTimer, interval: resendInterval)
         moves = Moves(site: site, sites: nodes)
     }
 
@@ -105,7 +108,8 @@ public struct LockMember<Algorithm: MutualExclusion>: ProtocolNode, Sendable {
         // Keep tokens increasing across restarts of the whole cluster.
         clock = (recovery.incarnation - 1) << 40
         gathering = Gathering(site: site, sites: sites, start: recovery.incarnation)
-        links = ReliableLinks(nodes: sites, incarnation: recovery.incarnation, timer: Self.linkTimer)
+        links = ReliableLinks(
+            nodes: sites, incarnation: recovery.incarnation, timer: Self.linkTimer, interval: resendInterval)
         for peer in 0..<sites where peer != site { join(peer, now, &effects) }
     }
 

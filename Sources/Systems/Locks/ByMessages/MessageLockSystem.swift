@@ -60,11 +60,12 @@ extension MessageLockSystem {
     }
 }
 
-/// The options of a system whose only option is a planted fault.
+/// The options of a system that has only a pace and a planted fault.
 struct FaultOption<Fault: PlantedFault>: SystemOptions {
+    let pace: Pace
     let fault: Fault?
 
-    init(_ options: inout OptionReader) { fault = options.plantedFault() }
+    init(_ options: inout OptionReader) { (pace, fault) = (options.pace(), options.plantedFault()) }
 }
 
 /// Mutual exclusion itself: no two nodes are in the critical section of one lock.

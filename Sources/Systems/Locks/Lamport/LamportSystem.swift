@@ -24,7 +24,7 @@ public struct LamportSystem: MessageLockSystem {
         LockMember(
             id, nodes: members.count,
             unused: Lamport(site: Int(id.rawValue), sites: members.count, fault: settings.fault),
-            followsClocks: settings.fault != .frozenClock)
+            followsClocks: settings.fault != .frozenClock, pace: settings.pace)
     }
 
     /// Nodes enter in the order of their requests' timestamps.

@@ -42,7 +42,8 @@ public struct MaekawaSystem: MessageLockSystem {
     /// A node.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> LockMember<Maekawa> {
         let quorum = Self.quorum(of: Int(id.rawValue), nodes: members.count)
-        return LockMember(id, nodes: members.count, unused: Maekawa(quorum: quorum, fault: settings.fault))
+        return LockMember(
+            id, nodes: members.count, unused: Maekawa(quorum: quorum, fault: settings.fault), pace: settings.pace)
     }
 
     /// A request, a vote and a release for each other node of the quorum.

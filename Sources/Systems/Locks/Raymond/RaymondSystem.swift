@@ -2,12 +2,14 @@ import ProtocolKit
 
 struct RaymondOptions: SystemOptions {
     let tree: RaymondTree
+    let pace: Pace
     let fault: RaymondFault?
 
     init(_ options: inout OptionReader) {
         tree = RaymondTree(
             children: options.integer(
                 "children", 1...63, default: 2, "maximum children per node of the tree: 1 makes a line, 63 a star"))
+        pace = options.pace()
         fault = options.plantedFault()
     }
 }
@@ -34,7 +36,7 @@ public struct RaymondSystem: MessageLockSystem {
     public func makeNode(_ id: NodeID, members: [NodeID]) -> LockMember<Raymond> {
         LockMember(
             id, nodes: members.count,
-            unused: Raymond(site: Int(id.rawValue), tree: settings.tree, fault: settings.fault))
+            unused: Raymond(site: Int(id.rawValue), tree: settings.tree, fault: settings.fault), pace: settings.pace)
     }
 
     /// Two messages if the token is at a neighbour, as it is between the first two clients.

@@ -23,7 +23,7 @@ public struct RicartAgrawalaSystem: MessageLockSystem {
     public func makeNode(_ id: NodeID, members: [NodeID]) -> LockMember<RicartAgrawala> {
         LockMember(
             id, nodes: members.count, unused: RicartAgrawala(fault: settings.fault),
-            followsClocks: settings.fault != .frozenClock)
+            followsClocks: settings.fault != .frozenClock, pace: settings.pace)
     }
 
     /// Nodes enter in the order of their requests' timestamps.

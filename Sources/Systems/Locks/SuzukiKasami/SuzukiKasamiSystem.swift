@@ -22,7 +22,8 @@ public struct SuzukiKasamiSystem: MessageLockSystem {
     public func makeNode(_ id: NodeID, members: [NodeID]) -> LockMember<SuzukiKasami> {
         LockMember(
             id, nodes: members.count,
-            unused: SuzukiKasami(site: Int(id.rawValue), sites: members.count, fault: settings.fault))
+            unused: SuzukiKasami(site: Int(id.rawValue), sites: members.count, fault: settings.fault),
+            pace: settings.pace)
     }
 
     /// A request for each other node, and the token.

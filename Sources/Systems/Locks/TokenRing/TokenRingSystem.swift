@@ -20,7 +20,9 @@ public struct TokenRingSystem: MessageLockSystem {
 
     /// A node.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> LockMember<TokenRing> {
-        LockMember(id, nodes: members.count, unused: TokenRing(site: Int(id.rawValue), fault: settings.fault))
+        LockMember(
+            id, nodes: members.count, unused: TokenRing(site: Int(id.rawValue), fault: settings.fault),
+            pace: settings.pace)
     }
 
     /// The request travels from the node to the token, and the token travels the rest of the ring.

@@ -21,11 +21,11 @@ struct TableOptions<Routes: Overlay>: SystemOptions {
         replicas = options.integer("replicas", 1...32, default: 3, "members that hold a key")
         spares = options.integer(
             "spares", 0...10_000, default: 0, "the last nodes, which aren't members until they join")
-        maintenanceNanoseconds = options.milliseconds(
+        maintenanceNanoseconds = options.timeout(
             "maintenance-ms", 1...3_600_000, default: 1_000, "interval of a member's rounds of maintenance")
-        republishNanoseconds = options.milliseconds(
+        republishNanoseconds = options.timeout(
             "republish-ms", 1...86_400_000, default: 5_000, "time after which a key is stored on its replicas again")
-        timeoutNanoseconds = options.milliseconds(
+        timeoutNanoseconds = options.timeout(
             "timeout-ms", 1...60_000, default: 250, "time after which a silent member is taken for dead")
         sessionNanoseconds = options.milliseconds(
             "session-ms", 0...86_400_000, default: 0,

@@ -11,8 +11,6 @@ struct Copier: Sendable {
     static let mostBytes = 64 << 10
     /// The most bytes that were asked for and haven't come, however high the rate.
     private static let mostWindowBytes = 16 << 20
-    /// The bounds on how long a source may be silent while it owes an answer.
-    private static let patience = ShardNode.retryNanoseconds...UInt64.seconds(8)
 
     private struct Source: Sendable {
         let node: NodeID
@@ -32,8 +30,9 @@ struct Copier: Sendable {
         /// When it was first asked for values since it owed none.
         var owesSince: UInt64?
 
-        var patience: UInt64 {
-            min(max(3 * max(shortestRoundTrip ?? 0, lastWait), Copier.patience.lowerBound), Copier.patience.upperBound)
+        /// How long it may be silent while it owes an answer: between one and eighty intervals of retries.
+        func patience(retry: UInt64) -> UInt64 {
+            min(max(3 * max(shortestRoundTrip ?? 0, lastWait), retry), 80 * retry)
         }
     }
 
@@ -57,6 +56,7 @@ struct Copier: Sendable {
     private var fetching = Fifo<Fetch>()
     private var fetchingBytes = 0
     private let bytesPerSecond: Int
+    private let retryNanoseconds: UInt64
     /// The earliest time of the next fetch, which keeps the transfer rate.
     private var nextFetch: UInt64
     /// The hashes of the keys that were listed, and their bytes.
@@ -66,9 +66,9 @@ struct Copier: Sendable {
     /// The bytes that came although the member had them.
     private(set) var wastedBytes = UInt64(0)
 
-    init(sources: [NodeID], bytesPerSecond: Int, at now: UInt64) {
+    init(sources: [NodeID], bytesPerSecond: Int, retryNanoseconds: UInt64, at now: UInt64) {
         self.sources = sources.map { Source(node: $0) }
-        self.bytesPerSecond = bytesPerSecond
+        (self.bytesPerSecond, self.retryNanoseconds) = (bytesPerSecond, retryNanoseconds)
         nextFetch = now
     }
 
@@ -99,7 +99,7 @@ struct Copier: Sendable {
         sources.indices.compactMap { place in
             let source = sources[place]
             guard !source.isListed, source.asked?.again ?? now <= now else { return nil }
-            sources[place].asked = (source.asked?.first ?? now, now + Self.patience.lowerBound)
+            sources[place].asked = (source.asked?.first ?? now, now + retryNanoseconds)
             return (source.node, .list(incarnation: source.incarnation, from: source.next))
         }
     }
@@ -181,7 +181,9 @@ struct Copier: Sendable {
                 (bytes, source) = (bytes + candidate.bytes, candidate.source)
                 keys.append(key)
                 fetching.append(
-                    Fetch(key: key, asked: candidate, sent: now, patience: sources[candidate.source].patience))
+                    Fetch(
+                        key: key, asked: candidate, sent: now,
+                        patience: sources[candidate.source].patience(retry: retryNanoseconds)))
                 sources[candidate.source].owesSince = sources[candidate.source].owesSince ?? now
             }
             queue.removeFirst()

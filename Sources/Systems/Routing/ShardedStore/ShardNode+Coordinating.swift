@@ -8,8 +8,6 @@ import Replication
 struct Coordinator: Sendable {
     /// The most operations under way; more are refused.
     static let limit = 1 << 16
-    /// How long an operation may lack a quorum before its client is told to try again, or is disconnected.
-    static let patienceNanoseconds = UInt64.seconds(1)
 
     struct Operation: Sendable {
         var access: Access
@@ -166,10 +164,10 @@ extension ShardNode {
 
     mutating func retryOperations(_ now: UInt64, _ effects: inout Effects<Self>) {
         for slot in coordinator.operations.indices {
-            guard let operation = coordinator.operations[slot], operation.began + Self.retryNanoseconds <= now else {
+            guard let operation = coordinator.operations[slot], operation.began + options.retryNanoseconds <= now else {
                 continue
             }
-            if now < operation.began + Coordinator.patienceNanoseconds {
+            if now < operation.began + options.patienceNanoseconds {
                 ask(operation, &effects)
             } else if operation.access.isRead || !operation.isStoring {
                 end(slot, with: .refused(.noLeader), now, &effects)

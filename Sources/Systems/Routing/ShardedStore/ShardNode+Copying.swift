@@ -6,7 +6,9 @@ extension ShardNode {
         if copier == nil {
             // A node holds none of the keys that it gains, so it isn't a source for itself.
             let sources = placements.sources.filter { $0 != id }
-            copier = Copier(sources: sources, bytesPerSecond: options.bytesPerSecond, at: now)
+            copier = Copier(
+                sources: sources, bytesPerSecond: options.bytesPerSecond, retryNanoseconds: options.retryNanoseconds,
+                at: now)
         }
         continueCopying(now, &effects)
     }

@@ -33,7 +33,7 @@ extension ShardNode {
         guard peer != id, peers[peer.place].told.epoch != epoch || peers[peer.place].told.until <= now else {
             return false
         }
-        peers[peer.place].told = (epoch, now + Self.retryNanoseconds / 2)
+        peers[peer.place].told = (epoch, now + options.retryNanoseconds / 2)
         if message.epoch < epoch { sendLayout(to: peer, &effects) } else { sendEpoch(to: peer, &effects) }
         return false
     }

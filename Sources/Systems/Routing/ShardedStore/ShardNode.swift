@@ -33,9 +33,6 @@ public struct ShardNode: ProtocolNode {
         static let copy = TimerID(4)
     }
 
-    /// How long a node waits for an answer before it asks again.
-    static let retryNanoseconds = UInt64.milliseconds(100)
-
     let id: NodeID
     let options: ShardOptions
     private(set) var incarnation = UInt64(0)
@@ -203,7 +200,7 @@ public struct ShardNode: ProtocolNode {
     mutating func setRetry(_ now: UInt64, _ effects: inout Effects<Self>) {
         guard !isRetrySet else { return }
         isRetrySet = true
-        effects.setTimer(Timer.retry, at: now + Self.retryNanoseconds)
+        effects.setTimer(Timer.retry, at: now + options.retryNanoseconds)
     }
 
     private mutating func retry(_ now: UInt64, _ effects: inout Effects<Self>) {

@@ -11,6 +11,8 @@ struct ShardOptions: SystemOptions {
     /// The rate at which a member fetches the keys that it gains.
     let bytesPerSecond: Int
     let snapshotBytes: Int
+    /// How long an operation may lack a quorum before its client is told to try again, or is disconnected.
+    let patienceNanoseconds: UInt64
     let fault: ShardFault?
 
     init(_ options: inout OptionReader) {
@@ -23,8 +25,14 @@ struct ShardOptions: SystemOptions {
                 "transfer-kbps", 1...10_000_000, default: 10_000, "kilobytes a second that a member copies")
         snapshotBytes = options.integer(
             "snapshot-bytes", 4_096...1 << 32, default: 64 << 20, "bytes of log after which a snapshot is taken")
+        patienceNanoseconds = options.timeout(
+            "timeout-ms", 10...600_000, default: 1_000,
+            "milliseconds that an operation may lack a quorum; requests are resent after a tenth of it")
         fault = options.plantedFault()
     }
+
+    /// How long a node waits for an answer before it asks again.
+    var retryNanoseconds: UInt64 { patienceNanoseconds / 10 }
 
     /// The options that decide where keys are. Data that was placed under others can't be found.
     var placing: String { "placement=\(placement.rawValue),replicas=\(replicas),spares=\(spares)" }

@@ -23,15 +23,15 @@ struct StoreSettings: Sendable {
             control, level, fault, isCommittedByClients
         )
         retries = RetryPolicy(&options)
-        lifetime = options.milliseconds(
+        lifetime = options.timeout(
             "lifetime", 10...600_000, default: 2_000, "milliseconds after which an open transaction is aborted")
         patience =
             isCommittedByClients
-            ? options.milliseconds(
+            ? options.timeout(
                 "lock-ttl", 10...60_000, default: 1_000,
                 "milliseconds after which the primary rolls a prewrite back; other shards ask it after a quarter of that"
             )
-            : options.milliseconds(
+            : options.timeout(
                 "vote-timeout", 10...60_000, default: 1_000,
                 "milliseconds the coordinator waits for votes; prepared shards ask after a quarter of it")
         let interval = options.integer(

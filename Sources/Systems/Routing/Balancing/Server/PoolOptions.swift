@@ -35,7 +35,7 @@ struct PoolOptions: Sendable {
             "queue", 0...1_000_000, default: 10_000, "requests that may wait at a server; more are refused")
         ejectAfter = options.integer(
             "eject-after", 0...1_000, default: 0, "failures in a row after which a server is left out; 0: never")
-        ejectNanoseconds = options.milliseconds(
+        ejectNanoseconds = options.timeout(
             "eject-ms", 1...600_000, default: 1_000, "how long a failing, dead or departed server is left out")
         fault = options.plantedFault()
     }
