@@ -28,9 +28,12 @@ public struct Simulation: Sendable {
     /// Runs with different options, whose variant must be valid for the system.
     func run(_ options: SimulationOptions) -> SimulationResult {
         do {
-            let engine = try system.engine(options.drawn(for: system))
+            let drawn = options.drawn(for: system)
+            let engine = try system.engine(drawn)
             engine.run()
-            return engine.result()
+            var result = engine.result()
+            result.explain(by: self, options, pace: drawn.pace)
+            return result
         } catch {
             preconditionFailure("\(system.descriptor.name) doesn't take its own rare options: \(error)")
         }

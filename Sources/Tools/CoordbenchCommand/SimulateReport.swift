@@ -29,13 +29,6 @@ struct SimulateReport {
                 "\nwarning: the script's orders had no effect in \(missed) case\(missed == 1 ? "" : "s"): they were refused, or "
             parts[0] += "their node was down; --trace shows which"
         }
-        let roundTrip = request.setting.options.network.regions.longestRoundTrip
-        if roundTrip > 0, summary.failures.contains(where: { if case .violated = $0.liveness { true } else { false } })
-        {
-            parts[0] +=
-                "\nnote: round trips take up to \(Quantity.describe(nanoseconds: roundTrip)), and the system's timeouts "
-                + "and leases aren't raised to match; that alone can violate liveness"
-        }
         for (place, result) in (summary.failures + summary.unknown).prefix(10).enumerated() {
             if place == 0, let shrunk, shrunk.result.seed == result.seed {
                 parts.append(describe(result, shrunk))

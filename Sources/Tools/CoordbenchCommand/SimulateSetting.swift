@@ -49,7 +49,8 @@ struct SimulateSetting {
         var usual = SimulationOptions.usual(for: system)
         let clauses = planted.clauses + choices.flags.circumstances
         do {
-            for clause in clauses { try usual.apply(clause, for: system) }
+            for clause in planted.clauses { try usual.apply(clause, for: system) }
+            for clause in choices.flags.circumstances { try usual.choose(clause, for: system) }
         } catch {
             throw ScenarioError("\(error)", at: .commandLine("--with"))
         }
@@ -119,7 +120,7 @@ struct SimulateSetting {
         options.workload.keyCount = flags.keys ?? usual.workload.keyCount
         options.durability = flags.durability ?? usual.durability
         if choices.regions != .lan { options.spread(over: choices.regions) }
-        if let delay = choices.delay { options.network.delay = delay }
+        if let delay = choices.delay { (options.network.delay, options.followsPace) = (delay, true) }
         options.seed = choices.seed
     }
 

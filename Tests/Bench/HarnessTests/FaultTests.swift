@@ -1,4 +1,5 @@
 import ProtocolKit
+import Systems
 import Testing
 
 @testable import Harness
@@ -40,8 +41,8 @@ struct FaultTests {
             ("1s kill leader", FaultModel(tolerated: 1), nil),
             ("1s kill leader, 2s kill 0", FaultModel(tolerated: 1), "leave 2 down"),
             ("1s kill 0, 2s restart", FaultModel(tolerated: 1, replacesNodes: true), nil),
-            ("1s kill 0, 2s kill 1, 3s restart", FaultModel(tolerated: 1, replacesNodes: true), "lose their data"),
-            ("1s kill 0, 2s restart", FaultModel(tolerated: 1), "restarts with its data"),
+            ("1s kill 0, 2s kill 1, 3s restart", FaultModel(tolerated: 1, replacesNodes: true), "nodes 0, 1 restarted"),
+            ("1s kill 0, 2s restart", FaultModel(tolerated: 1), "node 0 restarted without a log"),
             ("1s kill 0, 2s restart", FaultModel(tolerated: 1, restarts: false), "stays down"),
             ("1s clock jump 0 5s, 2s pause 0", FaultModel(tolerated: 1), nil),
             ("1s clock jump 0 5s", FaultModel(tolerated: 1, clocks: .steady), "clocks are steady"),
@@ -51,8 +52,20 @@ struct FaultTests {
     func beyondModel(faults: String, model: FaultModel, hint: String?) throws {
         let plan = try ScenarioFixtures.plan(
             "name: s\ntrials:\n  - systems: raft\n    durability: memory\n    duration: 4s\n    faults: [\(faults)]\n")
-        let warning = model.warning(about: try #require(plan.trials.first), roles: Self.three, leader: NodeID(2))
-        if let hint { #expect(warning?.contains(hint) == true) } else { #expect(warning == nil) }
+        let trial = try #require(plan.trials.first)
+        var resolver = FaultResolver(Self.three, firstLeader: NodeID(2))
+        var record = TrialRecord(plan: trial, programVersion: "", started: .now(), windowNanoseconds: 1)
+        record.faults = try trial.faults.map {
+            FaultRecord(fault: "\(try resolver.rehearse($0.text))", afterNanoseconds: 0)
+        }
+        var missed = record
+        let assumptions = try TrialAssumptions(model, SystemCatalogue.all.cluster(named: "raft"), of: trial)
+        assumptions.review(&record)
+        if let hint { #expect(record.warnings.first?.contains(hint) == true) } else { #expect(record.warnings.isEmpty) }
+        // A fault that didn't happen explains nothing.
+        for place in missed.faults.indices { missed.faults[place].failure = "it missed" }
+        assumptions.review(&missed)
+        #expect(missed.warnings.isEmpty)
     }
 
     @Test("a bare 'restart' starts the node that was killed last")

@@ -61,7 +61,7 @@ public struct LoadEntry: Sendable {
             return ProvidedService.Judge.isLocalToKeys(options: plan.workload, promise: promise)
         }
         makeSession = { seat, settings in
-            let options = try Variant(parsing: seat.plan.variant).options
+            let options = try seat.plan.pacedVariant().options
             return ServiceSession<ProvidedService, SystemDriver>(
                 try settings.loop.queue.sync { try driver(options, settings) }, promise: try promise(options), seat,
                 loop: settings.loop)

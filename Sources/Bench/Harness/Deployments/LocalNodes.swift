@@ -9,7 +9,7 @@ final class LocalNodes: SlowableDeployment, @unchecked Sendable {  // only `inci
     let firstLeader: NodeID
     private let cluster: any RunningCluster
     private let ranks: RankNodes?
-    private let warning: String?
+    private let assumptions: TrialAssumptions
     private let costs: [OperationCost]
     private let roster: Roster?
     private var poll: InfoPoll
@@ -22,29 +22,38 @@ final class LocalNodes: SlowableDeployment, @unchecked Sendable {  // only `inci
 
     init(_ entry: ClusterEntry, _ request: DeploymentRequest) throws {
         let (plan, environment) = (request.plan, request.environment)
-        let variant = try Variant(parsing: plan.variant)
-        let model = try entry.faultModel(variant.options, plan.nodes)
+        let variant = try plan.pacedVariant()
+        assumptions = try TrialAssumptions(entry.faultModel(variant.options, plan.nodes), entry, of: plan)
         let roles = try entry.faultRoles(variant.options, plan.nodes)
         roster = roles.roster
         (strains, hasLeader, interruption) = (NodeStrains(nodes: plan.nodes), roles.hasLeader, environment.interruption)
         costs = try entry.costs(variant.options, plan.nodes)
         try AtomicFile.makeFolder(request.folder)
         var launch = NodeLaunch(
-            executable: environment.executable, system: variant.description, nodes: plan.nodes,
+            executable: environment.executable, system: Self.system(variant, of: plan, for: environment),
+            nodes: plan.nodes,
             durability: plan.durability, dataFolder: request.folder,
             cluster: MonotonicClock.wall() ^ UInt64(plan.number) << 56, seed: plan.seed)
         launch.moreArguments = environment.nodeArguments
         ranks = try RankNodes(launch, on: plan.ranks)
         cluster = try ranks?.start() ?? entry.start(launch, variant.options, plan.isolation, environment.interruption)
         do {
-            firstLeader = try cluster.waitUntilReady(isCancelled: { request.isCancelled })
+            firstLeader = try cluster.waitUntilReady(
+                timeoutNanoseconds: plan.pace.timeout(.seconds(30)), isCancelled: { request.isCancelled })
         } catch {
             cluster.stop()
             throw error
         }
         addresses = cluster.addresses.map(\.client)
         poll = InfoPoll(addresses, environment.interruption)
-        warning = model.warning(about: plan, roles: roles, leader: firstLeader)
+    }
+
+    /// The system as its nodes are started with it. An earlier build in a comparison may know no pace.
+    private static func system(_ paced: Variant, of plan: PlannedTrial, for environment: TrialEnvironment) -> String {
+        guard plan.paceMilliseconds != nil, plan.pairing != nil else { return paced.description }
+        let version = try? NodeInterface.check(
+            environment.executable, title: plan.variant, system: paced.description, nodes: plan.nodes)
+        return version == nil ? plan.variant : paced.description
     }
 
     /// Asks some nodes for `INFO` on new connections; the others have no answer.
@@ -135,7 +144,7 @@ final class LocalNodes: SlowableDeployment, @unchecked Sendable {  // only `inci
     func review(_ record: inout TrialRecord) {
         record.costs = costs
         tally.fill(&record)
-        if let warning { record.warnings.insert(warning, at: 0) }
+        assumptions.review(&record)
     }
 
     func stop(withinNanoseconds limit: UInt64) {

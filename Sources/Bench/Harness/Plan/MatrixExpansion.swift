@@ -139,6 +139,7 @@ struct MatrixExpansion {
         let threads = min(one.threads.first?.value ?? 1, trial.clients)
         if threads > 1, TrialSetting.threads.matters(to: trial) { trial.threads = threads }
         try checkEmulation(&trial, one, entry, name)
+        setPace(of: &trial, one, entry, name.value)
         try checkConcurrency(trial, one)
         try checkResources(trial, one, entry)
         if let group = trial.population?.first(where: { $0.holdNanoseconds != nil }),
@@ -147,7 +148,8 @@ struct MatrixExpansion {
             throw ScenarioError("hold has no effect on \(trial.variant); leave it out of '\(group)'", at: name.place)
         }
         // The options have been checked already.
-        let own = subject.startsNodes ? try? entry.cluster?.objection(name.value.options, trial.workload) : nil
+        let own =
+            subject.startsNodes ? try? entry.cluster?.objection(trial.pacedVariant().options, trial.workload) : nil
         if let objection = own ?? (try? entry.client?.outside?.system(name.value.options))?.objection(to: trial) {
             throw ScenarioError("\(trial.variant): \(objection)", at: name.place)
         }

@@ -5,7 +5,7 @@ import Simulation
 /// Injects a trial's faults into a simulated run, and records what became of each, as ``FaultSchedule`` does on sockets.
 struct SimulatedFaults {
     /// How long a fault that names the leader or a follower waits for an election to end.
-    private static let electionNanoseconds = UInt64.seconds(1)
+    private let electionNanoseconds: UInt64
     private static let lookNanoseconds = UInt64.milliseconds(1)
 
     private(set) var records: [FaultRecord] = []
@@ -27,6 +27,7 @@ struct SimulatedFaults {
 
     init(_ plan: PlannedTrial, resolver: FaultResolver, start: UInt64) {
         (left, self.resolver, self.start, nodes) = (plan.faults[...], resolver, start, plan.nodes)
+        electionNanoseconds = plan.pace.timeout(.seconds(1))
     }
 
     /// When ``advance(_:holding:strike:)`` has something to do next.
@@ -53,7 +54,7 @@ struct SimulatedFaults {
             let leader = run.leader
             if leader == nil, resolver.needsLeader(next.text) {
                 waitingSince = waitingSince ?? run.now
-                if run.now < (waitingSince ?? 0) + Self.electionNanoseconds { return }
+                if run.now < (waitingSince ?? 0) + electionNanoseconds { return }
             }
             waitingSince = nil
             left.removeFirst()

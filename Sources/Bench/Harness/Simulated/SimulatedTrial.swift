@@ -10,7 +10,7 @@ enum SimulatedTrial {
     /// Runs a trial on the calling thread; nil if it was stopped.
     static func run(_ entry: ClusterEntry, _ plan: PlannedTrial, _ environment: TrialEnvironment) throws -> TrialRecord?
     {
-        let variant = try Variant(parsing: plan.variant).options
+        let variant = try plan.pacedVariant().options
         let roles = try entry.faultRoles(variant, plan.nodes)
         let load = VirtualLoad(
             plan, kinds: entry.load.allKinds, roles: roles, trace: try TraceFile.trace(of: plan),
@@ -32,11 +32,8 @@ enum SimulatedTrial {
         record.costs = try entry.costs(variant, plan.nodes)
         judge(&record, result, hasEnded: load.phase == .epilogue)
         record.promise = try entry.promise(variant).name(shownBy: result.verdicts)
-        let model = try entry.faultModel(variant, plan.nodes)
-        record.warnings += [
-            model.warning(about: plan, roles: roles, leader: load.firstLeader),
-            roles.warning(about: plan, firstLeader: load.firstLeader),
-        ].compactMap(\.self)
+        try TrialAssumptions(entry.faultModel(variant, plan.nodes), entry, of: plan).review(&record)
+        if let warning = roles.warning(about: plan, firstLeader: load.firstLeader) { record.warnings.append(warning) }
         TrialValidity.judge(&record)
         return record
     }

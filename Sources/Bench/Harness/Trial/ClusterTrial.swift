@@ -208,7 +208,7 @@ extension ClusterTrial {
     }
 
     private func injectFaults(from start: UInt64) {
-        var schedule = FaultSchedule(deployment, resolver: resolver, start: start)
+        var schedule = FaultSchedule(deployment, resolver: resolver, start: start, pace: plan.pace)
         record.faults = schedule.run(plan.faults, isOver: load.waitForWindowEnd, pauseHolder: load.pauseHolder) {
             fault in
             environment.live?.strike("\(fault)")

@@ -5,7 +5,7 @@ import Records
 /// Injects a trial's faults into a running cluster at their scheduled times, and records what became of each.
 struct FaultSchedule {
     /// How long a fault that names the leader or a follower waits for an election to end.
-    private static let electionNanoseconds: UInt64 = 1_000_000_000
+    private let electionNanoseconds: UInt64
     /// How often the cluster is asked while a fault waits for a leader or for a crash point.
     private static let lookNanoseconds: UInt64 = 2_000_000
 
@@ -25,8 +25,8 @@ struct FaultSchedule {
     /// The faults after the one that is being injected.
     private var later: ArraySlice<TimedFault> = []
 
-    init(_ deployment: any Deployment, resolver: FaultResolver, start: UInt64) {
-        self.deployment = deployment
+    init(_ deployment: any Deployment, resolver: FaultResolver, start: UInt64, pace: Pace) {
+        (self.deployment, electionNanoseconds) = (deployment, pace.timeout(.seconds(1)))
         self.resolver = resolver
         self.start = start
     }
@@ -76,7 +76,7 @@ struct FaultSchedule {
         // Asking for the leader takes time, which would stretch the fault that this one ends.
         let isEnding = ["resume", "restart", "heal"].contains { record.fault.hasPrefix($0) }
         var leader = isEnding ? nil : currentLeader()
-        let deadline = MonotonicClock.now() + Self.electionNanoseconds
+        let deadline = MonotonicClock.now() + electionNanoseconds
         while leader == nil, resolver.needsLeader(record.fault) {
             let now = MonotonicClock.now()
             guard now < deadline, !wait(until: now + Self.lookNanoseconds, isOver) else { break }

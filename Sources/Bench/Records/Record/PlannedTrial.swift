@@ -123,6 +123,8 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     package var syncLatency: SyncLatency?
     package var diskBytesPerSecond: UInt64?
     package var capacity: NodeCapacity?
+    /// The pace that the system is given, in milliseconds; nil if it keeps its defaults or its options name a pace.
+    package var paceMilliseconds: Int?
     /// What users do about an operation that wasn't served; nil if they give it up.
     package var retry: RetryRule?
     /// Addresses (`host:port`) of servers that already run; empty to start a cluster.

@@ -75,6 +75,8 @@ public struct TrialRecord: Sendable, Codable {
     public var consistency: ConsistencyEvidence?
     /// The system's promise to its clients in a few words; nil if it isn't known.
     package var promise: String?
+    /// How a trial with a violation went beyond what its system assumes; nil if it didn't.
+    package var breach: String?
     /// A verdict for each property that was checked.
     public var verdicts: [JudgedProperty] = []
     /// Whether the figures may be relied upon.

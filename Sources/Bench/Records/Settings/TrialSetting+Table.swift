@@ -249,10 +249,10 @@ extension TrialSetting {
         case .lease:
             SettingFacts(
                 help: "How long a lock's lease lasts.", usual: "10s", example: "500us, 10ms, 10s", isLoad: true,
-                values: { SettingFacts.words($0.workload.leaseNanoseconds, unless: TrialDefaults.leaseNanoseconds) },
+                values: { SettingFacts.words($0.workload.leaseNanoseconds, unless: $0.usualLeaseNanoseconds) },
                 cell: {
                     SettingFacts.cell(
-                        "lease", $0.workload.leaseNanoseconds, unless: TrialDefaults.leaseNanoseconds)
+                        "lease", $0.workload.leaseNanoseconds, unless: $0.usualLeaseNanoseconds)
                 })
         default: isMissing()
         }
@@ -264,7 +264,7 @@ extension TrialSetting {
         case .timeout:
             SettingFacts(
                 help: "The timeout of an operation.", usual: "5s", example: "500ms, 10s, 2m",
-                values: { SettingFacts.words($0.timeoutNanoseconds, unless: TrialDefaults.timeoutNanoseconds) })
+                values: { SettingFacts.words($0.timeoutNanoseconds, unless: $0.usualTimeoutNanoseconds) })
         case .warmUp:
             SettingFacts(
                 help: "Time before the window, excluded from all figures.",
@@ -283,7 +283,7 @@ extension TrialSetting {
                         + SettingFacts.cell(
                             "warm-up", trial.warmUpNanoseconds, unless: TrialDefaults.warmUpNanoseconds)
                         + SettingFacts.cell(
-                            "timeout", trial.timeoutNanoseconds, unless: TrialDefaults.timeoutNanoseconds)
+                            "timeout", trial.timeoutNanoseconds, unless: trial.usualTimeoutNanoseconds)
                 })
         case .requests:
             SettingFacts(

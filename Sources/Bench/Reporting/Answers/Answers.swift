@@ -50,6 +50,12 @@ struct Answers {
         var sentences = violated.prefix(Self.mostViolations).map { record in
             let judged = record.verdicts.first { $0.verdict.isViolated }
             let summary = judged?.verdict.counterexample?.summary ?? "\(record.verdict)"
+            if let breach = record.breach {
+                return Sentence(
+                    topic: "Beyond its model",
+                    text: "\(record.plan.variant) didn't keep \(judged?.property ?? "its promise") in trial "
+                        + "\(record.plan.number): \(breach).", tone: .bad)
+            }
             return Sentence(
                 topic: "Wrong",
                 text: "\(record.plan.variant) broke its promise (\(judged?.property ?? "unnamed")) in trial "

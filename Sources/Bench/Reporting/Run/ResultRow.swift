@@ -44,9 +44,15 @@ struct ResultRow: Sendable {
             .joined(separator: ", ")
     }
 
+    /// Whether each violation happened in a trial that went beyond what the system assumes.
+    private var isBeyondModel: Bool {
+        verdict.isViolated && records.allSatisfy { !$0.verdict.isViolated || $0.breach != nil }
+    }
+
     var verdictCell: Table.Cell {
         Table.Cell(
-            text: Finality(of: records)?.qualifying(verdict.word) ?? verdict.word, detail: properties,
+            text: Finality(of: records)?.qualifying(verdict.word) ?? verdict.word,
+            detail: properties + (isBeyondModel ? ", outside the fault model" : ""),
             tone: verdict.isCorrect ? .good : verdict.isViolated ? .bad : .doubt)
     }
 

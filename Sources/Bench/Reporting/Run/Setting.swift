@@ -39,12 +39,22 @@ struct Setting: Sendable {
             .shape,
         ]
         return (first + TrialSetting.allCases).uniqued().flatMap {
-            ($0 == .clients ? [threads] : []) + [words(for: $0)].compactMap { $0 }
+            ($0 == .clients ? [threads] : []) + [words(for: $0)].compactMap { $0 } + ($0 == .timeout ? [stretch] : [])
         }
     }()
 
     /// The system with its options.
     static let system = Setting("system", cell: \.variant)
+
+    /// The factor by which slow surroundings have stretched the default timeouts.
+    private static let stretch: Setting = {
+        let text: @Sendable (PlannedTrial) -> String? = { plan in
+            let factor = plan.pace.timeout(1)
+            let isPaced = plan.paceMilliseconds != nil || plan.timeoutNanoseconds == plan.usualTimeoutNanoseconds
+            return factor > 1 && isPaced ? "× \(factor)" : nil
+        }
+        return Setting("timeouts", cell: text, phrase: { text($0).map { "coordbench's default timeouts \($0)" } })
+    }()
 
     private static let durability: Setting = {
         var setting = Setting(
@@ -164,11 +174,11 @@ struct Setting: Sendable {
             }
         case .lease:
             time("lease", \.workload.leaseNanoseconds) { plan in
-                plan.family == .locks && plan.workload.leaseNanoseconds != TrialDefaults.leaseNanoseconds
+                plan.family == .locks && plan.workload.leaseNanoseconds != plan.usualLeaseNanoseconds
             }
         case .timeout:
             time("timeout", \.timeoutNanoseconds) {
-                $0.timeoutNanoseconds != TrialDefaults.timeoutNanoseconds
+                $0.timeoutNanoseconds != $0.usualTimeoutNanoseconds
             }
         case .duration:
             Setting(

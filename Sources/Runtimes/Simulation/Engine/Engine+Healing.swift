@@ -17,6 +17,7 @@ extension Engine {
             if !host.isUp, let damage = host.disk.examine() { refuseStart(index, damage) }
             if host.isLost { wipe(index) }
         }
+        keepEmptyNodesDown()
         var (outside, isCutOff) = drawOutside()
         // Goals are checked over all nodes that run. If nodes can't restart, one that stays out must therefore be dead.
         if !world.model.restarts, system.hasGoals { isCutOff = false }
@@ -43,6 +44,16 @@ extension Engine {
         } else {
             for index in outside { kill(index) }
         }
+    }
+
+    /// Counts the nodes that are down without a log as lost, unless the system can replace them all. Starting them empty
+    /// would be a fault of its own.
+    private func keepEmptyNodesDown() {
+        let down = hosts.indices.filter { !hosts[$0].isUp && !hosts[$0].isStarting }
+        guard world.losesAllInCrash, !world.model.replacesNodes || !world.model.tolerates(lossOf: Set(down)) else {
+            return
+        }
+        for index in down { hosts[index].isLost = true }
     }
 
     /// Chooses the nodes that aren't healed, and whether they are partitioned or dead.
@@ -91,11 +102,11 @@ extension Engine {
             return
         }
         guard now >= quietUntil else {
-            return queue.push(.settle, at: now + .milliseconds(20), target: 0, payload: 0)
+            return queue.push(.settle, at: now + options.convergenceLimitNanoseconds / 1_500, target: 0, payload: 0)
         }
         if case .violated(let counterexample) = ReplicaConvergence.check(states) {
             let notes = counterexample.notes.map { $0.drop { $0 == " " } }.joined(separator: "; ")
-            violate("convergence", "\(counterexample.summary) after all was quiet: \(notes)")
+            miss("convergence", "\(counterexample.summary) after all was quiet: \(notes)")
         }
         phase = .finished
     }

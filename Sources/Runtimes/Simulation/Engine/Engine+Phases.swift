@@ -23,7 +23,8 @@ extension Engine {
     func beginRecovery() {
         phase = .recovery
         healSome()
-        guard !isBeyondRepair else {
+        // As on sockets, a measured run tries its final reads. A judge may need to know that they failed.
+        guard !isBeyondRepair || isMeasured && world.model.restarts else {
             liveness = .notChecked("more nodes are permanently lost than the system tolerates")
             phase = .finished
             return

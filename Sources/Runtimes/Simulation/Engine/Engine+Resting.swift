@@ -15,11 +15,11 @@ extension Engine {
             case .reached: continue
             case .excused(let reason), .restless(let reason): liveness = .notChecked("\(name): \(reason)")
             case .pending(let flaw) where mayWait(for: flaw):
-                queue.push(.settle, at: now + .milliseconds(200), target: 0, payload: 0)
+                queue.push(.settle, at: now + options.convergenceLimitNanoseconds / 150, target: 0, payload: 0)
                 return false
             // A goal may need a node that was left out of the healing.
             case .pending where isHealed.contains(false) && world.model.restarts: continue
-            case .pending(let flaw): violate(name, "after all was quiet, \(flaw)")
+            case .pending(let flaw): miss(name, "after all was quiet, \(flaw)")
             }
             phase = .finished
             return false

@@ -214,6 +214,13 @@ final class Engine {
         if trace.isOn { trace.line(now, "VIOLATION \(name): \(message)") }
     }
 
+    /// Ends the run because a goal wasn't reached in time.
+    func miss(_ goal: String, _ message: String) {
+        guard violation == nil else { return }
+        violate(goal, message)
+        violation?.isOfProgress = true
+    }
+
     /// Adds a line to the trace. Tracing must be enabled.
     @usableFromInline
     func note(_ subject: String, _ what: Any) { trace.line(now, "\(subject) \(what)") }

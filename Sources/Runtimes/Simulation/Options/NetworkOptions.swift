@@ -27,11 +27,10 @@ public struct NetworkOptions: Sendable, Hashable {
 }
 
 extension SimulationOptions {
-    /// Spreads nodes and clients over regions and extends client and connection time-outs to match. The system's own
-    /// time-outs are separate options.
+    /// Spreads nodes and clients over regions. The times of clients, connections and faults follow the longest round
+    /// trip, and so do the defaults of the system's options.
     public mutating func spread(over regions: RegionMatrix) {
         network.regions = regions
-        network.detectionNanoseconds += 2 * regions.longestRoundTrip
-        operationTimeoutNanoseconds += 6 * regions.longestRoundTrip
+        followsPace = true
     }
 }

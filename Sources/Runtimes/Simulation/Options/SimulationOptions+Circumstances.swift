@@ -39,7 +39,16 @@ extension SimulationOptions {
             || FaultRates.Kind.allCases.contains { $0.name == name }
     }
 
-    /// Changes the options as a clause says; ``clauseForms`` shows the forms.
+    /// Changes the options as a user's clause says. Its times stay as they are on any network.
+    package mutating func choose(_ clause: String, for system: SimulatedSystem) throws(CircumstanceError) {
+        try apply(clause, for: system)
+        let name = String(clause.prefix { $0 != " " })
+        chosenTimes[name] = clause
+        if name == "options", let chosen = Self.options(clause.dropFirst(name.count + 1)) { choose(chosen) }
+        if name == "sync" || name == "messages" { followsPace = true }
+    }
+
+    /// Changes the options as a clause of a system says; ``clauseForms`` shows the forms.
     package mutating func apply(_ clause: String, for system: SimulatedSystem) throws(CircumstanceError) {
         let words = clause.split(separator: " ", maxSplits: 1).map(String.init)
         guard words.count == 2,
@@ -53,8 +62,9 @@ extension SimulationOptions {
     private mutating func setLoad(_ name: String, _ text: String, _ system: SimulatedSystem) -> Bool? {
         switch name {
         case "options":
-            guard let chosen = try? Variant(parsing: "system[\(text)]").options else { return false }
+            guard let chosen = Self.options(text) else { return false }
             choose(chosen)
+            presetOptions.formUnion(chosen.values.map(\.name))
             return true
         case "nodes": return Self.set(&nodes, Self.number(text, system.descriptor.nodeRange))
         case "clients": return Self.set(&clients, Self.number(text, 1...64))
@@ -108,6 +118,7 @@ extension SimulationOptions {
     /// Sets options of the system, and keeps the others.
     package mutating func choose(_ chosen: VariantOptions) {
         variant.values = variant.values.filter { chosen[$0.name] == nil } + chosen.values
+        presetOptions.subtract(chosen.values.map(\.name))
     }
 
     // MARK: Values
@@ -115,6 +126,10 @@ extension SimulationOptions {
     private static func set<Value>(_ setting: inout Value, _ value: Value?) -> Bool {
         if let value { setting = value }
         return value != nil
+    }
+
+    private static func options(_ text: some StringProtocol) -> VariantOptions? {
+        try? Variant(parsing: "system[\(text)]").options
     }
 
     private static func number(_ text: String, _ range: ClosedRange<Int>) -> Int? {

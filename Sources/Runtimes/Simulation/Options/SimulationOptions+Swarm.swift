@@ -6,8 +6,14 @@ extension SimulationOptions {
     /// Resolves the options that depend on the seed.
     ///
     /// These are the kinds and rates of faults and, with ``variesBySeed``, the network, disks, clocks, load and the
-    /// system's rare options. Resolving the result again changes nothing.
+    /// system's rare options. Timeouts then follow a slow network or disk. Resolving the result again changes nothing.
     public func drawn(for system: SimulatedSystem) -> SimulationOptions {
+        var options = varied(for: system)
+        if followsPace { options.followPace(of: system.descriptor) }
+        return options
+    }
+
+    private func varied(for system: SimulatedSystem) -> SimulationOptions {
         var options = self
         var random = SeededGenerator(seed: seed).split(8)
         if case .random(let rates, swarm: true) = faults {
@@ -26,6 +32,7 @@ extension SimulationOptions {
         options.thinkNanoseconds = swarm.scaled(thinkNanoseconds, 0.3...2)
         for (name, value) in system.rareOptions(random.split(5).seed).values where variant[name] == nil {
             options.variant.values.append((name, value))
+            options.presetOptions.insert(name)
         }
         return options
     }

@@ -66,6 +66,14 @@ public struct SimulationOptions: Sendable {
     /// Called with the node's index and each `Input` before the node handles it. Used to record real traffic.
     @usableFromInline package var observesInput: (@Sendable (_ node: Int, _ input: Any) -> Void)?
 
+    /// Whether the times that the user hasn't chosen follow the network and the disks. They do once these differ from
+    /// the machines that a system's circumstances were written for.
+    package var followsPace = false
+    /// The system's options that its circumstances or the seed have set, and not the user.
+    var presetOptions: Set<String> = []
+    /// The user's clauses, by their first word.
+    var chosenTimes: [String: String] = [:]
+
     /// The load of a measured run; nil if the engine drives the users itself.
     var load: (any SimulatedLoad)?
 

@@ -39,6 +39,8 @@ public struct SimulationResult: Sendable {
     /// The consistency that clients saw, in a measured run with faults.
     package var consistency: ConsistencyEvidence?
     package var answerTimes = AnswerTimes()
+    /// How a run with a violation went beyond what the system assumes; nil if it didn't.
+    package var breach: String?
 
     /// The name of the violated invariant or property, or `halt` or `liveness`; nil if there was no violation.
     public var brokenProperty: String? {
@@ -49,6 +51,11 @@ public struct SimulationResult: Sendable {
 
     /// The run's worst finding: a safety violation, then a liveness violation, then an unknown verdict.
     public var outcome: SimulationOutcome {
+        guard let breach, case .violated(let reason) = finding else { return finding }
+        return .violated("\(reason); \(Self.outside)\(breach)")
+    }
+
+    private var finding: SimulationOutcome {
         if let violation {
             return .violated("\(violation.name): \(violation.message) (step \(violation.step))")
         }
@@ -101,6 +108,8 @@ public struct InvariantViolation: Sendable, Hashable {
     public var message: String
     /// The step after which it was seen.
     public var step: UInt64
+    /// Whether a goal wasn't reached in time, as opposed to a state that must never occur.
+    var isOfProgress = false
 }
 
 /// A node that stopped itself.

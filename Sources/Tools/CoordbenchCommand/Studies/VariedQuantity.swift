@@ -36,6 +36,7 @@ struct VariedQuantity {
     let variable: LimitStudy.Variable
     let range: ClosedRange<Double>
     private let target: Target
+    private let sample: PlannedTrial
 
     /// Reads `WHAT` or `WHAT=A..B`.
     ///
@@ -79,7 +80,7 @@ struct VariedQuantity {
         }
         var variable = LimitStudy.Variable(name: name, words: words, unit: unit)
         if case .slowDisk = target { variable.scalesSyncs = true }
-        self.variable = variable
+        (self.variable, self.sample) = (variable, sample)
         range = try Self.range(parts.count > 1 ? parts[1] : usual, unit)
     }
 
@@ -114,6 +115,16 @@ struct VariedQuantity {
         return low...high
     }
 
+    /// Keeps the timeouts of the flags' own settings. If they followed a varied delay, it would never reach a limit.
+    private func keepingTimeouts(in trial: PlannedTrial) -> PlannedTrial {
+        guard trial.paceOfSurroundings != sample.paceOfSurroundings else { return trial }
+        var kept = trial
+        if trial.paceMilliseconds != nil { kept.paceMilliseconds = sample.pace.milliseconds }
+        kept.timeoutNanoseconds = sample.timeoutNanoseconds
+        kept.workload.leaseNanoseconds = sample.workload.leaseNanoseconds
+        return kept
+    }
+
     /// The trial at a value.
     func trial(at value: Double, seed: UInt64, of subject: StudySubject) throws -> PlannedTrial {
         let (number, time) = (UInt64(value), DurationText.write(UInt64(value)))
@@ -121,7 +132,8 @@ struct VariedQuantity {
         switch target {
         case .option: return try subject.trial(option: (variable.name, Int(number)), seeded)
         case .setting(let setting):
-            return try subject.trial(seeded + [(setting, variable.unit == .nanoseconds ? time : "\(number)")])
+            let trial = try subject.trial(seeded + [(setting, variable.unit == .nanoseconds ? time : "\(number)")])
+            return keepingTimeouts(in: trial)
         case .holderPause(let turn):
             let period = number + Self.gap + turn
             return try subject.trial(

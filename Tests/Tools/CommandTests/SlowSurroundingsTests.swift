@@ -1,0 +1,109 @@
+import Foundation
+import Harness
+import ProtocolKit
+import Records
+import Simulation
+import Systems
+import Testing
+
+@testable import CoordbenchCommand
+
+/// Simulates every system of the catalogue far from the machines that its defaults were written for. A new system is
+/// tested without a change here.
+@Suite("Long links, slow disks and restarts without a log", .serialized, .timeLimit(.minutes(60)))
+struct SlowSurroundingsTests {
+    private static let systems = SystemCatalogue.all.entries.compactMap(\.cluster).map(\.descriptor.name)
+    private static let seeds = UInt64(ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"] ?? "") ?? 1
+    private static let surroundings =
+        RegionMatrix.named.filter { $0 != .lan }.map { ["--region-matrix", $0.name] }
+        + [["--delay", "constant 500ms"], ["--with", "sync 200ms..400ms"]]
+
+    private static func simulate(_ arguments: [String], seeds: UInt64 = 1) async throws -> SimulationCampaign.Summary {
+        try await onThread {
+            let variant = try Variant(parsing: arguments[0])
+            let entry = try SystemCatalogue.all.cluster(named: variant.system)
+            let setting = try SimulateRequest(try SimulateFlags.parse(arguments), variant, entry).setting
+            return try SimulationCampaign.run(setting.system, seeds: 1...seeds, options: setting.options)
+        }
+    }
+
+    @Test("no system is violated on long links or a slow disk, and at most 2 % have no verdict", arguments: systems)
+    func slow(system: String) async throws {
+        for flags in Self.surroundings {
+            let summary = try await Self.simulate([system] + flags, seeds: Self.seeds)
+            let explanation = (summary.failures + summary.unknown).prefix(3).map { "seed \($0.seed): \($0.outcome)" }
+            #expect(summary.failureCount == 0 && summary.unknownCount <= summary.seeds / 50, "\(flags) \(explanation)")
+        }
+    }
+
+    @Test("a restart breaks a promise only outside the fault model, and the verdict says so", arguments: systems)
+    func restarted(system: String) async throws {
+        let nodes = try SystemCatalogue.all.cluster(named: system).descriptor.defaultNodes
+        let node = min(1, nodes - 1)
+        for durability in Durability.allCases {
+            let summary = try await Self.simulate([
+                system, "--durability", durability.rawValue, "--fault", "@100ms kill \(node); @300ms restart \(node)",
+            ])
+            for failure in summary.failures {
+                #expect("\(failure.outcome)".contains("outside the system's fault model"), "\(durability)")
+                #expect(durability == .memory || failure.breach?.contains("stays down") == true, "\(failure.outcome)")
+            }
+        }
+    }
+
+    @Test(
+        "a run that makes no progress under the user's short timeout has no verdict, and names the option",
+        arguments: [
+            (["raft[election-ms=20]"], "election-ms=20 is too short"),
+            (["raft[round-trip-ms=0]", "--delay", "constant 500ms"], "round-trip-ms=0 is too short"),
+            (["unreplicated", "--with", "timeout 50ms"], "'timeout 50ms' is too short"),
+        ])
+    func tooShort(arguments: [String], reason: String) async throws {
+        let summary = try await Self.simulate(
+            arguments + ["--region-matrix", "five-regions", "--fault", "none", "--operations", "10"])
+        let outcome = try #require((summary.failures + summary.unknown).first).outcome
+        #expect(!outcome.isViolated && "\(outcome)".contains(reason), "\(outcome)")
+    }
+
+    @Test("every system serves all operations of a trial at a round trip of 1 s with a slow disk", arguments: systems)
+    func served(system: String) async throws {
+        let disk = try SystemCatalogue.all.cluster(named: system).usesDisk ? "--sync-latency 200ms" : ""
+        let run = try await RealRun(
+            "\(system) --runtime simulator --rtt 1s \(disk) --clients 2 --in-flight 1 --duration 200s --warm-up 0")
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        #expect(!record.verdict.isViolated && record.arrivals.completed > 0, "\(run.result.testDescription)")
+        #expect(record.arrivals.completed == record.arrivals.offered, "\(run.result.testDescription)")
+    }
+
+    @Test("a trial's nodes on sockets get the pace")
+    func onSockets() async throws {
+        // With the timeout of one machine, the store gives up on every write after a second.
+        let run = try await RealRun(
+            "sharded-store --rtt 600ms --mix put --clients 2 --key-count 4 --duration 2s --warm-up 0")
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        #expect(record.plan.paceMilliseconds == 600 && record.plan.timeoutNanoseconds == .seconds(100))
+        #expect(record.arrivals.completed > 0 && record.arrivals.completed == record.arrivals.offered)
+    }
+
+    @Test("a trial that fails under a short timeout names it")
+    func shortInTrial() async throws {
+        let run = try await RealRun(
+            "'sharded-store[timeout-ms=500]' --runtime simulator --rtt 600ms --mix put --clients 2 --key-count 4")
+        #expect(run.result.errors.contains("timeout-ms=500 is too short"), "\(run.result.testDescription)")
+    }
+
+    @Test("a node without a log that the user has left dead isn't started for the final reads")
+    func leftDead() async throws {
+        let run = try await RealRun("unreplicated --runtime simulator --rate 100 --duration 2s --fault '1s kill 0'")
+        #expect(run.records.first?.verdict.isViolated == false, "\(run.result.testDescription)")
+    }
+
+    @Test("the verdict on a shard that restarts without a log names the shard and the durability")
+    func withoutLog() async throws {
+        let line = "mvcc --runtime simulator --rate 100 --duration 4s --fault '1s kill 1; 2s restart 1' --seed 7000001"
+        let run = try await RealRun(line)
+        #expect(run.records.first?.breach?.hasPrefix("node 1 restarted without a log") == true)
+        #expect(!run.result.output.contains("broke its promise"), "\(run.result.testDescription)")
+        #expect(try await RealRun(line + " --durability synced").records.first?.verdict == .correct)
+    }
+}
