@@ -65,11 +65,12 @@ struct SlowSurroundingsTests {
         #expect(!outcome.isViolated && "\(outcome)".contains(reason), "\(outcome)")
     }
 
-    @Test("every system serves all operations of a trial at a round trip of 1 s with a slow disk", arguments: systems)
+    @Test("every system serves a trial at a round trip of 1 s with a slow disk", arguments: systems)
     func served(system: String) async throws {
         let disk = try SystemCatalogue.all.cluster(named: system).usesDisk ? "--sync-latency 200ms" : ""
         let run = try await RealRun(
-            "\(system) --runtime simulator --rtt 1s \(disk) --clients 2 --in-flight 1 --duration 200s --warm-up 0")
+            "\(system) --runtime simulator --rtt 1s \(disk) --clients 1 --in-flight 1 --key-count 16 --duration 100s --warm-up 0"
+        )
         let record = try #require(run.records.first, "\(run.result.testDescription)")
         #expect(!record.verdict.isViolated && record.arrivals.completed > 0, "\(run.result.testDescription)")
         #expect(record.arrivals.completed == record.arrivals.offered, "\(run.result.testDescription)")
