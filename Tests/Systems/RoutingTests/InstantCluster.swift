@@ -66,14 +66,15 @@ struct InstantCluster<System: ClusterSystem> where System.Node.Response == KeyVa
         return answers.last
     }
 
-    /// Starts a node again, from its log or as a replacement without it.
+    /// Starts a node again, from its log or as a replacement without it. A replacement can't know how often it has
+    /// started, and gets the first incarnation.
     mutating func restart(_ node: Int, losingData: Bool = false) {
         if losingData { logs[node] = [] }
-        starts += 1
+        (starts, now) = (starts + 1, now + .milliseconds(1))
         down.remove(node)
         timers.removeAll { $0.node == node }
         nodes[node] = system.makeNode(NodeID(UInt32(node)), members: nodes.indices.map { NodeID(UInt32($0)) })
-        var recovery = Recovery(incarnation: starts, seed: 1, log: logs[node])
+        var recovery = Recovery(incarnation: losingData ? 1 : starts, seed: 1, log: logs[node])
         recovery.isReplacement = losingData
         give([(.start(recovery), node)])
     }

@@ -55,4 +55,18 @@ struct RepairTests {
         #expect(store.ask(.service(KeyValueRequest(.get(key: key))), at: 1) == .value("v"))
         #expect("\(store.ask(.order(.join(NodeID(5)))) as Any)".contains("the authority has lost its log"))
     }
+
+    @Test("a node that loses its data twice is repaired twice, although its incarnation is the same")
+    func twice() throws {
+        var store = try InstantStore("spares=2")
+        store.restart(1, losingData: true)
+        store.rest()
+        store.down = [3]
+        #expect(store.ask(.service(KeyValueRequest(.put(key: key, value: "new")))) == .done)
+        store.restart(3)
+        store.restart(1, losingData: true)
+        store.rest()
+        store.down = [2]
+        #expect(store.ask(.service(KeyValueRequest(.get(key: key))), at: 1) == .value("new"))
+    }
 }

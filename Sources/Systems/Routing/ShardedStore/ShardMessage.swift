@@ -25,9 +25,9 @@ public struct ShardMessage: WireCodable, Sendable {
         /// A member has durably copied all that it gains.
         case copied(CopyReport)
         /// A node has started without its data, and asks the authority for a repair. It is served in any epoch.
-        case lost(incarnation: UInt64)
-        /// The authority lets that incarnation take part from this layout on.
-        case admit(incarnation: UInt64, Layout)
+        case lost(stamp: UInt64)
+        /// The authority lets the node that has sent this stamp take part from this layout on.
+        case admit(stamp: UInt64, Layout)
     }
 
     /// The most offers, keys or items in a message.
@@ -60,8 +60,8 @@ public struct ShardMessage: WireCodable, Sendable {
             writer.write(UInt8(11))
             writer.write(items)
         case .copied(let report): writer.write(UInt8(12), report.moved, report.due, report.listed)
-        case .lost(let incarnation): writer.write(UInt8(13), incarnation)
-        case .admit(let incarnation, let layout): writer.write(UInt8(14), incarnation, layout)
+        case .lost(let stamp): writer.write(UInt8(13), stamp)
+        case .admit(let stamp, let layout): writer.write(UInt8(14), stamp, layout)
         }
     }
 
@@ -86,8 +86,8 @@ public struct ShardMessage: WireCodable, Sendable {
         case 10: body = .fetch(try reader.readList(limit: Self.mostParts, of: "keys"))
         case 11: body = .items(try reader.readList(limit: Self.mostParts, of: "items"))
         case 12: body = .copied(CopyReport(moved: try reader.read(), due: try reader.read(), listed: try reader.read()))
-        case 13: body = .lost(incarnation: try reader.read())
-        case 14: body = .admit(incarnation: try reader.read(), try reader.read())
+        case 13: body = .lost(stamp: try reader.read())
+        case 14: body = .admit(stamp: try reader.read(), try reader.read())
         case let tag: throw .unknownTag(what: "message", value: UInt64(tag))
         }
     }

@@ -115,7 +115,9 @@ extension ShardNode {
             (operation.access.item.version, operation.access.item.value) = operation.newest
         } else {
             coordinator.sequence = max(coordinator.sequence, operation.newest.version.sequence) + 1
-            operation.access.item.version = Version(sequence: coordinator.sequence, node: id, incarnation: incarnation)
+            // A replacement may repeat an incarnation of its former self, but only in a later epoch.
+            operation.access.item.version = Version(
+                sequence: coordinator.sequence, node: id, incarnation: epoch << 24 | incarnation)
         }
         // A read needs no second phase if a quorum holds its version durably.
         let isHeld = operation.replicas.isQuorum(operation.holders, of: placements.quorum)

@@ -6,8 +6,8 @@ struct PeerEpoch: Sendable {
     var entered = UInt64(0)
     /// The epoch in which the peer was last told that the epochs differ, and the earliest time for telling it again.
     var told = (epoch: UInt64(0), until: UInt64(0))
-    /// At the authority: the last incarnation of the peer for which a repair has begun.
-    var repaired = UInt64(0)
+    /// At the authority: the stamp of the peer's last loss for which a repair has begun.
+    var repaired: UInt64?
 }
 
 // Layouts spread from the authority, and between any two nodes that find their epochs to differ.

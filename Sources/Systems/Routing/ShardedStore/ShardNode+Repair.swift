@@ -6,6 +6,13 @@ import ProtocolKit
 // epochs are fenced before the node copies, so the copies have every write that its former self has helped to complete.
 
 extension ShardNode {
+    mutating func startWithoutData(at time: Now, _ effects: inout Effects<Self>) {
+        lossStamp = time.wall &+ incarnation
+        // A late answer to the former self must not fit an operation of this one.
+        coordinator.serial = UInt32(truncatingIfNeeded: lossStamp)
+        askForRepair(time.monotonic, &effects)
+    }
+
     /// Handles an input while the node has no data.
     mutating func stepWithoutData(_ input: Input<Self>, _ now: UInt64, _ effects: inout Effects<Self>) {
         switch input {
@@ -17,8 +24,8 @@ extension ShardNode {
             isRetrySet = false
             askForRepair(now, &effects)
         case .message(let message, Self.authority):
-            // An admission for an earlier incarnation may name an epoch in which that one has served.
-            guard case .admit(let admitted, let layout) = message.body, admitted == incarnation else { return }
+            // An admission for an earlier start may name an epoch in which that one has served.
+            guard case .admit(let admitted, let layout) = message.body, admitted == lossStamp else { return }
             // The layout is the first record. A log without it would pass for that of a complete member in epoch 0.
             enter(layout, now, &effects)
             guard epoch > 0 else { return }
@@ -32,23 +39,23 @@ extension ShardNode {
     /// stays without its data.
     mutating func askForRepair(_ now: UInt64, _ effects: inout Effects<Self>) {
         guard id != Self.authority else { return }
-        send(.lost(incarnation: incarnation), to: Self.authority, &effects)
+        send(.lost(stamp: lossStamp), to: Self.authority, &effects)
         setRetry(now, &effects)
     }
 
-    /// Begins a repair once for each incarnation of a node, and admits the node.
+    /// Begins a repair once for each start of a node without data, and admits the node.
     ///
     /// The repair doesn't wait its turn, because the changes before it would wait for the node.
-    mutating func repair(_ peer: NodeID, incarnation: UInt64, _ now: UInt64, _ effects: inout Effects<Self>) {
+    mutating func repair(_ peer: NodeID, stamp: UInt64, _ now: UInt64, _ effects: inout Effects<Self>) {
         guard id == Self.authority, peer != id else { return }
-        if peers[peer.place].repaired < incarnation {
+        if peers[peer.place].repaired != stamp {
             guard state.accepted.count < MemberChange.limit else { return }
-            peers[peer.place].repaired = incarnation
+            peers[peer.place].repaired = stamp
             enqueue(MemberChange(node: peer, kind: .repair), &effects)
             mergeChanges(through: state.accepted.count - 1, now, &effects)
             urge(now, &effects)
         }
-        let admission = Message.Body.admit(incarnation: peers[peer.place].repaired, state.layout)
+        let admission = Message.Body.admit(stamp: stamp, state.layout)
         send(admission, to: peer, after: layoutTicket, &effects)
     }
 }

@@ -38,6 +38,8 @@ public struct ShardNode: ProtocolNode {
     private(set) var incarnation = UInt64(0)
     /// Whether the node has started without its data. It then takes no part until the authority admits it.
     var hasLostData = false
+    /// Tells this start without data from all others. Incarnations don't, since they were counted in the lost folder.
+    var lossStamp = UInt64(0)
     var state = ShardState()
     var placements: Placements
     var disk: WriteLog<ShardState>
@@ -87,7 +89,7 @@ public struct ShardNode: ProtocolNode {
         acknowledged.removeAll(keepingCapacity: true)
         if hasLostData { return stepWithoutData(input, now, &effects) }
         switch input {
-        case .start(let recovery): start(recovery, now, &effects)
+        case .start(let recovery): start(recovery, at: time, &effects)
         case .message(let message, let peer): receive(message, from: peer, now, &effects)
         case .request(.service(let request), let token): accept(request, token, now, &effects)
         case .request(.order(let order), let token): accept(order, token, now, &effects)
@@ -109,10 +111,11 @@ public struct ShardNode: ProtocolNode {
         }
     }
 
-    private mutating func start(_ recovery: Recovery, _ now: UInt64, _ effects: inout Effects<Self>) {
+    private mutating func start(_ recovery: Recovery, at time: Now, _ effects: inout Effects<Self>) {
+        let now = time.monotonic
         incarnation = recovery.incarnation
         hasLostData = recovery.isReplacement
-        guard !hasLostData else { return askForRepair(now, &effects) }
+        guard !hasLostData else { return startWithoutData(at: time, &effects) }
         do {
             state = try disk.recover(recovery)
         } catch {
@@ -139,7 +142,7 @@ public struct ShardNode: ProtocolNode {
     private mutating func receive(_ message: Message, from peer: NodeID, _ now: UInt64, _ effects: inout Effects<Self>)
     {
         guard peers.indices.contains(peer.place) else { return }
-        if case .lost(let lostIn) = message.body { return repair(peer, incarnation: lostIn, now, &effects) }
+        if case .lost(let stamp) = message.body { return repair(peer, stamp: stamp, now, &effects) }
         move?.unanswered[peer.place] = 0
         guard agrees(with: message, of: peer, now, &effects) else { return }
         switch message.body {
