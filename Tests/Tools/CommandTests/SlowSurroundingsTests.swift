@@ -107,4 +107,28 @@ struct SlowSurroundingsTests {
         #expect(!run.result.output.contains("broke its promise"), "\(run.result.testDescription)")
         #expect(try await RealRun(line + " --durability synced").records.first?.verdict == .correct)
     }
+
+    @Test("a standstill after too many losses in turn names them, and not a timeout that has no part in it")
+    func lossesInTurn() async throws {
+        let summary = try await Self.simulate([
+            "multi-paxos[election-ms=20]", "--durability", "memory", "--with", "think 100ms", "--fault",
+            "@100ms kill 0; @1s restart 0; @3s kill 1; @4s restart 1",
+        ])
+        let outcome = "\(try #require((summary.failures + summary.unknown).first).outcome)"
+        #expect(outcome.hasPrefix("unknown") && outcome.contains("nodes 0, 1 came back empty"), "\(outcome)")
+    }
+
+    @Test("replacements in turn are within the fault model")
+    func rolling() async throws {
+        let faults = "1s wipe 0; 1200ms restart 0; 3s wipe 1; 3200ms restart 1"
+        let run = try await RealRun(
+            "raft --runtime simulator --rate 200 --key-count 8 --durability synced --fault '\(faults)'")
+        #expect(run.records.first?.warnings.contains { $0.contains("fault model") } == false)
+    }
+
+    @Test("a coin with two payees after a deep reorganisation names that reorganisation")
+    func reorganised() async throws {
+        let summary = try await Self.simulate(["proof-of-work[attack=double-spend,attacker=40,depth=1]"], seeds: 3)
+        #expect(try #require(summary.failures.first).breach?.hasPrefix("a reorganisation undid") == true)
+    }
 }

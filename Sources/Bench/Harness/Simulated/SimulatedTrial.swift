@@ -95,7 +95,7 @@ enum SimulatedTrial {
     /// Takes the verdicts on the history, and adds that on the invariants if one was broken.
     private static func judge(_ record: inout TrialRecord, _ result: SimulationResult, hasEnded: Bool) {
         record.verdicts = result.verdicts
-        record.consistency = result.consistency
+        (record.consistency, record.breach) = (result.consistency, result.breach)
         for figure in result.figures { record.setExtra(figure.name, figure.value) }
         let halts = result.halts.map { IncidentRecord(node: Int($0.node.rawValue), end: "it halted: \($0.reason)") }
         if !halts.isEmpty { record.incidents = halts }

@@ -36,11 +36,17 @@ struct TrialAssumptions {
         let breach =
             model.breach(by: faults, durability: plan.durability, usesDisk: usesDisk) ?? breachBySurroundings(plan)
         var warnings = [breach.map { "the trial is outside the fault model of \(name): \($0)" } ?? losses(faults, plan)]
-        if breach != shortTimeouts, !record.verdict.isCorrect || record.allOperations.servedShare < 0.99 {
-            warnings.append(shortTimeouts)
+        let endsInOutage = record.availability.contains { period in
+            (period.outages ?? []).contains { $0.end == .window && $0.hasFailures }
         }
+        if breach == nil, endsInOutage, let losses = model.excessLosses(in: faults, durability: plan.durability) {
+            warnings.append("the trial is outside the fault model of \(name): \(losses)")
+        }
+        // Planned faults make operations fail under any timeout, and a study that holds the timeouts fixed means to.
+        let hasFailed = plan.faults.isEmpty && record.allOperations.servedShare < 0.99
+        if breach != shortTimeouts, hasFailed, plan.variantToRepeat == name { warnings.append(shortTimeouts) }
         record.warnings.insert(contentsOf: warnings.compactMap(\.self), at: 0)
-        if record.verdict.isViolated { record.breach = breach }
+        if record.verdict.isViolated { record.breach = breach ?? record.breach }
     }
 
     /// Timeouts follow the usual delays, but not rare slow syncs, and not queues.

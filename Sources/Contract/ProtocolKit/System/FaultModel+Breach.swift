@@ -5,6 +5,7 @@ extension FaultModel {
     ///
     /// - Parameter usesDisk: whether another durability would give the nodes a log.
     package func breach(by faults: [Fault], durability: Durability, usesDisk: Bool = true) -> String? {
+        // The nodes that are down, and those of them whose disks were erased.
         var (down, emptied): (Set<Int>, Set<Int>) = ([], [])
         for fault in faults {
             if let assumption = assumption(brokenBy: fault) {
@@ -14,6 +15,7 @@ extension FaultModel {
             case .kill(let node), .killAt(let node, _), .syncError(let node), .diskFull(let node):
                 down.insert(Int(node.rawValue))
             case .wipe(let node):
+                down.insert(Int(node.rawValue))
                 emptied.insert(Int(node.rawValue))
                 guard replacesNodes, tolerates(lossOf: emptied) else {
                     return "it doesn't tolerate that 'wipe' erases the data of \(Self.names(emptied))"
@@ -26,10 +28,29 @@ extension FaultModel {
                         : "\(nodes) restarted empty"
                 }
                 down.remove(Int(node.rawValue))
+                emptied.remove(Int(node.rawValue))
             default: break
             }
         }
         return nil
+    }
+
+    /// Says that more nodes have lost their data in turn than the system tolerates; nil if they haven't.
+    ///
+    /// This explains a standstill, and no wrong answer. A replacement counts towards no quorum until it has caught up,
+    /// and in some systems never again.
+    package func excessLosses(in faults: [Fault], durability: Durability) -> String? {
+        var emptied: Set<Int> = []
+        for fault in faults {
+            switch fault {
+            case .wipe(let node): emptied.insert(Int(node.rawValue))
+            case .restart(let node) where durability == .memory: emptied.insert(Int(node.rawValue))
+            default: break
+            }
+        }
+        guard !tolerates(lossOf: emptied) else { return nil }
+        return "\(Self.names(emptied)) came back empty, and it tolerates \(tolerated) until they have caught up"
+            + (durability == .memory ? "; use --durability synced" : "")
     }
 
     private static func names(_ nodes: Set<Int>) -> String {

@@ -105,6 +105,9 @@ extension Engine {
 
     func result() -> SimulationResult {
         var result = findings()
+        if violation == nil, result.verdicts.contains(where: \.verdict.isViolated) {
+            for case (_, .excused(let reason)) in system.restingStates { result.breach = reason }
+        }
         if isMeasured, measured.hasFaults {
             result.consistency = system.consistency(
                 knowing: result.verdicts, budgetNanoseconds: options.judgeBudgetNanoseconds)

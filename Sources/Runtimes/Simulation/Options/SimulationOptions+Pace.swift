@@ -41,6 +41,24 @@ extension SimulationOptions {
         faults = .random(rates, swarm: swarm)
     }
 
+    /// The same run without the timeouts, the lease and the pace that the user has chosen.
+    func withDefaultTimeouts(of system: SimulatedSystem) -> SimulationOptions {
+        var (options, usual) = (self, Self.usual(for: system))
+        let names = system.descriptor.options.filter { $0.rule == .timeout }.map(\.name) + [Pace.option]
+        let chosen = Set(names).subtracting(presetOptions)
+        usual.variant.values.removeAll { !chosen.contains($0.name) }
+        options.variant.values = variant.values.filter { !chosen.contains($0.name) } + usual.variant.values
+        options.presetOptions.formUnion(usual.variant.values.map(\.name))
+        if options.chosenTimes.removeValue(forKey: "timeout") != nil {
+            options.operationTimeoutNanoseconds = usual.operationTimeoutNanoseconds
+        }
+        if options.chosenTimes.removeValue(forKey: "lease") != nil {
+            options.workload.leaseNanoseconds = usual.workload.leaseNanoseconds
+        }
+        options.traceLimit = 0
+        return options
+    }
+
     /// Says which of the user's timeouts are too short for a pace; nil if none is.
     func objectionToTimeouts(of system: SimulatedSystem, at pace: Pace) -> String? {
         let own = VariantOptions(variant.values.filter { !presetOptions.contains($0.name) })
