@@ -131,4 +131,18 @@ struct SlowSurroundingsTests {
         let summary = try await Self.simulate(["proof-of-work[attack=double-spend,attacker=40,depth=1]"], seeds: 3)
         #expect(try #require(summary.failures.first).breach?.hasPrefix("a reorganisation undid") == true)
     }
+
+    @Test("shrinking keeps to cluster sizes that the system's options allow")
+    func shrunkSize() async throws {
+        let shrunk = try await onThread { () -> ShrunkFailure? in
+            let system = try SystemCatalogue.all.cluster(named: "sharded-store").simulated
+            var options = SimulationOptions(for: system)
+            // No operation can end this soon, on any number of nodes.
+            (options.operations, options.operationTimeoutNanoseconds) = (1, 1_000)
+            options.livenessLimitNanoseconds = .milliseconds(20)
+            let failure = try Simulation(system, options: options).run()
+            return try FailureShrinker.shrink(system, options: options, failure: failure)
+        }
+        #expect(try #require(shrunk).options.nodes == 5)
+    }
 }

@@ -9,6 +9,7 @@ struct ShrinkSearch {
 
     private let property: String
     private let nodeRange: ClosedRange<Int>
+    private let isValid: (SimulationOptions) -> Bool
     private let run: (SimulationOptions) -> SimulationResult
     private let isCancelled: () -> Bool
     private let originalFaults: Int
@@ -20,12 +21,13 @@ struct ShrinkSearch {
     /// Starts from the faults of a failed run; nil if the run didn't fail or replaying its faults doesn't reproduce it.
     init?(
         failure: SimulationResult, options: SimulationOptions, nodeRange: ClosedRange<Int>, replays: Int,
-        isCancelled: @escaping () -> Bool, run: @escaping (SimulationOptions) -> SimulationResult
+        isValid: @escaping (SimulationOptions) -> Bool = { _ in true }, isCancelled: @escaping () -> Bool,
+        run: @escaping (SimulationOptions) -> SimulationResult
     ) {
         guard let property = failure.brokenProperty, replays > 0 else { return nil }
         self.property = property
         self.nodeRange = nodeRange
-        self.run = run
+        (self.isValid, self.run) = (isValid, run)
         self.isCancelled = isCancelled
         originalFaults = failure.faults.count
         left = replays
@@ -100,7 +102,7 @@ struct ShrinkSearch {
             var candidate = best
             candidate.options.nodes = target
             candidate.script.removeAll { item in item.fault.nodes.contains { Int($0.rawValue) >= target } }
-            if fails(candidate) { return }
+            if isValid(candidate.options), fails(candidate) { return }
             target += 1
         }
     }

@@ -38,7 +38,7 @@ public enum FailureShrinker {
         let simulation = try Simulation(system, options: options)
         var search = ShrinkSearch(
             failure: failure, options: options, nodeRange: system.descriptor.nodeRange, replays: replays,
-            isCancelled: isCancelled, run: simulation.run)
+            isValid: { (try? Simulation(system, options: $0)) != nil }, isCancelled: isCancelled, run: simulation.run)
         return search?.shrink()
     }
 }
