@@ -13,7 +13,7 @@ struct DepartureTests {
             table.rest(for: .seconds(2))
         }
         #expect(table.answers.dropLast() == Array(repeating: .done, count: 11))
-        #expect("\(table.answers.last as Any)".contains("node 11 is the last member"))
+        #expect("\(table.answers.last as Any)".contains("node 11 may be the last member"))
         #expect(table.nodes.map(\.isActive) == Array(repeating: false, count: 11) + [true])
     }
 

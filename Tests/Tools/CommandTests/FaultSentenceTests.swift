@@ -74,4 +74,11 @@ struct FaultSentenceTests {
         #expect(Metric.named("partition_elections")?.number(in: .whole(reshaped)) ?? 0 > 0)
         #expect(reshaped.extra("elections") == 0 && reshaped.extra("leader_step_downs") == 0)
     }
+
+    @Test("an order that its node refuses didn't happen")
+    func refusedOrder() async throws {
+        let (record, text) = try await run(
+            "kademlia --nodes 8 --rate 200 --duration 3s --fault '1s partition 1|rest; 1100ms leave 1; 2s heal'")
+        #expect(record.faults.map { $0.failure?.hasPrefix("node 1 refused it") } == [nil, true, nil], "\(text)")
+    }
 }

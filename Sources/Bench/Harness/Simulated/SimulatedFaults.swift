@@ -17,6 +17,8 @@ struct SimulatedFaults {
     private var waitingSince: UInt64?
     /// The nodes that are to die at a crash point or at their next write, each with the position of its fault's record.
     private var armed: [(node: Int, record: Int)] = []
+    /// The position of the record of each order that was given.
+    private var orders: [Int] = []
     private var fullDisks: Set<NodeID> = []
     private var clients = StoppedClients()
     private var links = CutLinks()
@@ -66,6 +68,7 @@ struct SimulatedFaults {
     mutating func end(_ run: SimulatedRun) {
         look(at: run)
         for item in armed { records[item.record].giveUpWaiting(for: item.node) }
+        for (number, place) in orders.enumerated() { records[place].failure = run.refusal(ofOrder: number) }
         records += left.map {
             FaultRecord(fault: $0.text, afterNanoseconds: $0.afterNanoseconds, failure: "the window had ended")
         }
@@ -134,6 +137,7 @@ struct SimulatedFaults {
         let node = fault.nodes.first.map { Int($0.rawValue) } ?? 0
         if case .diskFull(let full) = fault { fullDisks.insert(full) }
         switch fault {
+        case .order: orders.append(records.count)
         case .diskFree(let free): fullDisks.remove(free)
         case .kill, .killAt, .syncError, .diskFull, .lostSuffix, .tornWrite, .wipe:
             for item in armed where item.node == node { records[item.record].giveUpWaiting(for: node) }

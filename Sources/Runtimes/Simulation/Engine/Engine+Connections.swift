@@ -54,7 +54,7 @@ extension Engine {
 
     /// Records a node's response and sends all responses that are ready, in request order.
     func answer(_ response: Bytes, from node: Int, to token: RequestToken, cause: Cause) {
-        if token.connection == Self.operatorConnection { return noteAnswerToOrder(response, from: node) }
+        if token.connection == Self.operatorConnection { return noteAnswerToOrder(response, to: token, from: node) }
         let number = Int(truncatingIfNeeded: token.connection.rawValue) - 1
         guard let connection = connection(number, of: node) else { return }
         guard connection.isOpenAtNode else { return }

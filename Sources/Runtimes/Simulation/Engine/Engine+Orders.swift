@@ -12,15 +12,21 @@ extension Engine {
         if case .join(let node) = order { departed.removeAll { $0 == node } }
         var writer = ByteWriter(capacity: 64)
         order.encode(into: &writer)
-        let token = RequestToken(connection: Self.operatorConnection, sequence: 0)
+        let token = RequestToken(connection: Self.operatorConnection, sequence: measured.orders)
+        measured.orders += 1
         let receiver = Int(roster.receiver(of: order).rawValue)
         if !hosts[receiver].isUp { noteMissedOrder() }
         deliver(.request(writer.bytes(), token), to: receiver, cause: Cause())
     }
 
-    func noteAnswerToOrder(_ response: Bytes, from node: Int) {
+    func noteAnswerToOrder(_ response: Bytes, to token: RequestToken, from node: Int) {
         if trace.isOn { trace.line(now, "n\(node) answers the order: \(response.text.prefix { !$0.isNewline })") }
-        if response.text.hasPrefix("-") { noteMissedOrder() }
+        guard response.text.hasPrefix("-") else { return }
+        noteMissedOrder()
+        if isMeasured {
+            measured.refusals[token.sequence] =
+                "node \(node) refused it: \(response.text.dropFirst().prefix { !$0.isNewline })"
+        }
     }
 
     private func noteMissedOrder() {

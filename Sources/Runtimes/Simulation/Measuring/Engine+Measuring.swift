@@ -18,6 +18,9 @@ struct MeasuredState {
     var hasFaults = false
     var requests = Slab<QueuedRequest>()
     var logBytes = UInt64(0)
+    /// The number of an operator's orders, and the reason for each that was refused, by its position.
+    var orders = UInt64(0)
+    var refusals: [UInt64: String] = [:]
     var snapshots: [(span: Range<UInt64>, bytes: Int)] = []
 }
 

@@ -81,6 +81,9 @@ package struct SimulatedRun {
         engine.apply(fault, isScheduled: true)
     }
 
+    /// Why the order at this position among all orders was refused; nil if it wasn't.
+    package func refusal(ofOrder number: Int) -> String? { engine.measured.refusals[UInt64(number)] }
+
     /// Ends all cuts and pauses, and starts the clients that were killed.
     package func heal() {
         engine.heal()

@@ -26,7 +26,7 @@ extension TableNode {
         if reason == nil, isActive, departure?.isAllowed != true {
             guard departure?.awaited ?? 0 == 0 else { return false }
             if askWhoStays() { return true }
-            reason = "node \(id) is the last member: no other one has answered that it stays"
+            reason = "node \(id) may be the last member: no other one has answered that it stays"
         }
         orders.removeFirst()
         departure = nil
