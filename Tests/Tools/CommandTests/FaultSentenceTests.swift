@@ -81,4 +81,19 @@ struct FaultSentenceTests {
             "kademlia --nodes 8 --rate 200 --duration 3s --fault '1s partition 1|rest; 1100ms leave 1; 2s heal'")
         #expect(record.faults.map { $0.failure?.hasPrefix("node 1 refused it") } == [nil, true, nil], "\(text)")
     }
+
+    @Test("on long links an election isn't served in time, and the loss of a follower is")
+    func longLinks() async throws {
+        let (struck, text) = try await run("raft --rtt 200ms --fault '2s kill leader' --seed 2")
+        #expect(try #require(struck.availability.last?.timelyShare) < 0.2, "\(text)")
+        let (unharmed, other) = try await run("raft --rtt 2s --fault '1s kill follower'")
+        #expect(try #require(unharmed.availability.last?.timelyShare) > 0.99, "\(other)")
+    }
+
+    @Test("a wait that the load has without the fault stands beside the outage")
+    func usualWait() async throws {
+        let (_, text) = try await run(
+            "raft --rtt 600ms --clients 1 --mix put --duration 10s --fault '5s kill follower'")
+        #expect(text.contains("the longest such time before the fault was 1.20 s"), "\(text)")
+    }
 }

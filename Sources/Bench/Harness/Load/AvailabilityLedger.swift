@@ -56,7 +56,9 @@ struct AvailabilityLedger {
         sideOfUser = (0..<sides.count * plan.inFlight).map { sides[$0 % sides.count] }
         isShared = share?.isWhole == false
         silencesBySide = (0..<sideCount).map { _ in Silences() }
-        demand = DemandLedger(isClosed: plan.isClosedLoop, sideOfUser: sideOfUser, sideCount: sideCount)
+        demand = DemandLedger(
+            isClosed: plan.isClosedLoop, sideOfUser: sideOfUser, sideCount: sideCount,
+            roundTrip: plan.paceOfSurroundings.nanoseconds)
     }
 
     func side(ofClient client: Int) -> Int { sideOfClient[client] }

@@ -10,7 +10,9 @@ import Measurement
 /// - In an open loop demand is operations. One is unmet if it failed or took longer than the patience, or if it was
 ///   declined and its side wasn't served within the patience afterwards.
 ///
-/// The patience is four times the 99th percentile of the waits before the first fault, and at least 50 ms.
+/// The patience is four times the 99th percentile of the waits before the first fault. On long links all waits are
+/// alike, and a whole election would fit into that. So it is at most the longest of these waits and two median ones. It is
+/// at least 50 ms, and ten round trips if the first fault comes before there are waits to go by.
 struct DemandLedger {
     private struct Cell {
         var demand: UInt64 = 0
@@ -27,6 +29,7 @@ struct DemandLedger {
     private static let leastPatience: UInt64 = 50_000_000
 
     private let isClosed: Bool
+    private let roundTrip: UInt64
     /// The side of each user.
     private let sides: [Int]
     private let sideCount: Int
@@ -39,8 +42,8 @@ struct DemandLedger {
     /// By period, then by side.
     private var cells: [Cell] = []
 
-    init(isClosed: Bool, sideOfUser sides: [Int], sideCount: Int) {
-        self.isClosed = isClosed
+    init(isClosed: Bool, sideOfUser sides: [Int], sideCount: Int, roundTrip: UInt64) {
+        (self.isClosed, self.roundTrip) = (isClosed, roundTrip)
         self.sides = sides
         self.sideCount = sideCount
         waits = Array(repeating: Wait(), count: isClosed ? sides.count : sideCount)
@@ -48,7 +51,7 @@ struct DemandLedger {
 
     /// Begins a period: the first one with the window, each later one with a fault.
     mutating func beginPeriod(at time: UInt64) {
-        if starts.count == 1 { patience = max(Self.leastPatience, 4 * (usualWaits.value(atPercentile: 99) ?? 0)) }
+        if starts.count == 1 { patience = max(Self.leastPatience, usualPatience) }
         starts.append(time)
         cells += Array(repeating: Cell(), count: sideCount)
     }
@@ -64,7 +67,9 @@ struct DemandLedger {
         } else {
             let isUnmet = hasFailed || isLate(now &- intended)
             if isServed, patience == nil { usualWaits.record(now &- intended) }
-            if intended < windowEnd, let period = starts.lastIndex(where: { $0 <= intended }) {
+            if intended < windowEnd, var period = starts.lastIndex(where: { $0 <= intended }) {
+                // An operation that the first fault caught in flight is part of that fault's cost.
+                if isUnmet { period = max(period, min(1, starts.count - 1)) }
                 let place = period * sideCount + party
                 cells[place].demand += 1
                 if isUnmet {
@@ -86,6 +91,13 @@ struct DemandLedger {
             let length = overlap(0, windowEnd, withPeriod: place / sideCount)
             return (isClosed ? length &* users[place % sideCount] : cells[place].demand, cells[place].unmet)
         }
+    }
+
+    private var usualPatience: UInt64 {
+        guard let usual = usualWaits.values(atPercentiles: [50, 99, 100]) else { return 10 * roundTrip }
+        let patience = min(4 * usual[1], usual[2] + 2 * usual[0])
+        // The first operations to end are the fastest.
+        return usualWaits.totalCount < UInt64(waits.count) ? max(patience, 10 * roundTrip) : patience
     }
 
     private func isLate(_ wait: UInt64) -> Bool { patience.map { wait > $0 } ?? false }

@@ -155,7 +155,7 @@ enum Claim {
             contest.rows[0].plan.beginsWithOrder
             ? Topic.sorting(contest.rows[0].records).first?.topic.faultFigures : nil
         let usual: [Figure] =
-            [.outage] + (contest.rows.allSatisfy { $0.plan.retryText != nil } ? [] : [.servedAfterFault])
+            [.outage, .usualOutage] + (contest.rows.allSatisfy { $0.plan.retryText != nil } ? [] : [.servedAfterFault])
             + [.minorityOutage, .blockedTime]
             + (contest.rows.count == 1 ? [.failedOperations] : [])
         let figures = own?.contains { $0.isShown(for: contest.rows) } == true ? own ?? [] : usual

@@ -6,12 +6,16 @@ extension Figure {
     /// The columns of the table of faults.
     static let ofFaults =
         [
-            outage, minorityOutage, servedAfterFault, failedOperations, absence, blockedParts, blockedTime,
+            outage, usualOutage, minorityOutage, servedAfterFault, failedOperations, absence, blockedParts, blockedTime,
             blockedAfterReturn,
             blockedAccounts, blockedLocksMet,
         ] + ofRoutingFaults + ofFileFaults
 
     static let outage = outages("no service for", "the longest time without service") { FirstFault($0)?.outage }
+
+    static let usualOutage = outages("before the fault", "the longest such time before the fault") {
+        FirstFault($0)?.usualOutage
+    }
 
     /// The figures of all occurrences of repeated faults.
     static let ofRepeatedFaults = [

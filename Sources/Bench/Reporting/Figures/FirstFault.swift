@@ -59,6 +59,14 @@ struct FirstFault {
         return record.listsOutages ? main.longestOutage(isCutOff: false) : outage(fromSilenceOf: main[0])
     }
 
+    /// The longest outage before the fault, if ``outage`` is no more than the load explains by itself; otherwise nil.
+    var usualOutage: Outage? {
+        guard let outage, !outage.isUnended, outage.nanoseconds > OutageRecord.noteworthyNanoseconds,
+            outage.nanoseconds <= record.usualOutageNanoseconds
+        else { return nil }
+        return record.sides.first?.filter(\.since.isEmpty).longestOutage(isCutOff: false)
+    }
+
     /// Estimates the outage in a record that doesn't list them.
     private func outage(fromSilenceOf period: AvailabilityRecord) -> Outage {
         // The next fault ends the period but not the outage: a server may wait for a while after its restart.
