@@ -96,4 +96,10 @@ struct FaultSentenceTests {
             "raft --rtt 600ms --clients 1 --mix put --duration 10s --fault '5s kill follower'")
         #expect(text.contains("the longest such time before the fault was 1.20 s"), "\(text)")
     }
+
+    @Test("a trial in which every operation fails has no verdict")
+    func allFailed() async throws {
+        let (record, text) = try await run("raft --rtt 300ms --timeout 200ms")
+        #expect(record.arrivals.completed == 0 && record.verdict.isUnknown, "\(text)")
+    }
 }

@@ -136,9 +136,20 @@ package enum TrialValidity {
         }
     }
 
+    /// The operations before and after a load prove nothing about a load of which none was answered.
+    private static func withdrawVerdicts(_ record: inout TrialRecord) {
+        guard record.plan.subject.hasConnections, record.arrivals.offered > 0, record.verdict.isCorrect else { return }
+        for place in record.verdicts.indices {
+            record.verdicts[place].verdict = .unknown(reason: "no operation of the window was answered")
+        }
+    }
+
     private static func judgeOutcome(_ record: inout TrialRecord) {
         let all = record.allOperations
-        guard all.completed > 0 else { return record.validity.refuse(.nothingCompleted, record.arrivals.sentence) }
+        guard all.completed > 0 else {
+            record.validity.refuse(.nothingCompleted, record.arrivals.sentence)
+            return withdrawVerdicts(&record)
+        }
         if record.plan.faults.isEmpty {
             let lost = record.arrivals.offered &- min(record.arrivals.offered, record.arrivals.completed)
             if Double(lost) > errorBound * Double(record.arrivals.offered) {
