@@ -132,7 +132,10 @@ package enum TrialValidity {
         for incident in record.incidents ?? [] {
             refuse("server \(incident.node)", stoppedFor: incident.stoppedNanoseconds)
             guard let end = incident.end else { continue }
-            record.validity.refuse(.serverLost, "server \(incident.node), without a planned fault: \(end)")
+            // A node may refuse to go on after a planned restart.
+            let wasRestarted = record.faults.contains { $0.fault == "restart \(incident.node)" && $0.failure == nil }
+            let circumstance = wasRestarted ? "after its restart" : "without a planned fault"
+            record.validity.refuse(.serverLost, "server \(incident.node), \(circumstance): \(end)")
         }
     }
 

@@ -51,7 +51,7 @@ enum LockFailureTable {
             }
             if accepted > 0 || record.unfencedRuns ?? 0 > 0 { return "fencing failed" }
             return refused > 0
-                ? "fencing tokens protected the data: every stale write was refused"
+                ? "fencing tokens protected the data from that holder: each of its stale writes was refused"
                 : "no stale write was tried, so fencing wasn't tested"
         }
         return [

@@ -83,7 +83,7 @@ struct LockFindings: Sendable {
 
     private func verdict(_ found: Verdict, _ evidence: Int, _ lack: String) -> Verdict {
         guard found.isCorrect, evidence == 0 else { return found }
-        if refusedReleases > 0 {
+        if refusedReleases > confirmedReleases {
             return .unknown(
                 reason: "the server refused \(refusedReleases) releases, so the locks didn't change hands; check that "
                     + "the user may run the release command")
