@@ -79,19 +79,24 @@ extension EtcdClient: WatchRequests {
             let watch = EtcdWatch(name(key), from: revision + 1, work) {
                 deliver(WatchDelivery(source: .event, revision: $0.revision, value: $0.value))
             }
-            watch.onCompaction = { readAndWatch(key, work, deliver: deliver) }
+            watch.onCompaction = { readAndWatch(key, at: $0, work, deliver: deliver) }
             connection.begin(watch)
         }
     }
 
-    /// Goes on from the key's present state, as a client must when the history that it lacks has been compacted.
-    private func readAndWatch(_ key: Int, _ work: Pending, deliver: @escaping (WatchDelivery) -> Void) {
+    /// Goes on from the oldest state that a compaction has left. The server still owes all later changes.
+    private func readAndWatch(
+        _ key: Int, at oldest: UInt64, _ work: Pending, deliver: @escaping (WatchDelivery) -> Void
+    ) {
         range(work) {
             $0.write(1, name(key))
+            $0.write(4, oldest)
         } then: { response in
-            watch(key, after: response.revision, work, deliver: deliver)
-            guard let pair = response.message(2) else { return }
-            deliver(WatchDelivery(source: .read, revision: min(pair.number(3), 1 << 62), value: pair.bytes(5)))
+            let state = response.message(2).map {
+                WatchDelivery(source: .read, revision: min($0.number(3), 1 << 62), value: $0.bytes(5))
+            }
+            watch(key, after: max(oldest, state?.revision ?? 0), work, deliver: deliver)
+            if let state { deliver(state) }
         }
     }
 

@@ -122,9 +122,8 @@ final class EtcdConnection: GRPCConnection {
     private func take(watchResponse bytes: Bytes) {
         guard let response = ProtobufMessage(bytes) else { return end(.malformed("a watch's event can't be read")) }
         let id = response.number(2)
-        let (isCreated, isCancelled, isCompacted) = (
-            response.number(3) != 0, response.number(4) != 0, response.number(5) != 0
-        )
+        let (isCreated, isCancelled) = (response.number(3) != 0, response.number(4) != 0)
+        let compacted = min(response.number(5), 1 << 62)
         var failure: Failure { .unknown(.rejected, "the server cancelled a watch: \(response.bytes(6))") }
         // A watch that is refused has the ID -1.
         if isCancelled, id == .max { return end(failure) }
@@ -135,17 +134,18 @@ final class EtcdConnection: GRPCConnection {
             askForNextWatch()
         }
         guard let watch = watches[id] else { return }
-        guard !isCancelled, !isCompacted else {
+        guard !isCancelled, compacted == 0 else {
             cancel(watch)
-            guard isCompacted, let goOn = watch.onCompaction else { return refuse(watch.work, failure) }
+            // A compaction that has left the watch's revision excuses no gap.
+            guard compacted > watch.revision, let goOn = watch.onCompaction else { return refuse(watch.work, failure) }
             seat.hub.note("a watch's revision has been compacted", of: server)
-            return goOn()
+            return goOn(compacted)
         }
         for event in response.list(11).compactMap(ProtobufMessage.init) {
             guard !watch.isCancelled, !watch.work.isOver, let pair = event.message(2) else { return }
-            watch.onEvent(
-                EtcdWatch.Event(
-                    isDeletion: event.number(1) == 1, revision: min(pair.number(3), 1 << 62), value: pair.bytes(5)))
+            let revision = min(pair.number(3), 1 << 62)
+            watch.revision = max(watch.revision, revision + 1)
+            watch.onEvent(EtcdWatch.Event(isDeletion: event.number(1) == 1, revision: revision, value: pair.bytes(5)))
         }
     }
 

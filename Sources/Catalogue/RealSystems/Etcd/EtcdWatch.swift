@@ -10,12 +10,12 @@ final class EtcdWatch {
     }
 
     let key: Bytes
-    /// The first revision that it reports.
-    let revision: UInt64
+    /// The first revision that it has yet to report.
+    var revision: UInt64
     let work: Pending
     let onEvent: (Event) -> Void
-    /// Runs in place of a failure if the server no longer has the revision.
-    var onCompaction: (() -> Void)?
+    /// Runs in place of a failure if the server no longer has that revision. It gets the oldest one that is left.
+    var onCompaction: ((UInt64) -> Void)?
     /// The server's ID for it; nil until the server has created it.
     var id: UInt64?
     var isCancelled = false

@@ -26,7 +26,7 @@ enum LyingProduct {
             Lie("dropped-event", breaks: "complete"), Lie("latest-event-only", breaks: "complete"),
             Lie("gap-after-reconnect", breaks: "complete"), Lie("wrong-event", breaks: "ordered"),
             Lie("replayed-event", breaks: "ordered"), Lie("swapped-events", breaks: "ordered"),
-            Lie("reversed-history", breaks: "ordered"),
+            Lie("reversed-history", breaks: "ordered"), Lie("false-compaction", breaks: "complete"),
         ],
         "zookeeper-watch": [
             Lie("dropped-event", breaks: "ordered"), Lie("stale-read", breaks: "ordered"),

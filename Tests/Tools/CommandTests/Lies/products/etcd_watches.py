@@ -54,8 +54,8 @@ class Watches:
         missed = history[bisect.bisect_left(history, (watch.start,)) :]
         if self.interrupted[watch.key] > 0:
             self.interrupted[watch.key] -= 1
-            if self.liar.conduct == "compaction" and missed:
-                return watch.respond((4, 1), (5, missed[-1][0] + 1))
+            if self.liar.conduct == "compaction" and missed and missed[-1][0] > watch.start:
+                return watch.respond((4, 1), (5, missed[-1][0]))
             if self.liar.conduct == "gap-after-reconnect":
                 missed = missed[-1:]
         if self.liar.conduct == "reversed-history" and len(missed) > 1:
@@ -89,6 +89,10 @@ class Watches:
             return self.hold(watch, change)
         elif lies("dropped-event", is_early):
             return None
+        elif lies("false-compaction", is_early):
+            # The event is lost, and a compaction that can't have removed it is the excuse.
+            self.history[watch.key] = [kept for kept in self.history[watch.key] if kept != change]
+            return watch.respond((4, 1), (5, 1))
         elif lies("wrong-event"):
             changes = [(change[0], change[1][:-1] + b"?")]
         elif lies("replayed-event", watch.last):
