@@ -15,6 +15,9 @@ final class Seat {
 
     func isCut(from server: Int) -> Bool { cut.contains(server) }
 
+    /// Whether no partition separates the two clients.
+    func isBeside(_ other: Seat) -> Bool { cut == other.cut }
+
     /// Ends the connections to these servers, and allows no new ones. It replaces any earlier cut.
     func cut(from servers: [Int]) {
         cut = servers

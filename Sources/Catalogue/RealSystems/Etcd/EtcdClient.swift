@@ -100,8 +100,15 @@ extension EtcdClient: WatchRequests {
         }
     }
 
-    /// An event may come any time after a read has shown its change, so a read proves nothing.
-    func probe(_ key: Int, _ work: Pending, deliver: @escaping (WatchDelivery) -> Void) { work.finish() }
+    /// An event may come any time after a read has shown its change, so a read proves nothing. But one that times
+    /// out ends the connection to a silent member, and the watch goes on at the next.
+    func probe(_ key: Int, _ work: Pending, deliver: @escaping (WatchDelivery) -> Void) {
+        range(work) {
+            $0.write(1, name(key))
+        } then: { _ in
+            work.finish()
+        }
+    }
 }
 
 extension ProtobufMessage {

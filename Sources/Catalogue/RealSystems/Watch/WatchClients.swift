@@ -18,9 +18,13 @@ final class WatchClients {
         var revision = UInt64.max
         /// The number of watchers that haven't reached the revision.
         var missing = Int.max
+        /// The watchers that a partition separates from the writer. They are judged, but not awaited.
+        var cutOff: [Int] = []
 
         init(_ call: Call<Void>) { self.call = call }
     }
+
+    private typealias Client = (requests: any WatchRequests, seat: Seat)
 
     private final class Key {
         let number: Int
@@ -41,11 +45,11 @@ final class WatchClients {
     private static let patience = UInt64.milliseconds(100)
 
     private let hub: ClientHub
-    private let watchers: [any WatchRequests]
+    private let watchers: [Client]
     private let notes: ServerNotes
     private var keys: [Int: Key] = [:]
 
-    private init(_ hub: ClientHub, watchers: [any WatchRequests], notes: ServerNotes) {
+    private init(_ hub: ClientHub, watchers: [Client], notes: ServerNotes) {
         (self.hub, self.watchers, self.notes) = (hub, watchers, notes)
     }
 
@@ -62,18 +66,21 @@ final class WatchClients {
         _ make: (Seat, _ number: Int) -> any WatchRequests
     ) -> [(WatchedWrite, Call<Void>) -> Void] {
         notes.watches.withLock { $0 = WatchJudge(watchers: watchers, promise: promise) }
-        let all = WatchClients(
-            seats[0].hub, watchers: (0..<watchers).map { make(seats[$0 % seats.count], $0) }, notes: notes)
+        let clients = (0..<watchers).map { number -> Client in
+            let seat = seats[number % seats.count]
+            return (make(seat, number), seat)
+        }
+        let all = WatchClients(seats[0].hub, watchers: clients, notes: notes)
         all.patrol()
         return seats.map { seat in
-            let writer = make(seat, seat.number)
+            let writer: Client = (make(seat, seat.number), seat)
             return { all.perform($0, by: writer, $1) }
         }
     }
 
     // MARK: Writers
 
-    private func perform(_ order: WatchedWrite, by writer: any WatchRequests, _ call: Call<Void>) {
+    private func perform(_ order: WatchedWrite, by writer: Client, _ call: Call<Void>) {
         let key = keys[order.key] ?? Key(order.key, backlog: order.count)
         keys[order.key] = key
         guard order.count > 1 else { return write(key, bytes: order.valueBytes, by: writer, call) }
@@ -91,20 +98,27 @@ final class WatchClients {
         }
     }
 
-    private func write(_ key: Key, bytes: Int, by writer: any WatchRequests, _ call: Call<Void>) {
+    private func write(_ key: Key, bytes: Int, by writer: Client, _ call: Call<Void>) {
         key.writes.removeAll { $0.call.isOver || $0.call === call }
         let (write, name, overlaps) = (Write(call), key.number, !key.writes.isEmpty)
         key.writes.append(write)
         guard let value = notes.watches.withLock({ $0?.send(to: name, bytes: bytes, overlaps: overlaps) }) else {
             preconditionFailure("the judge is made with the clients")
         }
-        writer.write(name, value.bytes, call) { [self] revision in
+        writer.requests.write(name, value.bytes, call) { [self] revision in
             // A slow watcher is no reason to give up the writer's connection.
             call.connection = nil
             notes.watches.withLock { $0?.acknowledge(value, at: revision) }
             (key.first, key.latest) = (min(key.first, revision), max(key.latest, revision))
             write.revision = revision
-            write.missing = watchers.count - key.watchers.count { $0.seen >= revision }
+            write.missing = 0
+            for number in watchers.indices where key.watchers.isEmpty || key.watchers[number].seen < revision {
+                if watchers[number].seat.isBeside(writer.seat) {
+                    write.missing += 1
+                } else {
+                    write.cutOff.append(number)
+                }
+            }
             countDown(key)
             if write.missing == 0 { call.answer(()) }
         }
@@ -127,7 +141,7 @@ final class WatchClients {
         let work = Pending(hub, started: MonotonicClock.now())
         work.onFailure = { [self] _ in hub.after(Pending.pause) { self.watch(key, by: watcher) } }
         key.watchers[watcher].watch = work
-        watchers[watcher].watch(key.number, after: key.watchers[watcher].seen, work) { [self] in
+        watchers[watcher].requests.watch(key.number, after: key.watchers[watcher].seen, work) { [self] in
             take($0, of: key, by: watcher)
         }
     }
@@ -142,6 +156,7 @@ final class WatchClients {
         }
         var reached: [Call<Void>] = []
         for write in key.writes where before < write.revision && write.revision <= delivery.revision {
+            guard !write.cutOff.contains(watcher) else { continue }
             write.missing -= 1
             if write.missing == 0 { reached.append(write.call) }
         }
@@ -156,7 +171,7 @@ final class WatchClients {
                 key.watchers[number].isProbing = true
                 let work = hub.background()
                 work.giveBack = { key.watchers[number].isProbing = false }
-                watchers[number].probe(key.number, work) { [self] in take($0, of: key, by: number) }
+                watchers[number].requests.probe(key.number, work) { [self] in take($0, of: key, by: number) }
             }
             key.due = key.latest
         }

@@ -97,4 +97,15 @@ struct ManagedClusterTests {
         plan.expect(status: 0, error: "etcd is left out")
         #expect(plan.output.contains("raft") && !plan.output.contains("etcd"))
     }
+
+    @Test(
+        "writes to etcd's watchers go on while a follower is silent, or cut off with a watcher",
+        arguments: ["pause follower", "partition follower,c0|rest"])
+    func watchersBesideFault(fault: String) async throws {
+        let run = try await RealRun("etcd-watch --fault '200ms \(fault)' --timeout 500ms --duration 5s --warm-up 100ms")
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        let answered = record.sides.first?.last?.kinds.first?.answered ?? 0
+        // Each of the 16 users may get one answer as the fault strikes, and one after the window.
+        #expect(answered > 32 && !record.verdict.isViolated, "\(run.result.testDescription)")
+    }
 }
