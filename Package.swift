@@ -301,7 +301,7 @@ let package = Package(
                 "Systems", "UserText", "Verification", "Workload",
             ],
             exclude: ["Golden"]),
-        .testTarget(name: "RealSystemsTests", dependencies: ["ByteCoding", "ProtocolKit", "RealSystems", "Workload"]),
+        .testTarget(name: "RealSystemsTests", dependencies: ["ByteCoding", "ProtocolKit", "RealSystems"]),
         .testTarget(
             name: "FuzzTargetsTests",
             dependencies: [

@@ -75,6 +75,10 @@ package enum MetricDocumentation {
         ),
         ("availability", "Between faults, on each side of a partition: tried, answered, refused, the longest outages."),
         ("blocks", "If the trial was measured in turns with others: its throughput in each block, for rankings."),
+        (
+            "breach",
+            "If a promise was broken outside the system's fault model: the fault or setting that went beyond it."
+        ),
         ("completedPerClient", "Useful operations of each client, by its number."),
         ("consistency", "Under faults: the models that the history satisfies, and how stale its reads were."),
         ("costs", "The paper's cost of one operation of each kind: delays, messages, syncs."),
