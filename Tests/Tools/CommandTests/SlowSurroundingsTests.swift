@@ -91,6 +91,7 @@ struct SlowSurroundingsTests {
         let run = try await RealRun(
             "'sharded-store[timeout-ms=500]' --runtime simulator --rtt 600ms --mix put --clients 2 --key-count 4")
         #expect(run.result.errors.contains("timeout-ms=500 is too short"), "\(run.result.testDescription)")
+        #expect(run.records.first?.verdict.isUnknown == true)
     }
 
     @Test("a node without a log that the user has left dead isn't started for the final reads")
@@ -110,10 +111,11 @@ struct SlowSurroundingsTests {
 
     @Test("a standstill after too many losses in turn names them, and not a timeout that has no part in it")
     func lossesInTurn() async throws {
-        let summary = try await Self.simulate([
-            "multi-paxos[election-ms=20]", "--durability", "memory", "--with", "think 100ms", "--fault",
-            "@100ms kill 0; @1s restart 0; @3s kill 1; @4s restart 1",
-        ])
+        let summary = try await Self.simulate(
+            [
+                "multi-paxos[election-ms=20]", "--durability", "memory", "--with", "think 100ms", "--fault",
+                "@100ms kill 0; @1s restart 0; @3s kill 1; @4s restart 1",
+            ], seeds: 4)
         let outcome = "\(try #require((summary.failures + summary.unknown).first).outcome)"
         #expect(outcome.hasPrefix("unknown") && outcome.contains("nodes 0, 1 came back empty"), "\(outcome)")
     }

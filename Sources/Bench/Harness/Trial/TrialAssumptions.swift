@@ -43,7 +43,8 @@ struct TrialAssumptions {
             warnings.append("the trial is outside the fault model of \(name): \(losses)")
         }
         // Planned faults make operations fail under any timeout, and a study that holds the timeouts fixed means to.
-        let hasFailed = plan.faults.isEmpty && record.allOperations.servedShare < 0.99
+        let hasFailed =
+            plan.faults.isEmpty && (record.arrivals.completed == 0 || record.allOperations.servedShare < 0.99)
         if breach != shortTimeouts, hasFailed, plan.variantToRepeat == name { warnings.append(shortTimeouts) }
         record.warnings.insert(contentsOf: warnings.compactMap(\.self), at: 0)
         if record.verdict.isViolated { record.breach = breach ?? record.breach }

@@ -141,7 +141,9 @@ package enum TrialValidity {
 
     /// The operations before and after a load prove nothing about a load of which none was answered.
     private static func withdrawVerdicts(_ record: inout TrialRecord) {
-        guard record.plan.subject.hasConnections, record.arrivals.offered > 0, record.verdict.isCorrect else { return }
+        // The users of a closed loop offer nothing while they wait for operations of the warm-up.
+        let hasAsked = record.arrivals.offered > 0 || record.plan.isClosedLoop
+        guard record.plan.subject.hasConnections, hasAsked, record.verdict.isCorrect else { return }
         for place in record.verdicts.indices {
             record.verdicts[place].verdict = .unknown(reason: "no operation of the window was answered")
         }
