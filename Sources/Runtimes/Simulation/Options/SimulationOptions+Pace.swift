@@ -17,7 +17,9 @@ extension SimulationOptions {
         followsPace = false
         for option in descriptor.options where presetOptions.contains(option.name) {
             guard let rule = option.rule, let usual = variant[option.name].flatMap({ UInt64($0) }) else { continue }
-            let time = option.bounded(rule == .timeout ? usual * factor : pace.pause(usual))
+            // The shortest presets are there to expire often. On one machine they still span a few round trips.
+            let least = usual == 0 ? 0 : 5 * UInt64(pace.milliseconds)
+            let time = option.bounded(rule == .timeout ? max(usual * factor, least) : pace.pause(usual))
             choose(VariantOptions([(option.name, "\(time)")]))
         }
         if descriptor.hasPace { variant = variant.following(pace) }
