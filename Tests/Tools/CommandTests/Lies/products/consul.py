@@ -10,7 +10,6 @@ class Lock:
     def __init__(self):
         self.holders, self.waiting = set(), []
         self.index = 1
-        self.is_hidden = False
 
     def change(self):
         self.index += 1
@@ -73,16 +72,15 @@ class Client(Connection):
             self.answer(value or b"", 404 if value is None else 200)
 
     def show(self, lock):
-        lock.is_hidden = self.liar.lies("double-grant", bool(lock.holders)) or lock.is_hidden
-        self.answer(b'[{"Session":"0"}]' if lock.holders and not lock.is_hidden else b"[{}]", index=lock.index)
+        self.answer(b'[{"Session":"0"}]' if lock.holders else b"[{}]", index=lock.index)
 
     def serve_lock(self, lock, verb, argument):
         if verb == "acquire":
-            is_granted = not lock.holders or lock.is_hidden
+            # Waiters that wake together ask together, so their holds overlap.
+            is_granted = self.liar.lies("double-grant", bool(lock.holders)) or not lock.holders
             self.confirm(is_granted)
             if is_granted:
                 lock.holders.add(argument)
-                lock.is_hidden = False
                 lock.change()
         elif verb == "release":
             is_held = argument in lock.holders
