@@ -147,4 +147,16 @@ struct SlowSurroundingsTests {
         }
         #expect(try #require(shrunk).options.nodes == 5)
     }
+
+    @Test("a restarted leader of Paxos Commit forgets no transaction that its log lacks and others still decide")
+    func lostByLeader() async throws {
+        let outcome = try await onThread {
+            let system = try SystemCatalogue.all.cluster(named: "paxos-commit").simulated
+            var options = SimulationOptions.usual(for: system)
+            options.spread(over: .fiveRegions)
+            options.seed = 46
+            return try Simulation(system, options: options).run().outcome
+        }
+        #expect(outcome == .passed)
+    }
 }

@@ -249,11 +249,15 @@ struct TransactionTable: Sendable {
             ?? TransactionID(coordinator: Int(node.rawValue), incarnation: incarnation, counter: counter + 1)
     }
 
-    /// The smallest number of this coordinator that is still in the table, or the next number if there is none.
+    /// The smallest number of this incarnation that is still in the table, or the next number if there is none.
+    ///
+    /// A recovered transaction is no bound for those before it, because a crash may have lost them before their end.
     var oldestKept: TransactionID {
         var oldest = TransactionID(coordinator: Int(node.rawValue), incarnation: incarnation, counter: counter + 1)
         for transaction in transactions where transaction.state != .free {
-            if transaction.id.coordinator == oldest.coordinator { oldest = min(oldest, transaction.id) }
+            guard transaction.id.coordinator == oldest.coordinator, transaction.id.incarnation == oldest.incarnation
+            else { continue }
+            oldest = min(oldest, transaction.id)
         }
         return oldest
     }
