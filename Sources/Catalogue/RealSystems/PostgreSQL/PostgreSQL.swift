@@ -15,7 +15,7 @@ struct PostgreSQL: Product {
     private static let nobody: UInt32 = 65_534
 
     let ports = [PortUse.clients]
-    private let schema: PostgreSQLServers.Schema
+    let schema: PostgreSQLServers.Schema
     private let chosenProgram: String?
 
     init(_ options: inout OptionReader, schema: PostgreSQLServers.Schema) {
@@ -79,21 +79,5 @@ struct PostgreSQL: Product {
             ]
         }
         return PostgreSQLServers(layout.endpoints(), parameters, plan, schema: schema)
-    }
-
-    /// Hands the address to libpq, which also reads `PGPASSWORD`, `~/.pgpass` and its other variables.
-    func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> PostgreSQLServers {
-        try Library.libPQ.require()
-        let endpoints = try urls.map { try $0.endpoint(usualPort: 5432, tls: nil) }
-        let parameters = zip(urls, endpoints).map { url, endpoint in
-            let isNamed = !url.host.isEmpty && url.host.first != "/"
-            let own = [
-                // With the address, libpq needn't block to look the name up.
-                "host": url.host, "hostaddr": isNamed ? endpoint.address.host : nil, "port": url.port.map { "\($0)" },
-                "user": url.user, "password": url.password, "dbname": url.path,
-            ]
-            return url.options.merging(own.compactMapValues { $0?.isEmpty == false ? $0 : nil }) { option, _ in option }
-        }
-        return PostgreSQLServers(endpoints, parameters, request.plan, schema: schema)
     }
 }

@@ -24,10 +24,10 @@ struct Redis: Product {
 
     /// For clients and replicas, and for the Sentinel or the cluster's bus.
     let ports = [PortUse.peers, .peers]
-    private var mode = Mode.independent
+    private(set) var mode = Mode.independent
     private var replicas = 0
     private var failureMilliseconds = 0
-    private var primaryName: String?
+    private(set) var primaryName: String?
     private let chosenProgram: String?
 
     init(_ options: inout OptionReader, isIndependent: Bool = false) {
@@ -142,21 +142,6 @@ struct Redis: Product {
             layout.endpoints(), plan, mode: mode, name: Self.managedName,
             sentinels: mode == .sentinel ? layout.endpoints(1) : [],
             login: ServerLogin(password: layout.isGuarded ? layout.secret : nil))
-    }
-
-    func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> RedisNodes {
-        var first = urls[0]
-        guard let database = Int(first.options.removeValue(forKey: "db") ?? (first.path.isEmpty ? "0" : first.path))
-        else {
-            throw ScenarioError(
-                "the last / must be followed by the number of a database", at: .commandLine("--connect"))
-        }
-        let tls = try first.tls(secureSchemes: Self.schemes)
-        return RedisNodes(
-            try urls.map { try $0.endpoint(usualPort: 6379, tls: tls) }, request.plan, mode: mode, name: primaryName,
-            login: ServerLogin(
-                user: first.user, password: first.password ?? variable("REDISCLI_AUTH"), database: database),
-            allowsEviction: request.allowsEviction)
     }
 
     func form(_ servers: RedisNodes, in layout: Layout, _ control: Control) throws {

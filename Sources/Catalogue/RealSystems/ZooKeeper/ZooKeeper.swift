@@ -101,14 +101,6 @@ struct ZooKeeper: Product {
         ZooKeeperServers(layout.endpoints(), plan)
     }
 
-    func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> ZooKeeperServers {
-        let tls = try urls[0].tls(secureSchemes: ["zookeepers"])
-        let password = urls[0].password ?? variable("ZOOKEEPER_PASSWORD") ?? ""
-        return ZooKeeperServers(
-            try urls.map { try $0.endpoint(usualPort: 2181, tls: tls) }, request.plan, chroot: urls[0].path,
-            login: urls[0].user.map { "\($0):\(password)" })
-    }
-
     func warmUp(_ servers: ZooKeeperServers, _ control: Control) throws {
         if warmUpSeconds > 0 { try servers.warmUp(nanoseconds: .seconds(UInt64(warmUpSeconds)), control) }
     }
