@@ -62,7 +62,7 @@ struct NodeCommand: ParsableCommand {
     var diskFullAfter: UInt64?
 
     @Option(help: ArgumentHelp("An in-memory node's number of starts, including this one.", visibility: .hidden))
-    var memoryIncarnation: UInt64 = 1
+    var memoryIncarnation: UInt64?
 
     @Option(help: ArgumentHelp("The size of a log segment, which is zero-filled in advance.", visibility: .hidden))
     var segmentBytes = WriteAheadLog.defaultSegmentBytes
@@ -107,7 +107,12 @@ struct NodeCommand: ParsableCommand {
             dataFolder: data, seed: seed, peerAddress: try SocketAddress(parsing: peerAddress),
             clientAddress: try SocketAddress(parsing: clientAddress),
             logFaults: LogFaults(skipsSync: skipSync, writesUntilFull: diskFullAfter))
-        configuration.memoryIncarnation = min(max(1, memoryIncarnation), 1 << 20)
+        configuration.memoryIncarnation = min(max(1, memoryIncarnation ?? 1), 1 << 20)
+        if durability == .memory, replacement, memoryIncarnation == nil {
+            let starts = LostStarts(cluster: cluster, node: id)
+            configuration.memoryIncarnation = starts.bound + 1
+            starts.note(configuration.memoryIncarnation)
+        }
         configuration.segmentBytes = max(4096, segmentBytes)
         configuration.yieldsToFirstNode = yieldToFirstNode
         configuration.secret = try access.secret()

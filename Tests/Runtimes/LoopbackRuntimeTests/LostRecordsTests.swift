@@ -204,6 +204,35 @@ struct LogReplacementTests {
             replaces: true)
     }
 
+    @Test("a node that loses its folder twice in a minute never repeats an incarnation")
+    func lostTwice() throws {
+        var incarnations: [UInt64] = []
+        for _ in 0..<2 {
+            let bench = LogBench()
+            for start in [replace, { try $0.open() }] as [(LogBench) throws -> WriteAheadLog] {
+                let log = try start(bench)
+                incarnations.append(log.currentIncarnation)
+                log.close()
+            }
+        }
+        #expect(zip(incarnations, incarnations.dropFirst()).allSatisfy(<), "\(incarnations)")
+    }
+
+    @Test("a start that is ahead of the clock is noted for its node, until the clock has passed it")
+    func notes() throws {
+        let bench = LogBench()
+        let folder = "\(bench.folder.path)/starts"
+        func starts(_ node: UInt32, at minute: UInt64) -> LostStarts {
+            LostStarts(cluster: 7, node: node, folder: folder, minute: minute)
+        }
+        starts(1, at: 100).note(3)
+        #expect(access(folder, F_OK) != 0)
+        for incarnation in UInt64(101)...103 { starts(1, at: 100).note(incarnation) }
+        #expect([starts(1, at: 101).bound, starts(11, at: 101).bound, starts(1, at: 200).bound] == [103, 101, 200])
+        starts(2, at: 200).note(201)
+        #expect(try LogFolder.names(in: folder) == ["7-2-201"])
+    }
+
     @Test("a replacement starts empty, stays flagged until its first write, and keeps the old files")
     func replaced() throws {
         let bench = LogBench()

@@ -1,6 +1,5 @@
 import ByteCoding
 import Glibc
-import Measurement
 import ProtocolKit
 
 /// Restarts a node as its own replacement. Its old files are moved aside, not deleted.
@@ -37,7 +36,7 @@ enum LogReplacement {
             }
             try LogFolder.syncFolder(folder)
         }
-        var highest = minutesSince2026()
+        var highest = LostStarts(cluster: identity.cluster, node: identity.node).bound
         for name in try LogFolder.names(in: folder) where name.hasPrefix("replaced-") {
             highest = max(highest, try incarnation(in: "\(folder)/\(name)", identity))
         }
@@ -48,13 +47,6 @@ enum LogReplacement {
     static func end(folder: String) throws(RuntimeError) {
         unlink(marker(in: folder))
         try LogFolder.syncFolder(folder)
-    }
-
-    /// An upper bound on the incarnation of a node whose folder is lost, assuming less than one start per minute on
-    /// average. Protocols have room for 23 bits, which this count needs from 2041 on.
-    private static func minutesSince2026() -> UInt64 {
-        let minutes = MonotonicClock.wall() / 60_000_000_000
-        return minutes > 29_453_760 ? minutes - 29_453_760 : 0
     }
 
     /// The highest incarnation in the beginnings of segments; damaged ones are skipped.

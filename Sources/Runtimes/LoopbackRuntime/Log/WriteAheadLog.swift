@@ -92,6 +92,7 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
         hardState = recovered.hardState
         discardedThrough = recovered.discardedThrough
         incarnation = (formerIncarnation ?? recovered.incarnation) + 1
+        LostStarts(cluster: identity.cluster, node: identity.node).note(incarnation)
         isReplacement =
             formerIncarnation != nil || (recovered.isReplacement && recovered.isEmpty && snapshotNumber == 0)
         // A last segment that never got its header is recreated under its number.
