@@ -177,6 +177,7 @@ struct AvailabilityLedger {
 
     private func name(ofSide side: Int) -> String {
         guard sideCount == 2, let named = nodesOnNamedSide else { return "all" }
+        guard named * 2 != nodes else { return side == 0 ? "named half" : "other half" }
         return (side == 0) == (named * 2 > nodes) ? "majority" : "minority"
     }
 }

@@ -36,11 +36,16 @@ extension TrialRecord {
     /// Whether the record lists its outages. One without faults doesn't, nor one of an earlier revision.
     package var listsOutages: Bool { availability.first?.outages != nil }
 
-    /// The periods of each side that has clients, the side with most nodes first.
+    /// The periods of each side that has clients, the side with most nodes first. Of two halves, that is the one
+    /// that the partition doesn't name.
     package var sides: [[AvailabilityRecord]] {
         let all = availability.filter { $0.clients > 0 }.orderedGroups(by: \.side)
-        return (all.filter { $0.key != "minority" } + all.filter { $0.key == "minority" }).map(\.members)
+        let cutOff = ["minority", "named half"]
+        return (all.filter { !cutOff.contains($0.key) } + all.filter { cutOff.contains($0.key) }).map(\.members)
     }
+
+    /// Whether a partition has left as many nodes on one side as on the other.
+    package var isHalved: Bool { availability.contains { $0.side == "named half" } }
 
     /// The longest outage that the load explains by itself, as a long round trip or the hold of a lock does: twice the
     /// longest before the first fault, or twice the shortest latency.

@@ -167,7 +167,9 @@ package enum TrialValidity {
             }
         } else if let silence = finalSilence(record) {
             record.validity.refuse(
-                .errors, "nothing was answered in the last \(silence / 1_000_000) ms: \(record.arrivals.sentence)")
+                .errors,
+                "the system never recovered; nothing was answered in the last \(silence / 1_000_000) ms: "
+                    + record.arrivals.sentence)
         }
         let rejected = record.operations.reduce(UInt64(0)) { $0 &+ $1.latency.rejectedCount }
         if rejected > 0 { record.validity.refuse(.rejectedSamples, "\(rejected) latencies out of range") }

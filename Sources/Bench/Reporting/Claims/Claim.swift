@@ -159,7 +159,9 @@ enum Claim {
             + [.minorityOutage, .blockedTime]
             + (contest.rows.count == 1 ? [.failedOperations] : [])
         let figures = own?.contains { $0.isShown(for: contest.rows) } == true ? own ?? [] : usual
-        let side = Figure.minorityOutage.isShown(for: contest.rows) ? "on the side with most nodes, " : ""
+        let isHalved = contest.rows.contains { $0.records.contains(where: \.isHalved) }
+        let main = isHalved ? "on the side of the rest, " : "on the side with most nodes, "
+        let side = Figure.minorityOutage.isShown(for: contest.rows) ? main : ""
         let effects = listing(figures, of: contest.rows, in: contest).map { "after \(event), \(side)\($0)" }
         return contest.sentence(effects ?? "with \(contest.names(of: contest.rows)), \(event)")
             + " \(verdicts(of: contest.rows))"

@@ -36,7 +36,7 @@ extension Figure {
         .with { $0.isLowerBound = { outage($0.record)?.isLowerBound == true } }
     }
 
-    static let minorityOutage = outages("on the small side", "on the other side, the longest time without service") {
+    static let minorityOutage = outages("on the other side", "on the other side, the longest time without service") {
         FirstFault($0)?.minorityOutage
     }.with { $0.priority = 2 }
 
