@@ -31,6 +31,25 @@ struct FaultSentenceTests {
         #expect(record.sides.count == 1 && !text.contains("other side") && !text.contains("nothing tried"), "\(text)")
     }
 
+    @Test("neither half of an even partition is called the larger one")
+    func halves() async throws {
+        let (record, text) = try await run("raft --nodes 4 --rate 100 --duration 3s --fault '1s partition 0,1,c0|rest'")
+        #expect(record.sides.map { $0[0].side } == ["other half", "named half"])
+        #expect(text.contains("on the side of the rest") && !text.contains("most nodes"), "\(text)")
+        #expect(text.contains("never recovered"), "\(text)")
+    }
+
+    @Test("the warm-up's search for a leader doesn't make the waits of an outage usual")
+    func patience() async throws {
+        let run = try await RealRun(
+            "raft[election-ms=200] --runtime simulator --rtt 80ms --sync-latency 5ms --rate 100 --key-count 8 "
+                + "--fault '2s kill leader'")
+        let period = try #require(run.records.first?.availability.last)
+        let outage = Double(try #require(period.outages?.map(\.nanoseconds).max()))
+        let length = Double(period.toNanoseconds - period.fromNanoseconds)
+        #expect(try #require(period.timelyShare) < 1 - outage / length / 2, "\(period)")
+    }
+
     @Test("a heal happens only while a link is cut, delayed or clogged")
     func heal() async throws {
         let faults =

@@ -12,7 +12,8 @@ import Measurement
 ///
 /// The patience is four times the 99th percentile of the waits before the first fault. On long links all waits are
 /// alike, and a whole election would fit into that. So it is at most the longest of these waits and two median ones. It is
-/// at least 50 ms, and ten round trips if the first fault comes before there are waits to go by.
+/// at least 50 ms, and ten round trips if the first fault comes before there are waits to go by. The waits of the warm-up
+/// include the search for a leader, so they count only if the window has too few.
 struct DemandLedger {
     private struct Cell {
         var demand: UInt64 = 0
@@ -27,6 +28,7 @@ struct DemandLedger {
     }
 
     private static let leastPatience: UInt64 = 50_000_000
+    private static let enoughWaits: UInt64 = 50
 
     private let isClosed: Bool
     private let roundTrip: UInt64
@@ -36,6 +38,7 @@ struct DemandLedger {
     /// By user in a closed loop, and by side in an open one.
     private var waits: [Wait]
     private var usualWaits = LatencyHistogram()
+    private var windowWaits = LatencyHistogram()
     /// Nil before the first fault.
     private var patience: UInt64?
     private var starts: [UInt64] = []
@@ -66,7 +69,7 @@ struct DemandLedger {
             if hasFailed { waits[party].hasFailed = true }
         } else {
             let isUnmet = hasFailed || isLate(now &- intended)
-            if isServed, patience == nil { usualWaits.record(now &- intended) }
+            if isServed, patience == nil { noteUsualWait(from: intended, to: now) }
             if intended < windowEnd, var period = starts.lastIndex(where: { $0 <= intended }) {
                 // An operation that the first fault caught in flight is part of that fault's cost.
                 if isUnmet { period = max(period, min(1, starts.count - 1)) }
@@ -93,7 +96,13 @@ struct DemandLedger {
         }
     }
 
+    private mutating func noteUsualWait(from start: UInt64, to end: UInt64) {
+        usualWaits.record(end &- min(end, start))
+        if let windowStart = starts.first, start >= windowStart { windowWaits.record(end &- min(end, start)) }
+    }
+
     private var usualPatience: UInt64 {
+        let usualWaits = windowWaits.totalCount >= Self.enoughWaits ? windowWaits : usualWaits
         guard let usual = usualWaits.values(atPercentiles: [50, 99, 100]) else { return 10 * roundTrip }
         let patience = min(4 * usual[1], usual[2] + 2 * usual[0])
         // The first operations to end are the fastest.
@@ -105,7 +114,7 @@ struct DemandLedger {
     private mutating func endWait(of party: Int, at now: UInt64, windowEnd: UInt64) {
         guard let since = waits[party].since else { return }
         let length = now &- min(now, since)
-        if patience == nil { usualWaits.record(length) }
+        if patience == nil { noteUsualWait(from: since, to: now) }
         let isUnmet = waits[party].hasFailed || isLate(length)
         waits[party] = Wait()
         guard isUnmet || !isClosed else { return }
