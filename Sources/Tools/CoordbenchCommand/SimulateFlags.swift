@@ -56,6 +56,19 @@ struct SimulateFlags: ParsableArguments {
             valueName: "circumstance"))
     var circumstances: [String] = []
 
+    // Flags of `run` that people try here.
+    @Option(help: .private) var rtt: String?
+    @Option(help: .private) var syncLatency: String?
+
+    func validate() throws {
+        guard rtt == nil else {
+            throw ValidationError("simulate has no --rtt; use --region-matrix, or --delay for one way of a message.")
+        }
+        guard syncLatency == nil else {
+            throw ValidationError("simulate has no --sync-latency; use --with 'sync 5ms..10ms'.")
+        }
+    }
+
     /// The names of the given flags that only runs under faults use.
     var givenForRuns: [String] {
         let values: [(String, Any?)] = [

@@ -115,6 +115,7 @@ struct SimulateTests {
         arguments: [
             (["--mutation", "nonsense"], "announce-before-sync, ignore-checksum"),
             (["--region-matrix", "mars"], "lan, three-regions, five-regions"),
+            (["--rtt", "80ms"], "use --region-matrix"), (["--sync-latency", "5ms"], "--with"),
             (["--fault", "crsh"], "did you mean 'crash'"), (["--fault", "@1s explode 0"], "'kill 0'"),
             (["--fault", "@1s kill 7"], "names node 7"), (["--fault", "@kill 0"], "write '@1s kill 0"),
             (["--seeds", "9..1"], "a number or a range"), (["--workload", "fetch"], "no operation 'fetch' here"),
