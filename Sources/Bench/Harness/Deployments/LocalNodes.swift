@@ -18,6 +18,7 @@ final class LocalNodes: SlowableDeployment, @unchecked Sendable {  // only `inci
     private var tally = NodeTally()
     private var isSurrounded = false
     private let hasLeader: Bool
+    private let lacksPace: Bool
     private let interruption: Interruption
 
     init(_ entry: ClusterEntry, _ request: DeploymentRequest) throws {
@@ -29,8 +30,9 @@ final class LocalNodes: SlowableDeployment, @unchecked Sendable {  // only `inci
         (strains, hasLeader, interruption) = (NodeStrains(nodes: plan.nodes), roles.hasLeader, environment.interruption)
         costs = try entry.costs(variant.options, plan.nodes)
         try AtomicFile.makeFolder(request.folder)
+        lacksPace = plan.paceMilliseconds != nil && plan.pairing != nil && Self.lacksPace(variant, plan, environment)
         var launch = NodeLaunch(
-            executable: environment.executable, system: Self.system(variant, of: plan, for: environment),
+            executable: environment.executable, system: lacksPace ? plan.variant : variant.description,
             nodes: plan.nodes,
             durability: plan.durability, dataFolder: request.folder,
             cluster: MonotonicClock.wall() ^ UInt64(plan.number) << 56, seed: plan.seed)
@@ -48,12 +50,15 @@ final class LocalNodes: SlowableDeployment, @unchecked Sendable {  // only `inci
         poll = InfoPoll(addresses, environment.interruption)
     }
 
-    /// The system as its nodes are started with it. An earlier build in a comparison may know no pace.
-    private static func system(_ paced: Variant, of plan: PlannedTrial, for environment: TrialEnvironment) -> String {
-        guard plan.paceMilliseconds != nil, plan.pairing != nil else { return paced.description }
-        let version = try? NodeInterface.check(
-            environment.executable, title: plan.variant, system: paced.description, nodes: plan.nodes)
-        return version == nil ? plan.variant : paced.description
+    /// Whether the nodes' program refuses the option of the pace, as an earlier build in a comparison does.
+    private static func lacksPace(_ paced: Variant, _ plan: PlannedTrial, _ environment: TrialEnvironment) -> Bool {
+        do {
+            try NodeInterface.check(
+                environment.executable, title: plan.variant, system: paced.description, nodes: plan.nodes)
+            return false
+        } catch {
+            return "\(error)".contains(Pace.option)
+        }
     }
 
     /// Asks some nodes for `INFO` on new connections; the others have no answer.
@@ -145,6 +150,10 @@ final class LocalNodes: SlowableDeployment, @unchecked Sendable {  // only `inci
         record.costs = costs
         tally.fill(&record)
         assumptions.review(&record)
+        guard lacksPace else { return }
+        record.warnings.append(
+            "a build of \(record.plan.variant) has no option \(Pace.option), so it keeps its timeouts for loopback; "
+                + "for equal timeouts, set them in the options of both sides")
     }
 
     func stop(withinNanoseconds limit: UInt64) {
