@@ -27,6 +27,7 @@ extension LoadSession {
             self.turn.warmUpNanoseconds = turn.warmUpNanoseconds
             self.turn.windowNanoseconds = turn.windowNanoseconds
             self.turn.seed = turn.seed
+            longHolds.end = turn.longHoldsNanoseconds + (start ?? MonotonicClock.now())
             if start == nil || isInterrupted { beginLoad(at: MonotonicClock.now()) }
             // If a stop was requested just before, end this turn immediately.
             if isInterrupted { cutShort() }

@@ -49,6 +49,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     var lateness = (longest: UInt64(0), inWindows: UInt64(0))
     /// The plan with the times and the seed of the turn in progress.
     var turn: PlannedTrial
+    var longHolds = LongHolds()
     var isInterrupted = false
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
     var nanosecondsLeft: UInt64 = 0

@@ -7,4 +7,6 @@ struct LoadTurn: Sendable, Codable {
     var windowNanoseconds: UInt64
     /// The seed of an open loop's random starts.
     var seed: UInt64
+    /// The first part of the warm-up, which has ``LongHolds``.
+    var longHoldsNanoseconds: UInt64 = 0
 }

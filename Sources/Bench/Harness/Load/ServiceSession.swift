@@ -107,6 +107,7 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
         if case .spent = fate { return dismiss(user, at: received) }
         noteEnd(user, ending, at: received)
         guard let (next, delay) = work[user].source.followUp(note, completion) else {
+            longHolds.roundTrip = received &- users[user].sent
             guard goesOnAtOnce() else { return freed(user, at: received) }
             return sendNext(user, intended: received, at: received)
         }
@@ -114,7 +115,9 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
             start(user, next, ProvidedService.note(of: next), intended: received, at: received)
         } else {
             work[user].followUp = next
-            wait(user, isFollowUp: true, until: received + delay)
+            let isLong = received < longHolds.end
+            let hold = isLong ? longHolds.hold(atLeast: delay, lease: plan.workload.leaseNanoseconds) : delay
+            wait(user, isFollowUp: true, until: received + hold)
         }
     }
 

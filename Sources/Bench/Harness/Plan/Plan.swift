@@ -154,5 +154,6 @@ extension PlannedTrial {
             }
         let trials: UInt64 = search.map { UInt64(min($0.mostSteps, Self.usualSearchSteps) * ($0.searches ?? 1)) } ?? 1
         return trials * (warmUpNanoseconds + windowNanoseconds + aside)
+            + (subject.sharesServers ? longHoldsNanoseconds : 0)
     }
 }

@@ -6,12 +6,16 @@ extension ClusterTrial {
     /// leaves the pauses out.
     func take(_ turn: LoadTurn) throws -> Bool {
         var stretch = turn
+        if load.turns == 0, isForeign {
+            stretch.longHoldsNanoseconds = plan.longHoldsNanoseconds
+            stretch.warmUpNanoseconds += plan.longHoldsNanoseconds
+        }
         while true {
             let hasMeasured = try takeStretch(stretch)
             let left = status.nanosecondsLeft
             if !environment.interruption.isRequested { load.settleIfDue(status) }
             guard left > 0, !environment.interruption.isRequested else { return hasMeasured }
-            stretch.windowNanoseconds = left
+            (stretch.windowNanoseconds, stretch.longHoldsNanoseconds) = (left, 0)
             stretch.warmUpNanoseconds = min(turn.warmUpNanoseconds, Self.longestRunUp)
             stretch.seed = stretch.seed &* 0x9E37_79B9_7F4A_7C15 &+ 1
         }

@@ -13,6 +13,8 @@ import Synchronization
 final class ClusterTrial {
     let plan: PlannedTrial
     let environment: TrialEnvironment
+    /// Whether the servers aren't nodes that the trial starts of one of our algorithms.
+    let isForeign: Bool
     private var record: TrialRecord
     private let folder: String
     private let deployment: any Deployment
@@ -42,10 +44,9 @@ final class ClusterTrial {
                 "only run, limit, tune and checkpoints take the simulator", at: .commandLine("--runtime"))
         }
         var plan = planned
+        isForeign = plan.subject.sharesServers || entry.outside != nil
         // The record keeps the original plan, because each run draws a new prefix.
-        if plan.subject.sharesServers || entry.outside != nil {
-            plan.workload.keyPrefix = NamePrefix.drawn(behind: planned.workload.keyPrefix)
-        }
+        if isForeign { plan.workload.keyPrefix = NamePrefix.drawn(behind: planned.workload.keyPrefix) }
         self.plan = plan
         self.environment = environment
         folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
@@ -238,6 +239,7 @@ extension ClusterTrial {
         if !record.isInterrupted { record.warnings += status.unmetSettings(of: plan) }
         judge()
         deployment.review(&record)
+        if isForeign { TrialAssumptions.reviewTimeouts(of: &record) }
         if plan.ranks != nil { record.addRanks(reports, of: load, watch) }
         TrialValidity.judge(&record)
         return record

@@ -13,7 +13,12 @@ struct TrialAssumptions {
 
     init(_ model: FaultModel, _ entry: ClusterEntry, of plan: PlannedTrial) throws {
         (self.model, usesDisk) = (model, entry.usesDisk)
-        var chosen = ChosenTimeout.all(in: try plan.pacedVariant().options, of: entry.descriptor)
+        shortTimeouts = Self.objection(
+            to: ChosenTimeout.all(in: try plan.pacedVariant().options, of: entry.descriptor), andThoseOf: plan)
+    }
+
+    private static func objection(to own: [ChosenTimeout], andThoseOf plan: PlannedTrial) -> String? {
+        var chosen = own
         let settings = [
             (TrialSetting.timeout, plan.timeoutNanoseconds, TrialDefaults.timeoutNanoseconds),
             (.lease, plan.workload.leaseNanoseconds, TrialDefaults.leaseNanoseconds),
@@ -21,8 +26,21 @@ struct TrialAssumptions {
         for (setting, time, usual) in settings where setting.matters(to: plan) {
             chosen.append(ChosenTimeout("--\(setting.flag) \(DurationText.write(time))", chosen: time, usual: usual))
         }
-        shortTimeouts = ChosenTimeout.objection(
-            to: chosen, at: plan.paceOfSurroundings, enough: Self.enoughRoundTrips)
+        return ChosenTimeout.objection(to: chosen, at: plan.paceOfSurroundings, enough: enoughRoundTrips)
+    }
+
+    /// Planned faults make operations fail under any timeout.
+    private static func hasFailedWithoutFaults(_ record: TrialRecord) -> Bool {
+        record.plan.faults.isEmpty && (record.arrivals.completed == 0 || record.allOperations.servedShare < 0.99)
+    }
+
+    /// Names the clients' timeouts if they are too short for emulated links or disks. A system that isn't ours declares
+    /// nothing else.
+    static func reviewTimeouts(of record: inout TrialRecord) {
+        guard record.plan.paceOfSurroundings != .loopback, hasFailedWithoutFaults(record),
+            let objection = objection(to: [], andThoseOf: record.plan)
+        else { return }
+        record.warnings.insert(objection, at: 0)
     }
 
     /// Notes where the trial went beyond these assumptions. Such faults are injected anyway, to show what breaks.
@@ -42,10 +60,10 @@ struct TrialAssumptions {
         if breach == nil, endsInOutage, let losses = model.excessLosses(in: faults, durability: plan.durability) {
             warnings.append("the trial is outside the fault model of \(name): \(losses)")
         }
-        // Planned faults make operations fail under any timeout, and a study that holds the timeouts fixed means to.
-        let hasFailed =
-            plan.faults.isEmpty && (record.arrivals.completed == 0 || record.allOperations.servedShare < 0.99)
-        if breach != shortTimeouts, hasFailed, plan.variantToRepeat == name { warnings.append(shortTimeouts) }
+        // A study that holds the timeouts fixed means operations to fail.
+        if breach != shortTimeouts, Self.hasFailedWithoutFaults(record), plan.variantToRepeat == name {
+            warnings.append(shortTimeouts)
+        }
         record.warnings.insert(contentsOf: warnings.compactMap(\.self), at: 0)
         if record.verdict.isViolated { record.breach = breach ?? record.breach }
     }

@@ -31,6 +31,12 @@ struct LyingProductTests {
         }
     }
 
+    @Test("a wrong grant that comes after a default hold would have ended is caught in the warm-up")
+    func lateGrant() async throws {
+        let (verdicts, told) = try await run("consul-lock", "late-double-grant", warmUp: "1s")
+        #expect(told > 0 && verdicts.contains(where: \.verdict.isViolated), "told \(told) times: \(verdicts)")
+    }
+
     @Test("resets, late answers and errors after a write are no violation", arguments: systems)
     func troubles(system: String) async throws {
         let (verdicts, told) = try await run(system, "troubled", flags: [(.timeout, ["200ms"])])
@@ -54,13 +60,14 @@ struct LyingProductTests {
     /// Runs the trial of `coordbench run SYSTEM --connect ...`. It has a number of operations in place of a duration,
     /// so a busy machine gives the same evidence.
     private func run(
-        _ system: String, _ conduct: String, flags: [(field: TrialSetting, values: [String])] = []
+        _ system: String, _ conduct: String, flags: [(field: TrialSetting, values: [String])] = [],
+        warmUp: String = "0"
     ) async throws -> (value: [JudgedProperty], told: Int) {
         let servers = try SystemCatalogue.all.entry(named: system).descriptor.nodeRange.lowerBound
         // A store needs more lies, because only some reads of its 1,000 keys follow a write.
         let operations = Self.interval * (system.contains("-") ? 50 : 120)
         let length: [(field: TrialSetting, values: [String])] = [
-            (.requests, ["\(operations)"]), (.duration, ["120s"]), (.warmUp, ["0"]),
+            (.requests, ["\(operations)"]), (.duration, ["120s"]), (.warmUp, [warmUp]),
         ]
         // Without an option, one server of Redis gets the client that `LyingServerTests` covers.
         let variant = system == "redis" ? "redis[mode=single]" : system

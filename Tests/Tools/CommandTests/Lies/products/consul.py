@@ -10,6 +10,7 @@ class Lock:
     def __init__(self):
         self.holders, self.waiting = set(), []
         self.index = 1
+        self.is_hidden = False
 
     def change(self):
         self.index += 1
@@ -72,15 +73,18 @@ class Client(Connection):
             self.answer(value or b"", 404 if value is None else 200)
 
     def show(self, lock):
-        self.answer(b'[{"Session":"0"}]' if lock.holders else b"[{}]", index=lock.index)
+        # This lie's grant comes a round trip later, when a short hold has ended.
+        lock.is_hidden = self.liar.lies("late-double-grant", bool(lock.holders)) or lock.is_hidden
+        self.answer(b'[{"Session":"0"}]' if lock.holders and not lock.is_hidden else b"[{}]", index=lock.index)
 
     def serve_lock(self, lock, verb, argument):
         if verb == "acquire":
             # Waiters that wake together ask together, so their holds overlap.
-            is_granted = self.liar.lies("double-grant", bool(lock.holders)) or not lock.holders
+            is_granted = self.liar.lies("double-grant", bool(lock.holders)) or not lock.holders or lock.is_hidden
             self.confirm(is_granted)
             if is_granted:
                 lock.holders.add(argument)
+                lock.is_hidden = False
                 lock.change()
         elif verb == "release":
             is_held = argument in lock.holders
