@@ -301,7 +301,9 @@ let package = Package(
                 "Systems", "UserText", "Verification", "Workload",
             ],
             exclude: ["Golden"]),
-        .testTarget(name: "RealSystemsTests", dependencies: ["ByteCoding", "ProtocolKit", "RealSystems"]),
+        .testTarget(
+            name: "RealSystemsTests",
+            dependencies: ["ByteCoding", "Harness", "ProtocolKit", "RealSystems", "Workload"]),
         .testTarget(
             name: "FuzzTargetsTests",
             dependencies: [

@@ -50,6 +50,7 @@ CCLIENT_LIBRARY(NGHTTP2Functions, "libnghttp2.so.14", CCLIENT_NGHTTP2)
 CCLIENT_LIBRARY(OpenSSLFunctions, "libssl.so.3", CCLIENT_OPENSSL)
 
 #define CCLIENT_LIBPQ(X)                                                                                            \
+    X(PQconninfoParse) X(PQconninfoFree) X(PQfreemem)                                                               \
     X(PQconnectStartParams) X(PQconnectPoll) X(PQstatus) X(PQsocket) X(PQfinish) X(PQerrorMessage)                  \
     X(PQsetnonblocking) X(PQsetNoticeProcessor) X(PQsendQuery) X(PQsendQueryPrepared) X(PQflush) X(PQconsumeInput)  \
     X(PQisBusy) X(PQgetResult) X(PQresultStatus) X(PQresultErrorField) X(PQntuples) X(PQgetvalue) X(PQgetlength)    \

@@ -6,7 +6,7 @@ import Ranks
 import Records
 
 /// A service of a product that people run. The product starts and finds its servers, and the system adds the clients.
-protocol RealSystem: OutsideSystem, SlowableSystem, SpreadSystem, SystemOptions
+protocol RealSystem: OutsideSystem, AddressedSystem, SlowableSystem, SpreadSystem, SystemOptions
 where SystemDriver == ClientDriver<ProvidedService.Operation, ProvidedService.Result> {
     associatedtype Program: Product
     typealias Client = (ProvidedService.Operation, Call<ProvidedService.Result>) -> Void
@@ -20,6 +20,7 @@ where SystemDriver == ClientDriver<ProvidedService.Operation, ProvidedService.Re
 
 extension RealSystem {
     static var schemes: [String] { Program.schemes }
+    static var addressRules: AddressRules { Program.addressRules }
     static var durabilities: [Durability] { Program.durabilities }
 
     init(options: VariantOptions) throws(OptionError) { try self.init(options, for: Self.descriptor) }

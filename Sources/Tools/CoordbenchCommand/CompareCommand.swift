@@ -92,7 +92,8 @@ struct CompareCommand: ParsableCommand {
     @OptionGroup(title: "Under MPI")
     var ranks: RankFlags
 
-    func validate() throws {
+    mutating func validate() throws {
+        load.takePasswords(for: Array(subjects.dropFirst()))
         if a == nil, b != nil { throw ValidationError("Give --a too: it names the base build.") }
         if blocks != nil, time != nil { throw ValidationError("Give --blocks or --time, not both.") }
         let isOfBuilds = a != nil
@@ -159,7 +160,7 @@ struct CompareCommand: ParsableCommand {
         defer { Terminal.leave(place) }
         var run = PairedRun(
             design: design, catalogue: .offered, folder: place.path,
-            commandLine: Terminal.commandLine,
+            commandLine: load.commandLine,
             allocations: JemallocCounter.allocationCounter)
         run.place = place
         run.passwords = load.passwords

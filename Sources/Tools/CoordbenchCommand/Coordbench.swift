@@ -87,7 +87,8 @@ public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
         exit(Launch.status(for: ended.status).rawValue)
     } catch {
         guard let status = ExitStatus(for: error) else { exitAsParser(error) }
-        Terminal.note("Error: \(error)")
+        // An error of usage quotes input that couldn't be read, whose passwords are known only by their form.
+        Terminal.note("Error: \(status == .usage ? Credentials.hidden(in: "\(error)") : "\(error)")")
         exit(Launch.status(for: status).rawValue)
     }
 }
@@ -110,13 +111,13 @@ nonisolated func joiningNegativeNumbers(in arguments: [String]) -> [String] {
     return joined
 }
 
-/// Rejects an address with a password anywhere but after `--connect`, before any message can quote it.
+/// Rejects an address with a login anywhere but after `--connect`, before any message can quote it.
 nonisolated func refuseStrayLogin(in arguments: [String]) throws(ScenarioError) {
     for (place, word) in arguments.enumerated() where Credentials.areIn(address: word) {
         let follows = place > 0 && arguments[place - 1] == "--connect"
-        guard (follows || word.hasPrefix("--connect=")) && ["run", "compare"].contains(arguments[0]) else {
+        guard (follows || word.hasPrefix("--connect=")) && ["run", "compare", "limit"].contains(arguments[0]) else {
             throw ScenarioError(
-                "this is an address with a password, so it isn't shown; only --connect of run and compare takes one",
+                "this is an address with a login, so it isn't shown; only --connect of run, compare and limit takes one",
                 at: .commandLine("argument \(place + 1)"))
         }
     }
@@ -144,7 +145,7 @@ private nonisolated func exitAsParser(_ error: any Error) -> Never {
     let code = Coordbench.exitCode(for: error).rawValue
     if code == ExitStatus.done.rawValue { Coordbench.exit(withError: error) }
     if code == ExitStatus.usage.rawValue {
-        Terminal.note(Coordbench.fullMessage(for: error))
+        Terminal.note(Credentials.hidden(in: Coordbench.fullMessage(for: error)))
         exit(code)
     }
     Terminal.note("Error: \(error)\nThis is a bug in coordbench; please report it with the command.")

@@ -45,7 +45,7 @@ struct GateComparison {
         let place = "\(folder)/\(GateMeasurement.folderName(name))"
         let run = try PairedRun(
             design: design, catalogue: .offered, folder: place,
-            commandLine: Terminal.commandLine,
+            commandLine: Terminal.commandLine(),
             allocations: JemallocCounter.allocationCounter
         ).run(interruption: interruption, progress: CompareProgress(isShown: Terminal.showsProgress))
         if let failure = run.failure {

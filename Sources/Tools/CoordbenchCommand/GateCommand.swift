@@ -182,7 +182,7 @@ struct GateMeasurement {
         let progress = LiveRun([LiveForm.usual == .line ? TerminalLine() : PlainLines()])
         var run = BenchmarkRun(
             plan: try Plan([scenario], catalogue: .offered), catalogue: .offered, folder: place,
-            commandLine: Terminal.commandLine, allocations: JemallocCounter.allocationCounter,
+            commandLine: Terminal.commandLine(), allocations: JemallocCounter.allocationCounter,
             executable: Terminal.executable)
         run.live = progress.trial
         run.passwords = .ofEnvironment

@@ -7,10 +7,12 @@ import Records
 /// The argument parser discovers flags by reflection. The custom mirror exposes the table of settings, so every setting
 /// becomes a flag without being declared here.
 struct LoadFlags: ParsableArguments, CustomReflectable {
-    /// The values given for each setting, with passwords removed from addresses.
+    /// The values given for each setting. Addresses have their passwords until ``takePasswords(for:)``.
     private(set) var fields: [(field: TrialSetting, values: [String])] = []
     /// The passwords of the servers under `--connect`.
     private(set) var passwords = ServerPasswords()
+    /// Each value of `--connect` in a form without passwords.
+    private var shownAddresses: [String: String] = [:]
 
     private struct Key: CodingKey {
         let stringValue: String
@@ -28,13 +30,28 @@ struct LoadFlags: ParsableArguments, CustomReflectable {
         let container = try decoder.container(keyedBy: Key.self)
         passwords = .ofEnvironment
         for setting in Self.settings {
-            var values = try container.decode([String].self, forKey: Key(stringValue: setting.flag))
-            if setting == .connect { values = values.flatMap { passwords.takePasswords(fromList: $0) } }
-            fields.append((setting, values))
+            fields.append((setting, try container.decode([String].self, forKey: Key(stringValue: setting.flag))))
         }
         let isUnjudged = try container.decode(Bool.self, forKey: Key(stringValue: "noJudge"))
         fields.append((.judge, isUnjudged ? ["off"] : []))
     }
+
+    /// Moves the passwords out of the addresses. If an address can't be read, all stay as typed, and the plan says why.
+    ///
+    /// - Parameter arguments: the systems or scenarios that the addresses are for.
+    mutating func takePasswords(for arguments: [String]) {
+        guard let field = fields.firstIndex(where: { $0.field == .connect && !$0.values.isEmpty }) else { return }
+        let typed = fields[field].values
+        let reader = AddressReader(arguments: arguments, in: .offered)
+        guard let lists = try? reader.servers(in: typed.map { Placed($0, at: .commandLine("--connect")) }),
+            let stored = try? lists.map({ try $0.map { try passwords.take(from: $0) } })
+        else { return }
+        fields[field].values = stored.flatMap { $0 }
+        for (text, addresses) in zip(typed, stored) { shownAddresses[text] = addresses.joined(separator: ",") }
+    }
+
+    /// The command line to store in records.
+    var commandLine: [String] { Terminal.commandLine(addresses: shownAddresses) }
 
     /// Whether nothing was given.
     var isEmpty: Bool { fields.allSatisfy(\.values.isEmpty) }

@@ -90,7 +90,8 @@ struct RunCommand: ParsableCommand {
     @OptionGroup(title: "Under MPI")
     var ranks: RankFlags
 
-    func validate() throws {
+    mutating func validate() throws {
+        load.takePasswords(for: systems)
         if resume != nil {
             guard systems.isEmpty, load.isEmpty, output == nil else {
                 throw ValidationError(
@@ -151,7 +152,7 @@ struct RunCommand: ParsableCommand {
         let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
         let progress = LiveRun(try live.views())
         var run = BenchmarkRun(
-            plan: plan, catalogue: .offered, folder: place.path, commandLine: Terminal.commandLine,
+            plan: plan, catalogue: .offered, folder: place.path, commandLine: load.commandLine,
             allocations: JemallocCounter.allocationCounter, executable: Terminal.executable)
         run.place = place
         run.passwords = load.passwords

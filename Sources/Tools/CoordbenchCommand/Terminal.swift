@@ -77,7 +77,7 @@ enum Terminal {
 
     /// Writes a line to standard error, ignoring write errors.
     static func note(_ text: String) {
-        let text = Printable.lines(Credentials.hidden(in: text))
+        let text = Printable.lines(text)
         guard !writesEvents else {
             var event = LiveEvent("note")
             event.text = text
@@ -189,14 +189,15 @@ enum Terminal {
         getenv("COORDBENCH_QUICK").map { String(cString: $0) } == "1"
     }
 
-    /// The command line to store in records, with server passwords removed.
-    static var commandLine: [String] {
-        var passwords = ServerPasswords()
+    /// The command line to store in records.
+    ///
+    /// - Parameter addresses: for each value of `--connect`, its form without passwords. Any other value is masked.
+    static func commandLine(addresses: [String: String] = [:]) -> [String] {
         let words = ["coordbench"] + CommandLine.arguments.dropFirst()
         return zip([""] + words, words).map { former, word in
             let flag = word.hasPrefix("--connect=") ? "--connect=" : ""
             guard former == "--connect" || !flag.isEmpty else { return word }
-            return flag + passwords.takePasswords(fromList: String(word.dropFirst(flag.count))).joined(separator: ",")
+            return flag + (addresses[String(word.dropFirst(flag.count))] ?? Credentials.mask)
         }
     }
 

@@ -31,15 +31,9 @@ extension FuzzTarget {
             ]
             return rate != nil || settings.contains(true)
         },
-        FuzzTarget("text/address") { region throws(FuzzFailure) in
-            var passwords = ServerPasswords()
-            let shown = passwords.takePasswords(fromList: string(region))
-            let addresses = shown.compactMap { text in unlessRefused { try ServerURL(parsing: text) } }
-            guard addresses.allSatisfy({ $0.password == nil }) else {
-                throw FuzzFailure("a password is left in \(shown)")
-            }
-            return addresses.count == shown.count
-        },
+        addresses("text/address", of: []),
+        addresses("text/address-of-cluster", of: ["zookeeper"]),
+        addresses("text/connection-string", of: ["postgresql"]),
         FuzzTarget("text/encoding") { region throws(FuzzFailure) in
             let whole = unlessRefused { try TextDecoder.decode(Array(region)) }
             var decoder = TextDecoder()
@@ -96,6 +90,24 @@ extension FuzzTarget {
             let written = value.description
             guard try readBack("'\(written)'", { try read(written) }) == value else {
                 throw FuzzFailure("'\(written)' doesn't parse back to the original value")
+            }
+            return true
+        }
+    }
+}
+
+extension FuzzTarget {
+    /// The addresses of a system. Their stored form has no secret, and names the same servers.
+    fileprivate static func addresses(_ name: String, of systems: [String]) -> FuzzTarget {
+        FuzzTarget(name) { region throws(FuzzFailure) in
+            let reader = AddressReader(for: systems, in: .all)
+            let read = { (text: String) in try reader.servers(in: [Placed(text, at: .builtIn)])[0] }
+            guard let urls = unlessRefused({ try read(string(region)) }) else { return false }
+            for var url in urls {
+                url.secrets = [:]
+                let stored = try readBack("\(url)") { try url.stored() }
+                let again = try readBack(stored) { try read(stored) + [ServerURL(parsing: stored)] }
+                guard again == [url, url] else { throw FuzzFailure("\(stored) is read as \(again)") }
             }
             return true
         }

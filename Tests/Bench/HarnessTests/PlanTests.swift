@@ -112,16 +112,18 @@ struct PlanTests {
     @Test("passwords are stripped from addresses, and invalid addresses are refused")
     func addresses() throws {
         var passwords = ServerPasswords(usual: "usual")
-        #expect(passwords.takePassword(from: "redis://ann:se%3Acret@localhost/2") == "redis://ann:@localhost:6379/2")
-        #expect(passwords["redis://ann:@localhost:6379/2"] == "se:cret" && passwords["other:1"] == "usual")
-        #expect(passwords.takePassword(from: "redis://:secret@localhost:7000") == "localhost:7000")
-        #expect(passwords.takePassword(from: "localhost:1") == "localhost:1")
+        let address = try passwords.take(from: ServerURL(parsing: "redis://ann:se%3Acret@localhost/2"))
+        #expect(address == "redis://ann:@localhost:6379/2")
+        #expect(try passwords.logins(at: passwords.url(of: address)).data.password == "se:cret")
+        #expect(try passwords.logins(at: passwords.url(of: "other:1")).data.password == "usual")
         for (address, hint) in [
             ("redis://:secret@localhost", "set REDISCLI_AUTH"), ("rediss://:secret@localhost", "set REDISCLI_AUTH"),
             ("redis://localhost/two", "number of a database"), ("localhost", "host:port is needed"),
             ("localhost:0", "host:port is needed"), ("etcd://localhost:0", "host:port is needed"),
         ] {
-            let error = #expect(throws: ScenarioError.self) { try Scenario(flags: [(.connect, [address])]) }
+            let error = #expect(throws: ScenarioError.self) {
+                try Plan([Scenario(flags: [(.connect, [address])])], catalogue: .all)
+            }
             #expect(error?.reason.contains("secret") == false)
             #expect(error?.reason.contains(hint) == true, "\(error?.reason ?? "accepted")")
         }

@@ -49,6 +49,12 @@ enum WrittenSeeds {
             "127.0.0.1:6379,[::1]:7000", "redis://ann:s,cret@cache.example:6379/2",
             "unix:///run/redis.sock?db=2&password=x",
         ],
+        "address-of-cluster": ["a:2181,b:2181/kafka", "zookeepers://ann:s/cret@a,[::1]:2/x?cert=ann@corp.crt"],
+        "connection-string": [
+            "postgresql://ann:pw@a:5432,b/shop?application_name=ann@laptop", "host=a,/run port=1,2 password='x y'",
+            "jdbc:postgresql://a/shop?ssl=true&currentSchema=x", "postgresql+psycopg2://ann@/shop?host=a:1&host=b:2",
+            "ann@a:1/shop?hostaddr=::1",
+        ],
         "encoding": ["\u{FEFF}one\r\ntwo\rthree\n", "a\0b\0\r\0\n\0c\0d\0"],
         "workload": [
             "recordcount=1000\nreadproportion=0.5\nupdateproportion=0.5\nrequestdistribution=hotspot\nfieldlength=8\n"

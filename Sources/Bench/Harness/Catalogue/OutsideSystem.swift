@@ -87,6 +87,7 @@ struct OutsideTraits: Sendable {
     /// The durabilities of its deployment, the default first.
     let durabilities: [Durability]
     let schemes: [String]
+    let addressRules: AddressRules?
     let system: @Sendable (VariantOptions) throws(OptionError) -> any OutsideSystem
 }
 
@@ -105,7 +106,8 @@ extension LoadEntry {
                 fixed: Array(repeating: [], count: nodes),
                 hasLeader: try System(options: options).hasLeader(among: nodes))
         }
-        outside = OutsideTraits(durabilities: system.durabilities, schemes: system.schemes) {
+        let rules = (system as? any AddressedSystem.Type)?.addressRules
+        outside = OutsideTraits(durabilities: system.durabilities, schemes: system.schemes, addressRules: rules) {
             options throws(OptionError) in try System(options: options)
         }
     }

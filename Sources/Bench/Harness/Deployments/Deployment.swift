@@ -95,6 +95,9 @@ public struct DeploymentRequest: Sendable {
     /// The addresses under `--connect`, with their passwords.
     public func servers() throws -> [ServerURL] { try plan.connect.map(environment.passwords.url) }
 
+    /// The secrets of the servers under `--connect`.
+    package var passwords: ServerPasswords { environment.passwords }
+
     /// Where members can stay for the trial's next block; nil if they must stop with this one.
     package var kept: KeptServers? { plan.faults.isEmpty ? environment.kept : nil }
 
@@ -107,8 +110,8 @@ public struct DeploymentError: Error, CustomStringConvertible {
     /// The cause, and what to do about it.
     public let description: String
 
-    /// An error with this message.
-    public init(_ description: String) { self.description = description }
+    /// An error with this message. The passwords of the servers under `--connect` are masked in it.
+    public init(_ description: String) { self.description = KnownSecrets.masked(description) }
 }
 
 /// Servers under `--connect` of which only the addresses are known.

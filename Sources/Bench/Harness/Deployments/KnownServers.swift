@@ -74,7 +74,7 @@ package struct KnownServers: Sendable {
         let matrices = scenarios.flatMap(\.matrices).filter { matrix in
             !matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.client?.speaksRedis == false }
         }
-        for address in matrices.flatMap(\.connect).map(\.value)
+        for address in try matrices.flatMap({ try $0.addresses(in: catalogue) }).map(\.value)
         where states[address] == nil && !ServerURL.isNeeded(for: address) {
             let probe = try ServerProbe(address, passwords)
             (identities[address], states[address]) = (probe.identity(), probe.state)

@@ -1,3 +1,5 @@
+import UserText
+
 /// A shell command that starts a server of the Redis protocol and runs until it is stopped.
 ///
 /// It finds its port in `$PORT`, the loopback address in `$HOST`, and an empty folder of its own in `$DATA`.
@@ -30,7 +32,7 @@ package struct ServerCommandError: Error, CustomStringConvertible {
     let output: String
 
     package var description: String {
-        "the server of \(command.title) \(reason)\n  its command: \(command.text)\n  "
-            + (output.isEmpty ? "it printed nothing" : "its last output:\n\(output)")
+        "the server of \(command.title) \(reason)\n  its command: \(Credentials.hidden(in: command.text))\n  "
+            + (output.isEmpty ? "it printed nothing" : "its last output:\n\(Credentials.hidden(in: output))")
     }
 }

@@ -68,6 +68,8 @@ struct ServerProbe {
             guard case .error(let line) = try connection.ask(command) else { continue }
             // If the server has no password, any password is fine.
             guard !line.text.contains("without any password") else { continue }
+            // A Sentinel has no databases, and the number is for its primary.
+            if command[0] == "SELECT", case .array? = try? connection.ask(["SENTINEL", "MASTERS"]) { continue }
             throw TrialError.refusesLogin(address: state.address, reason: shown(line.text))
         }
     }

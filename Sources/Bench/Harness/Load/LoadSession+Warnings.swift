@@ -7,8 +7,8 @@ extension LoadSession {
         clientErrors.entries.map { entry in
             let isNamed = plan.connect.indices.contains(entry.server)
             return ServerErrorRecord(
-                server: isNamed ? plan.connect[entry.server] : "node \(entry.server)", text: entry.text,
-                count: entry.count)
+                server: isNamed ? plan.connect[entry.server] : "node \(entry.server)",
+                text: KnownSecrets.masked(entry.text), count: entry.count)
         }
     }
 

@@ -15,8 +15,9 @@ struct MatrixExpansion {
 
     init(
         _ matrix: TrialMatrix, group: String, catalogue: SystemCatalogue, servers: KnownServers, traces: TraceFile.Cache
-    ) {
+    ) throws(ScenarioError) {
         var matrix = matrix
+        matrix.connect = try matrix.addresses(in: catalogue)
         for place in matrix.systems.indices {
             matrix.systems[place].value.system = catalogue.spelling(of: matrix.systems[place].value.system)
         }

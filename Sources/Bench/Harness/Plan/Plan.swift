@@ -42,7 +42,7 @@ package struct Plan: Sendable, Codable {
         for scenario in scenarios {
             let group = scenario.name == Scenario.ofCommandLine ? "" : scenario.name
             for matrix in scenario.matrices {
-                let expansion = MatrixExpansion(
+                let expansion = try MatrixExpansion(
                     matrix, group: group, catalogue: catalogue, servers: servers, traces: traces)
                 let cells = try expansion.cells()
                 total += cells.reduce(0) { $0 + $1.count } * matrix.repetitions.value

@@ -188,23 +188,4 @@ struct FieldReader {
         }
         return text
     }
-
-    /// A ``ServerAddress``. Passwords are rejected, because the result
-    /// is written to disk.
-    func address(_ text: String) throws(Refusal) -> String {
-        let address: (text: String, password: String?)
-        do throws(ServerAddress.Refusal) {
-            address = try ServerURL.stored(text)
-        } catch {
-            throw Refusal(
-                "\(error.reason); for example \(field.facts.example). The address isn't shown, since it may hold a password"
-            )
-        }
-        guard address.password == nil else {
-            throw Refusal(
-                "a password doesn't belong here; leave it out, and set REDISCLI_AUTH to it, or the variable of the "
-                    + "system's own client")
-        }
-        return address.text
-    }
 }

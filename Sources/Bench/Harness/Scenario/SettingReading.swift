@@ -56,7 +56,8 @@ extension TrialSetting {
         case .nodes: .each(\.nodes, read, read.count(1...100_000))
         case .durability: .each(\.durability, read, read.word, into: \.durability)
         case .isolation: .each(\.isolation, read, read.word, into: \.isolation)
-        case .connect: .each(\.connect, read, read.address)
+        // Only the system knows how to read an address, so the plan does that.
+        case .connect: .each(\.connect, read, { $0 })
         case .keyPrefix: .one(\.keyPrefix, read, read.keyPrefix, into: \.workload.keyPrefix)
         case .clients: .each(\.clients, read, read.count(1...UserGroup.mostClients), into: \.clients)
         case .inFlight: .each(\.inFlight, read, read.count(1...4096), into: \.inFlight)

@@ -15,6 +15,7 @@ package struct TrialMatrix: Sendable {
     package var nodes: [Placed<Int>] = []
     package var durability: [Placed<Durability>] = []
     package var isolation: [Placed<PlannedTrial.Isolation>] = []
+    /// The addresses as typed. A text may name several servers, and hold a password.
     package var connect: [Placed<String>] = []
     /// The prefix of all keys on external servers; nil for the default.
     package var keyPrefix: Placed<String>?
@@ -103,7 +104,7 @@ extension TrialMatrix {
         }
         try setting.reading.read(&self, texts)
         var seen: Set<String> = []
-        if let twice = texts.first(where: { !seen.insert($0.value).inserted }) {
+        if setting != .connect, let twice = texts.first(where: { !seen.insert($0.value).inserted }) {
             throw ScenarioError("\(setting.rawValue) has '\(twice.value)' twice", at: twice.place)
         }
     }

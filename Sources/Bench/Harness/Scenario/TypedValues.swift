@@ -18,8 +18,6 @@ struct TypedValues {
         for flag in flags {
             if Self.numeric.contains(setting) {
                 add(CommaList(setting.facts.number == .one ? TypedNumber.ungrouped(flag) : flag), at: [place])
-            } else if setting == .connect {
-                texts += Self.addresses(in: Placed(flag, at: place))
             } else if setting == .faults, flag.contains(";") {
                 texts += flag.split(separator: ";").map { Placed($0.trimmed, at: place) }
             } else if setting.facts.keepsCommas {
@@ -33,17 +31,13 @@ struct TypedValues {
         if setting == .mix { joinMix() }
     }
 
-    private static func addresses(in list: Placed<String>) -> [Placed<String>] {
-        ServerAddress.list(list.value).map { Placed($0, at: list.place) }
-    }
-
     /// The items of a list in a file.
     ///
     /// - Parameter runs: the items, together where only a comma stands between them, as in `[4,096]`.
     init(_ setting: TrialSetting, runs: [[Placed<String>]]) {
         for run in runs {
             guard Self.numeric.contains(setting) else {
-                texts += setting == .connect ? run.flatMap(Self.addresses) : run
+                texts += run
                 continue
             }
             let list = CommaList(run.map(\.value).joined(separator: ","))

@@ -240,6 +240,8 @@ extension ClusterTrial {
         judge()
         deployment.review(&record)
         if isForeign { TrialAssumptions.reviewTimeouts(of: &record) }
+        record.subjectVersion = record.subjectVersion.map(KnownSecrets.masked)
+        record.serverSettings = record.serverSettings?.map(KnownSecrets.masked)
         if plan.ranks != nil { record.addRanks(reports, of: load, watch) }
         TrialValidity.judge(&record)
         return record

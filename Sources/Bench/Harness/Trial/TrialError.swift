@@ -31,7 +31,7 @@ package enum TrialError: Error, Sendable, Codable, CustomStringConvertible {
             "\(address) wants a password; set REDISCLI_AUTH to it"
         case .refusesLogin(let address, let reason):
             "\(address) refuses the login: \(reason); correct the user, the password (--connect or REDISCLI_AUTH) or the "
-                + "database"
+                + "database; a Sentinel's own password goes into \(ServerPasswords.sentinelVariable)"
         case .otherProtocol(let address, let evidence):
             "the server at \(address) speaks another protocol than Redis's: \(evidence); for another system, write "
                 + "its scheme, such as etcd://"

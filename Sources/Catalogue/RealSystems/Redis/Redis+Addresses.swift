@@ -1,19 +1,25 @@
 import Harness
-import LoopbackRuntime
 
 extension Redis {
+    /// The rules of the schemes with TLS. The harness reads the other forms, which any server of the protocol has.
+    static let addressRules = AddressRules(
+        scheme: nil, example: "rediss://127.0.0.1:6379/2?cacert=ca.pem", passwordVariable: "REDISCLI_AUTH",
+        read: { text in
+            try AddressText.servers(in: text) { address in
+                try address.urls(lone: .secret).map { url in
+                    _ = try url.redisDatabase()
+                    return try url.checked(allowing: ServerAddress.optionNames)
+                }
+            }
+        })
+
     func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> RedisNodes {
-        var first = urls[0]
-        guard let database = Int(first.options.removeValue(forKey: "db") ?? (first.path.isEmpty ? "0" : first.path))
-        else {
-            throw ScenarioError(
-                "the last / must be followed by the number of a database", at: .commandLine("--connect"))
-        }
-        let tls = try first.tls(secureSchemes: Self.schemes)
+        let url = try urls.common()
+        let logins = try request.passwords.logins(at: url)
+        KnownSecrets.add([logins.data.password, logins.sentinel?.password], of: url)
         return RedisNodes(
-            try urls.map { try $0.endpoint(usualPort: 6379, tls: tls) }, request.plan, mode: mode, name: primaryName,
-            login: ServerLogin(
-                user: first.user, password: first.password ?? variable("REDISCLI_AUTH"), database: database),
+            try urls.endpoints(usualPort: ServerAddress.usualPort, secureSchemes: Self.schemes), request.plan,
+            mode: mode, name: primaryName, login: logins.data, sentinelLogin: logins.sentinel,
             allowsEviction: request.allowsEviction)
     }
 }

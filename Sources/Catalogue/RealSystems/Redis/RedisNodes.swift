@@ -24,6 +24,8 @@ final class RedisNodes: ServerGroup {
     let removesData = false
     let removalCommand = ""
     private let login: ServerLogin
+    /// The login of the Sentinels under `--connect`; nil if it is that of the data.
+    private let sentinelLogin: ServerLogin?
     private let plan: PlannedTrial
     private let allowsEviction: Bool
     private let hasReplicas = Guarded(false)
@@ -34,8 +36,9 @@ final class RedisNodes: ServerGroup {
     /// - Parameter sentinels: those of a managed cluster, one for each member.
     init(
         _ endpoints: [Endpoint], _ plan: PlannedTrial, mode: Redis.Mode, name: String?, sentinels: [Endpoint] = [],
-        login: ServerLogin = ServerLogin(), allowsEviction: Bool = true
+        login: ServerLogin = ServerLogin(), sentinelLogin: ServerLogin? = nil, allowsEviction: Bool = true
     ) {
+        self.sentinelLogin = sentinelLogin
         (self.endpoints, self.plan, self.login, self.allowsEviction) = (endpoints, plan, login, allowsEviction)
         let map = RedisMap(primary: RedisNode(server: 0, endpoint: endpoints[0]))
         topology = Guarded(
@@ -63,7 +66,11 @@ final class RedisNodes: ServerGroup {
     }
 
     func route(_ seat: Seat, to node: RedisNode, for purpose: RedisConnection.Purpose) -> Route<RedisConnection> {
-        Route(seat, servers: [node.server]) { [login] _ in RedisConnection(seat, to: node, login: login, for: purpose) }
+        Route(seat, servers: [node.server]) { [self] _ in connection(seat, to: node, for: purpose) }
+    }
+
+    private func connection(_ seat: Seat, to node: RedisNode, for purpose: RedisConnection.Purpose) -> RedisConnection {
+        RedisConnection(seat, to: node, login: purpose == .sentinel ? sentinelLogin ?? login : login, for: purpose)
     }
 
     /// How a node is asked about the topology.
@@ -74,7 +81,7 @@ final class RedisNodes: ServerGroup {
 
     func route(_ seat: Seat, toGuides guides: [RedisNode]) -> Route<RedisConnection> {
         Route(seat, servers: guides.indices.map { ($0 + seat.number) % guides.count }) { [self] in
-            RedisConnection(seat, to: guides[$0], login: login, for: purpose(ofAsking: guides[$0]))
+            connection(seat, to: guides[$0], for: purpose(ofAsking: guides[$0]))
         }
     }
 

@@ -12,6 +12,7 @@ protocol Product: Sendable {
     /// The oldest version that the drivers work with.
     static var oldestVersion: [Int] { get }
     static var schemes: [String] { get }
+    static var addressRules: AddressRules { get }
     static var durabilities: [Durability] { get }
     /// The longest value that a server takes with its default settings, in bytes.
     static var largestValueBytes: Int { get }

@@ -1,5 +1,6 @@
 import ByteCoding
 import CClientLibraries
+import Foundation
 import Glibc
 import Harness
 import LoopbackRuntime
@@ -9,14 +10,15 @@ private var ssl: OpenSSLFunctions { _read { yield Library.openSSL.functions } }
 /// The certificates with which clients check servers, and identify themselves.
 final class TLSContext: @unchecked Sendable {  // OpenSSL allows threads to share a context that doesn't change
     /// The options of an address that configure TLS.
-    static let optionNames = ["cacert", "cert", "key", "servername", "insecure"]
+    static let optionNames = ["cacert", "capath", "cert", "key", "servername", "insecure"]
 
     fileprivate let handle: OpaquePointer?
     /// The name that certificates must have; nil for each server's host.
     fileprivate let serverName: String?
     fileprivate let checksServer: Bool
 
-    /// - Parameter options: values for ``optionNames``. Without `cacert` the system's authorities are trusted.
+    /// - Parameter options: values for ``optionNames``. Without `cacert` or `capath`, the system's authorities are
+    ///   trusted.
     init(_ options: [String: String]) throws {
         try Library.openSSL.require()
         handle = ssl.SSL_CTX_new(ssl.TLS_client_method())
@@ -25,9 +27,18 @@ final class TLSContext: @unchecked Sendable {  // OpenSSL allows threads to shar
         ssl.SSL_CTX_set_verify(handle, checksServer ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nil)
         // By default OpenSSL asks the terminal for an encrypted key's password.
         ssl.SSL_CTX_set_default_passwd_cb(handle) { _, _, _, _ in 0 }
-        if options["cacert"] == nil { _ = ssl.SSL_CTX_set_default_verify_paths(handle) }
-        try load(options["cacert"], "certificate of an authority") {
-            ssl.SSL_CTX_load_verify_locations(handle, $0, nil)
+        let trust = { [handle] (path: String) in ssl.SSL_CTX_load_verify_locations(handle, path, nil) }
+        if let file = options["cacert"] {
+            try load(file, "certificate of an authority", trust)
+        } else if let folder = options["capath"] {
+            // OpenSSL's own reading of a folder needs hashes as names, and Consul's doesn't.
+            try load(folder, "certificate of an authority") { folder in
+                defer { ssl.ERR_clear_error() }
+                let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+                return names.map { trust("\(folder)/\($0)") }.max() ?? 0
+            }
+        } else {
+            _ = ssl.SSL_CTX_set_default_verify_paths(handle)
         }
         try load(options["cert"], "certificate") { ssl.SSL_CTX_use_certificate_chain_file(handle, $0) }
         try load(options["key"] ?? options["cert"], "unencrypted key for the certificate") {
@@ -38,7 +49,7 @@ final class TLSContext: @unchecked Sendable {  // OpenSSL allows threads to shar
     deinit { if handle != nil { ssl.SSL_CTX_free(handle) } }
 
     private func load(_ path: String?, _ content: String, _ read: (String) -> Int32) throws {
-        guard let path else { return }
+        guard let path = path.map(expandingHome) else { return }
         guard access(path, R_OK) == 0 else {
             throw DeploymentError("can't read \(path): \(String(cString: strerror(errno)))")
         }

@@ -50,7 +50,8 @@ struct LimitCommand: ParsableCommand {
 
     @OptionGroup(title: "Load") var load: LoadFlags
 
-    func validate() throws {
+    mutating func validate() throws {
+        load.takePasswords(for: [study.system])
         guard (1...100).contains(tolerance) else { throw ValidationError("--tolerance takes 1 to 100 percent.") }
         guard (1...25).contains(searches ?? 1) else { throw ValidationError("--searches takes 1 to 25.") }
         guard LimitCondition.words.contains(until) || until.contains(where: "<>=≥≤".contains) else {

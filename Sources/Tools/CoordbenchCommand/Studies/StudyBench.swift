@@ -28,7 +28,7 @@ final class StudyBench {
         results = try ResultsFolder.reserve(
             place,
             run: RunRecord(
-                programVersion: ProgramVersion.current, commandLine: Terminal.commandLine, plannedTrials: 0,
+                programVersion: ProgramVersion.current, commandLine: load.commandLine, plannedTrials: 0,
                 started: .now()))
         data = try DataFolder(in: place.path)
         let host = try HostFacts.current(folder: data.path)
