@@ -75,7 +75,7 @@ struct AddressCommandTests {
         arguments: [
             ("coordbench run postgresql --connect ann@127.0.0.1:1", 0, "postgresql://ann:@127.0.0.1:1"),
             ("coordbench run open.yaml --connect ann:S3CRET@127.0.0.1:1/shop", 0, "postgresql://ann:@127.0.0.1:1/shop"),
-            ("coordbench run list.yaml", 0, "zookeeper://127.0.0.1:2/kafka"),
+            ("coordbench run list.yaml --format json", 0, "zookeeper://127.0.0.1:2/kafka"),
             ("coordbench run secret.yaml", 64, "set PGPASSWORD"),
             ("coordbench compare raft consul --connect 127.0.0.1:1?token=S3CRET", 0, "at 127.0.0.1:1"),
             ("coordbench run --connect host=127.0.0.1 password=S3CRET", 64, "password=***"),
