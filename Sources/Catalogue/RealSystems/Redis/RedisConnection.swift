@@ -44,9 +44,8 @@ final class RedisConnection: StreamConnection {
             for command in login.commands where [.data, .primary].contains(purpose) || command[0] == "AUTH" {
                 ask(command, nil) { [self] answer in
                     guard case .error(let line) = answer, !line.text.contains("without any password") else { return }
-                    let advice = "; a Sentinel's own password goes into \(ServerPasswords.sentinelVariable)"
-                    let isBehindSentinel = [.sentinel, .primary].contains(purpose)
-                    end(.notDone(.rejected, "it refuses the login: \(shown(line))\(isBehindSentinel ? advice : "")"))
+                    let advice = "a Sentinel's own password goes into \(ServerPasswords.sentinelVariable)"
+                    end(.notDone(.rejected, "it refuses the login: \(shown(line)); \(advice)"))
                 }
             }
             ask([purpose == .primary ? "ROLE" : "PING"], nil, then: takeGreeting)

@@ -18,8 +18,10 @@ struct LoginServerTests {
                 exec redis-server ./sentinel.conf --sentinel
                 """, until: "redis-cli -p \(sentinel) ping")
             let address = "--connect redis://:sesame-data@127.0.0.1:\(sentinel)/2"
-            try await RealRun("\(address) \(Self.load)").result.expect(
-                status: 69, error: "COORDBENCH_SENTINEL_PASSWORD")
+            for one in [address, address.replacing("sesame-data", with: "sesame-guard")] {
+                try await RealRun("\(one) \(Self.load)").result.expect(
+                    status: 69, error: "COORDBENCH_SENTINEL_PASSWORD")
+            }
             for (option, variable) in [("?sentinel_password=sesame-guard", ""), ("", "sesame-guard")] {
                 let run = try await RealRun(
                     "\(address)\(option) \(Self.load)", environment: ["COORDBENCH_SENTINEL_PASSWORD": variable])
