@@ -31,7 +31,7 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
     private let node: NodeCalls
     var timers = TimerTable()
     /// Until when the node's timers wait, unless it learns of a leader; 0 once they run.
-    private var timersHeldUntil: UInt64 = 0
+    private(set) var timersHeldUntil: UInt64 = 0
     var peers: ContiguousArray<Peer>
     var clients: ContiguousArray<ClientConnection?> = []
     var freeClients: [Int] = []
@@ -147,12 +147,15 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
             listen(peerListener) { [unowned self] in acceptPeer($0) }
             listen(clientListener) { [unowned self] in acceptClient($0) }
             isStarted = true
-            if configuration.yieldsToFirstNode, configuration.id != configuration.members.first,
-                status.role != ClusterRoles.dataNode
-            {
+            let yields =
+                configuration.yieldsToFirstNode && configuration.id != configuration.members.first
+                && status.role != ClusterRoles.dataNode
+            step(.start(recovery()))
+            // A node that votes from its start, as in Zab, has no election to put off. Its first votes are lost before
+            // the links are up, and it needs its timer to send them again.
+            if yields, counters.events[Int(ProtocolEvent.electionStarted.rawValue)] == 0 {
                 timersHeldUntil = MonotonicClock.now() + Self.yieldNanoseconds
             }
-            step(.start(recovery()))
             dialPeers()
         }
     }
