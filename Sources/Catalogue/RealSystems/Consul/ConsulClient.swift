@@ -77,6 +77,8 @@ struct ConsulClient {
             )
         case 400, 401, 404, 405, 413: return .notDone(.rejected, text)
         case 500 where text.hasSuffix("No cluster leader"): return .notDone(.noLeader, text)
+        case 500 where text.contains("invalid key name"):
+            return .notDone(.rejected, "\(text); choose a --key-prefix of letters, digits and ._-/")
         case 500 where text.contains("invalid session"): return .notDone(.sessionExpired, text)
         default: return .unknown(.noLeader, text)
         }

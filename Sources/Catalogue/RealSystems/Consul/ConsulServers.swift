@@ -35,7 +35,8 @@ final class ConsulServers: ServerGroup {
     private let isShared: Bool
 
     init(_ endpoints: [Endpoint], _ plan: PlannedTrial, token: String?) {
-        (self.endpoints, prefix, isShared) = (endpoints, plan.workload.keyPrefix ?? "", !plan.connect.isEmpty)
+        (self.endpoints, isShared) = (endpoints, !plan.connect.isEmpty)
+        prefix = Consul.keyPrefix(for: plan.workload.keyPrefix ?? "")
         fields = Bytes(token.map { "X-Consul-Token: \($0)\r\n" } ?? "")
         // Consul redirects a path that isn't clean, and braces are the only other characters that need an escape.
         let parts = prefix.split(separator: "/").filter { $0 != "." && $0 != ".." }
