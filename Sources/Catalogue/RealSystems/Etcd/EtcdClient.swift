@@ -7,9 +7,10 @@ struct EtcdClient {
     let servers: EtcdServers
     let route: Route<EtcdConnection>
 
+    /// - Parameter first: the member that it asks first.
     init(_ seat: Seat, of servers: EtcdServers, first: Int) {
         self.servers = servers
-        route = servers.route(seat, to: servers.order(from: first))
+        route = servers.route(seat, to: servers.order(from: first).filter(servers.voters.contains))
     }
 
     /// - Parameter writing: the bytes that the request adds to the history.

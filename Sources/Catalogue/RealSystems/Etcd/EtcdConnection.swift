@@ -24,6 +24,8 @@ final class EtcdConnection: GRPCConnection {
         }
         let stream = GRPCStream(nil) { [self] status, response in
             if status.message.contains("authentication is not enabled") { return becomeReady() }
+            // A learner gives no token, and gets no load.
+            if noteLearner(status) { return becomeReady() }
             guard status.code == 0, let token = response.flatMap(ProtobufMessage.init)?.bytes(2).text else {
                 return end(.notDone(.rejected, "it refuses the login: \(Self.failure(status).text)"))
             }
@@ -45,20 +47,51 @@ final class EtcdConnection: GRPCConnection {
         _ method: StaticString, _ request: ProtobufWriter, _ work: Pending, ifDenied: (() -> Void)? = nil,
         then: @escaping (ProtobufMessage) -> Void
     ) {
-        let stream = GRPCStream(work) { [self] status, response in
-            guard !work.isOver else { return }
-            if status.code == 0, let message = response.flatMap(ProtobufMessage.init) { return then(message) }
-            if status.code == 7, let ifDenied { return ifDenied() }
-            let failure = Self.failure(status)
-            guard status.code == 16 || failure.text.contains("revision of auth store is old") else {
-                return refuse(work, failure)
-            }
-            // The token has expired. The next connection logs in again.
-            servers.token.value = nil
-            refuse(work, .notDone(.unreachable, failure.text))
-            close()
-        }
+        let stream = GRPCStream(work) { [self] in take($0, $1, for: work, ifDenied: ifDenied, then: then) }
         start(stream, method: method, request.bytes)
+    }
+
+    /// Sends one message on a stream, and ends the stream after the first response.
+    ///
+    /// etcd's gRPC proxy drops its response if the client ends the stream earlier.
+    func callOnStream(
+        _ method: StaticString, _ request: ProtobufWriter, _ work: Pending, then: @escaping (ProtobufMessage) -> Void
+    ) {
+        weak var unanswered: GRPCStream?
+        let stream = GRPCStream(
+            work,
+            onMessage: { [self] response in
+                guard let stream = unanswered else { return }
+                unanswered = nil
+                finishSending(on: stream)
+                take(GRPCStream.Status(code: 0), response, for: work, then: then)
+            },
+            onEnd: { [self] status, _ in if unanswered != nil { take(status, nil, for: work, then: then) } })
+        unanswered = stream
+        start(stream, method: method, request.bytes)
+    }
+
+    private func take(
+        _ status: GRPCStream.Status, _ response: Bytes?, for work: Pending, ifDenied: (() -> Void)? = nil,
+        then: (ProtobufMessage) -> Void
+    ) {
+        guard !work.isOver else { return }
+        if status.code == 0, let message = response.flatMap(ProtobufMessage.init) { return then(message) }
+        if let ifDenied, status.code == 7 || servers.learners.value.contains(server) { return ifDenied() }
+        let failure = Self.failure(status)
+        let hasExpired = status.code == 16 || failure.text.contains("revision of auth store is old")
+        guard hasExpired || noteLearner(status) else { return refuse(work, failure) }
+        // The next connection logs in again, or goes to another member.
+        if hasExpired { servers.token.value = nil }
+        refuse(work, .notDone(.unreachable, failure.text))
+        close()
+    }
+
+    /// Returns whether the member has refused a call because it is a learner, and tells the servers if so.
+    private func noteLearner(_ status: GRPCStream.Status) -> Bool {
+        guard status.message.contains("rpc not supported for learner") else { return false }
+        servers.learners.value.insert(server)
+        return true
     }
 
     /// Classes an error by `api/v3rpc/rpctypes/error.go`. Only errors that are raised before a proposal are not done.

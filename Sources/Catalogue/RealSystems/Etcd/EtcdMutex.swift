@@ -19,8 +19,11 @@ struct EtcdMutex: LockSessionRequests {
     }
 
     func refresh(_ lease: UInt64, _ work: Pending, then: @escaping (Bool) -> Void) {
-        client.call("/etcdserverpb.Lease/LeaseKeepAlive", ProtobufWriter { $0.write(1, lease) }, work) {
-            then(Int64(bitPattern: $0.number(3)) > 0)
+        let request = ProtobufWriter { $0.write(1, lease) }
+        client.route.use(work) {
+            $0.callOnStream("/etcdserverpb.Lease/LeaseKeepAlive", request, work) {
+                then(Int64(bitPattern: $0.number(3)) > 0)
+            }
         }
     }
 

@@ -19,6 +19,7 @@ final class EtcdServers: ServerGroup {
     let login: (user: String, password: String)?
     /// The token of the login, which all clients share because hashing the password is slow.
     let token = Guarded<String?>(nil)
+    let learners = Guarded<Set<Int>>([])
     private let isShared: Bool
     /// The number of processes that share the room.
     private let writers: Int
@@ -76,15 +77,20 @@ final class EtcdServers: ServerGroup {
     }
 
     func prepare(_ control: Control) throws {
-        if isShared { try checkQuota(control) }
-        let clusters = try endpoints.indices.map { try deleteKeys(through: $0, control) }
+        try join(control)
+        let clusters = try voters.map { try deleteKeys(through: $0, control) }
         if let other = clusters.firstIndex(where: { $0 != clusters[0] }) {
             throw DeploymentError(
-                "\(endpoints[0].address) and \(endpoints[other].address) are members of different clusters")
+                "\(endpoints[voters[0]].address) and \(endpoints[voters[other]].address) are members of different clusters"
+            )
         }
     }
 
-    func join(_ control: Control) throws { if isShared { try checkQuota(control) } }
+    func join(_ control: Control) throws {
+        guard isShared else { return }
+        try findLearners(control)
+        try checkQuota(control)
+    }
 
     private func checkQuota(_ control: Control) throws {
         let all = try endpoints.indices.map { try health(of: $0, control) }

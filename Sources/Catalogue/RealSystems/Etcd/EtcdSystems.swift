@@ -28,7 +28,8 @@ struct EtcdSystem: RealSystem {
 
     func makeClients(_ seats: [Seat], of servers: EtcdServers, _ settings: DriverSettings) -> [Client] {
         seats.map { seat in
-            let client = EtcdClient(seat, of: servers, first: product.contact.first(for: seat.number, settings))
+            let client = EtcdClient(
+                seat, of: servers, first: servers.first(for: seat.number, product.contact, settings))
             return { client.perform($0, isSerializable: reads == .serializable, $1) }
         }
     }
@@ -50,7 +51,8 @@ struct EtcdLockSystem: RealSystem {
 
     func makeClients(_ seats: [Seat], of servers: EtcdServers, _ settings: DriverSettings) -> [Client] {
         seats.map { seat in
-            let client = EtcdClient(seat, of: servers, first: product.contact.first(for: seat.number, settings))
+            let client = EtcdClient(
+                seat, of: servers, first: servers.first(for: seat.number, product.contact, settings))
             return clientOfUsers { LeasedLocks(EtcdMutex(client: client), notes: servers.notes).perform }
         }
     }
@@ -73,7 +75,7 @@ struct EtcdWatchSystem: RealSystem {
 
     func makeClients(_ seats: [Seat], of servers: EtcdServers, _ settings: DriverSettings) -> [Client] {
         WatchClients.make(seats, watchers: watchers, promise: promise, notes: servers.notes) {
-            EtcdClient($0, of: servers, first: product.contact.first(for: $1, settings))
+            EtcdClient($0, of: servers, first: servers.first(for: $1, product.contact, settings))
         }
     }
 }

@@ -23,12 +23,15 @@ final class GRPCStream {
     fileprivate var status = Status()
     /// Takes each message as it arrives; nil for a call with one request and one response.
     fileprivate let onMessage: ((Bytes) -> Void)?
+    /// Whether the client may send further messages.
+    fileprivate var isSending: Bool
     fileprivate let onEnd: (Status, _ response: Bytes?) -> Void
 
     init(_ work: Pending?, onMessage: ((Bytes) -> Void)? = nil, onEnd: @escaping (Status, Bytes?) -> Void) {
         self.work = work
         self.onMessage = onMessage
         self.onEnd = onEnd
+        isSending = onMessage != nil
     }
 
     fileprivate func append(_ message: [UInt8]) {
@@ -89,6 +92,14 @@ class GRPCConnection: StreamConnection {
     final func send(_ message: [UInt8], on stream: GRPCStream) {
         guard isOpen else { return }
         stream.append(message)
+        _ = http2.nghttp2_session_resume_data(session, stream.id)
+        flushLater()
+    }
+
+    /// Tells the server that a call gets no further message.
+    final func finishSending(on stream: GRPCStream) {
+        guard isOpen else { return }
+        stream.isSending = false
         _ = http2.nghttp2_session_resume_data(session, stream.id)
         flushLater()
     }
@@ -207,12 +218,12 @@ extension GRPCConnection {
         guard let pointer = source?.pointee.ptr, let buffer else { return 0 }
         let stream = Unmanaged<GRPCStream>.fromOpaque(pointer).takeUnretainedValue()
         let count = min(room, stream.outgoing.count - stream.sent)
-        guard count > 0 else { return Int(NGHTTP2_ERR_DEFERRED.rawValue) }
+        guard count > 0 || !stream.isSending else { return Int(NGHTTP2_ERR_DEFERRED.rawValue) }
         stream.outgoing.copyBytes(from: stream.sent, count: count, to: buffer)
         stream.sent += count
         guard stream.sent == stream.outgoing.count else { return count }
         (stream.outgoing, stream.sent) = ([], 0)
-        if stream.onMessage == nil { flags?.pointee |= NGHTTP2_DATA_FLAG_EOF.rawValue }
+        if !stream.isSending { flags?.pointee |= NGHTTP2_DATA_FLAG_EOF.rawValue }
         return count
     }
 }
