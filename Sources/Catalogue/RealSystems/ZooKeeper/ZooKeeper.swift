@@ -85,7 +85,8 @@ struct ZooKeeper: Product {
         ]
         let words = [
             try java(), "-Xmx1000m", "-XX:-UsePerfData", "-Djdk.net.hosts.file=hosts",
-            "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", layout.program,
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-Dlogback.configurationFile=./logback.xml",
+            "-Dlog4j.configuration=file:log4j.properties", "-cp", layout.program,
             "org.apache.zookeeper.server.quorum.QuorumPeerMain", "./zoo.cfg",
         ]
         let lines = [
@@ -94,8 +95,22 @@ struct ZooKeeper: Product {
         ]
         return Launch(
             commands: ["exec " + ShellText.text(of: words)],
-            files: lines.mapValues { $0.joined(separator: "\n") + "\n" })
+            files: lines.merging(Self.logging) { $1 }.mapValues { $0.joined(separator: "\n") + "\n" })
     }
+
+    /// Files that keep the log to errors. A distribution has logback from 3.8 on, and log4j before. Without a file, both
+    /// format a line for each request.
+    private static let logging = [
+        "logback.xml": [
+            "<configuration>", #"<appender name="out" class="ch.qos.logback.core.ConsoleAppender">"#,
+            "<encoder><pattern>%level %logger: %message%n</pattern></encoder>", "</appender>",
+            #"<root level="ERROR"><appender-ref ref="out"/></root>"#, "</configuration>",
+        ],
+        "log4j.properties": [
+            "log4j.rootLogger=ERROR, out", "log4j.appender.out=org.apache.log4j.ConsoleAppender",
+            "log4j.appender.out.layout=org.apache.log4j.SimpleLayout",
+        ],
+    ]
 
     func servers(in layout: Layout, for plan: PlannedTrial, tls: TLSContext?) -> ZooKeeperServers {
         ZooKeeperServers(layout.endpoints(), plan)
