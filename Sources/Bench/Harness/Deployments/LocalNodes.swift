@@ -37,6 +37,7 @@ final class LocalNodes: SlowableDeployment, @unchecked Sendable {  // only `inci
             durability: plan.durability, dataFolder: request.folder,
             cluster: MonotonicClock.wall() ^ UInt64(plan.number) << 56, seed: plan.seed)
         launch.moreArguments = environment.nodeArguments
+        launch.drawSecret(mayBeOlder: plan.pairing != nil)
         ranks = try RankNodes(launch, on: plan.ranks)
         cluster = try ranks?.start() ?? entry.start(launch, variant.options, plan.isolation, environment.interruption)
         do {

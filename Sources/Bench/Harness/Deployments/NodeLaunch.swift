@@ -42,6 +42,18 @@ package struct NodeLaunch: Sendable, Codable {
         self.seed = seed
     }
 
+    /// Keeps the machine's other users out of the nodes. A login costs one command for each connection.
+    ///
+    /// - Parameter mayBeOlder: whether the program may be an earlier build, which is asked whether it takes a secret.
+    mutating func drawSecret(mayBeOlder: Bool) {
+        func takesSecret() -> Bool {
+            let version = try? NodeInterface.check(
+                executable, title: system, system: system, nodes: nodes, arguments: ["--secret-file", "-"])
+            return version != nil
+        }
+        if !mayBeOlder || takesSecret() { secret = ClusterSecret() }
+    }
+
     package func folder(of node: Int) -> String { "\(dataFolder)/node-\(node)" }
 
     package var processes: ProcessCluster.Launch {
