@@ -82,6 +82,7 @@ final class StartedServer {
     func stop() { group.end(withinNanoseconds: Self.stopNanoseconds) }
 
     func failure(_ reason: String) -> ServerCommandError {
-        ServerCommandError(command: command, reason: reason, output: ProcessGroup.lastLines(of: output))
+        let full = FullDisk.words(about: output).map { "\n  \($0)" } ?? ""
+        return ServerCommandError(command: command, reason: reason + full, output: ProcessGroup.lastLines(of: output))
     }
 }

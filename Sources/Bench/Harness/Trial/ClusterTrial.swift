@@ -192,9 +192,15 @@ extension ClusterTrial {
 
     /// Throws if the trial can't go on. After a stop request, what was measured is kept.
     private func check(after status: LoadStatus) throws {
+        if let failure = status.failure, let fullDisk { throw DeploymentError("\(fullDisk); \(failure)") }
         try deployment.check(after: status.failure)
         guard let reason = status.obstacle ?? load.failure, !environment.interruption.isRequested else { return }
-        throw DeploymentError(reason)
+        throw DeploymentError((fullDisk.map { "\($0); " } ?? "") + reason)
+    }
+
+    /// Says that the disk of the members on this host is full; nil if it isn't.
+    private var fullDisk: String? {
+        plan.subject.sharesServers || plan.ranks != nil ? nil : FullDisk.words(about: environment.dataFolder)
     }
 
     /// Switches the trial's surroundings on or off. The prologue and the epilogue run without them.
@@ -242,6 +248,11 @@ extension ClusterTrial {
         if isForeign { TrialAssumptions.reviewTimeouts(of: &record) }
         record.subjectVersion = record.subjectVersion.map(KnownSecrets.masked)
         record.serverSettings = record.serverSettings?.map(KnownSecrets.masked)
+        if record.serverErrors != nil || record.incidents != nil, let fullDisk,
+            !record.warnings.contains(where: { $0.contains(FullDisk.opening) })
+        {
+            record.warnings.append(fullDisk)
+        }
         if plan.ranks != nil { record.addRanks(reports, of: load, watch) }
         TrialValidity.judge(&record)
         return record

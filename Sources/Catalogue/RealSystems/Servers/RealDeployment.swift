@@ -211,7 +211,11 @@ final class RealDeployment<Program: Product>: SlowableDeployment, InvitingDeploy
             if isCut { record.faults[place].failure = leak }
         }
         guard let cluster = cluster.value else { return }
-        record.warnings += cluster.incidents().map { cluster.describe($0.node, "ended without a fault") }
+        // A warning is one line.
+        record.warnings += cluster.incidents().map {
+            cluster.describe($0.node, "ended without a fault").replacing("\n    ", with: " ").replacing(
+                "\n  ", with: "; ")
+        }
     }
 
     private func reviewWeakReads(_ record: inout TrialRecord) {
