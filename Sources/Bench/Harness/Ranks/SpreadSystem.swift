@@ -32,8 +32,11 @@ package struct MemberRanks: Sendable {
     /// The address at which each member is to listen.
     package var hosts: [String] { ranks.map { job.address(of: $0) } }
 
-    /// Whether the members must ask for authentication.
-    package var areGuarded: Bool { !job.ranks.isOnLoopback && !job.ranks.options.opensServers }
+    /// Whether the user wants members that let anyone in.
+    package var areOpen: Bool { job.ranks.options.opensServers }
+
+    /// Whether the members must ask for authentication, even if it costs throughput.
+    package var areGuarded: Bool { !job.ranks.isOnLoopback && !areOpen }
 
     /// `rank 2 (host)`.
     package func name(ofMember member: Int) -> String { job.exchange.name(of: ranks[member]) }

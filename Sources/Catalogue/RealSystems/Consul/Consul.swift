@@ -11,10 +11,16 @@ struct Consul: Product {
     static let schemes = ["consul", "consuls", "http", "https"]
     static let durabilities = [Durability.synced]
     static let largestValueBytes = 512 << 10
+    /// The parts of the HTTP API with which another user could control an agent, or make it connect elsewhere.
+    private static let blockedPaths = [
+        "agent/check", "agent/service", "agent/join", "agent/leave", "agent/force-leave", "agent/maintenance",
+        "agent/reload", "agent/token", "agent/monitor", "agent/host", "event", "operator", "snapshot",
+    ]
 
     /// For HTTP, for Raft and forwarded requests, and for gossip.
     let ports = [PortUse.clients, .peers, .gossip]
     let contact: Contact
+    let asksForCertificate: Bool
     private let raftMultiplier: Int
     private let chosenProgram: String?
 
@@ -23,6 +29,7 @@ struct Consul: Product {
         raftMultiplier = options.integer(
             "raft-multiplier", 1...10, default: 1,
             "election timeout in seconds; Consul's default is 5, and it recommends 1 for production")
+        asksForCertificate = ClusterCertificate.option(&options)
         chosenProgram = ServerProgram.option(&options)
     }
 
@@ -34,7 +41,10 @@ struct Consul: Product {
     }
 
     func settings(in layout: Layout) -> [String] {
-        ["raft_multiplier=\(raftMultiplier)", "http_max_conns_per_client=\(connectionLimit(layout))"]
+        [
+            "raft_multiplier=\(raftMultiplier)", "http_max_conns_per_client=\(connectionLimit(layout))",
+            "cleanup_dead_servers=false",
+        ]
     }
 
     private func connectionLimit(_ layout: Layout) -> Int { max(200, 4 * layout.connections) }
@@ -51,7 +61,8 @@ struct Consul: Product {
             key_file = "\(ClusterCertificate.keyFile)"
             encrypt = "\(Data(layout.secret.utf8).base64EncodedString())"
             """
-        let web = layout.isGuarded ? "http = -1, https" : "http"
+        let web = layout.certificate == nil ? "http" : "http = -1, https"
+        // Autopilot would remove a member that a fault keeps down, and later faults would hit a smaller cluster.
         let configuration = """
             server = true
             node_name = "node\(member)"
@@ -67,7 +78,9 @@ struct Consul: Product {
             log_level = "warn"
             performance { raft_multiplier = \(raftMultiplier) }
             limits { http_max_conns_per_client = \(connectionLimit(layout)) }
-            \(layout.isGuarded ? defence : "")
+            autopilot { cleanup_dead_servers = false }
+            http_config { block_endpoints = [\(Self.blockedPaths.map { "\"/v1/\($0)\"" }.joined(separator: ", "))] }
+            \(layout.certificate == nil ? "" : defence)
 
             """
         // From version 1.14 on, each server also listens on port 8503. Older ones refuse the setting that prevents it.

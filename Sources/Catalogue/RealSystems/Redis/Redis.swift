@@ -95,11 +95,12 @@ struct Redis: Product {
 
     func launch(_ member: Int, in layout: Layout) -> Launch {
         let (own, host) = (layout.ports[member], layout.peerHost(member))
+        // Other users reach loopback too. A login costs one command for each connection.
         let base =
             ["bind \(layout.hosts[member])", "dir .", "loglevel warning", "protected-mode no"]
-            + (layout.isGuarded ? ["requirepass \(layout.secret)"] : [])
+            + (layout.isOpen ? [] : ["requirepass \(layout.secret)"])
         var files = ["redis.conf": base + storage(layout) + ["port \(own[0])", "repl-diskless-sync-delay 0"]]
-        if layout.isGuarded { files["redis.conf"]?.append("masterauth \(layout.secret)") }
+        if !layout.isOpen { files["redis.conf"]?.append("masterauth \(layout.secret)") }
         var commands = [[layout.program, "./redis.conf"]]
         switch mode(of: layout.members.count) {
         case .cluster:
@@ -129,7 +130,7 @@ struct Redis: Product {
             "monitor \(name) \(host(0)) \(layout.ports[0][0]) \(layout.members.count / 2 + 1)",
             "down-after-milliseconds \(name) \(failureMilliseconds)",
             "failover-timeout \(name) \(3 * failureMilliseconds)",
-        ] + (layout.isGuarded ? ["auth-pass \(name) \(layout.secret)"] : [])
+        ] + (layout.isOpen ? [] : ["auth-pass \(name) \(layout.secret)"])
             + layout.members.dropFirst().map { "known-replica \(name) \(host($0)) \(layout.ports[$0][0])" }
             + layout.members.filter { $0 != member }.map {
                 "known-sentinel \(name) \(host($0)) \(layout.ports[$0][1]) \(id($0))"
@@ -141,7 +142,7 @@ struct Redis: Product {
         return RedisNodes(
             layout.endpoints(), plan, mode: mode, name: Self.managedName,
             sentinels: mode == .sentinel ? layout.endpoints(1) : [],
-            login: ServerLogin(password: layout.isGuarded ? layout.secret : nil))
+            login: ServerLogin(password: layout.isOpen ? nil : layout.secret))
     }
 
     func form(_ servers: RedisNodes, in layout: Layout, _ control: Control) throws {

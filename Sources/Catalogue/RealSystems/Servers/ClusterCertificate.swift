@@ -1,5 +1,6 @@
 import Glibc
 import Harness
+import ProtocolKit
 import Records
 
 /// The self-signed certificate with which the members and clients of one cluster know each other.
@@ -18,6 +19,13 @@ struct ClusterCertificate: Sendable, Codable {
         openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout \(keyFile) -subj /CN=coordbench -out request &&
         openssl ca -batch -notext -config config -selfsign -keyfile \(keyFile) -in request -startdate 20200101000000Z -days 365 -out \(file)
         """
+
+    /// Declares the option that asks for a certificate where the members would go without one.
+    static func option(_ options: inout OptionReader) -> Bool {
+        options.toggle(
+            "mutual-tls", default: false,
+            "whether a managed cluster on loopback keeps other users out by a certificate, which costs throughput")
+    }
 
     /// Makes a key and a certificate for IP addresses with the program `openssl`.
     ///

@@ -34,9 +34,9 @@ struct Layout: Sendable, Codable {
     let isRelayed: Bool
     /// Whether clients reach members through the relay too.
     private(set) var relaysClients: Bool
-    /// Whether the members listen on a network, and let only those in who know the secret or have the certificate.
-    var isGuarded = false
-    /// The certificate of a guarded cluster, if its program wants one.
+    /// Whether the user has asked for members without a password.
+    var isOpen = false
+    /// The certificate that peers and clients must show; nil for a cluster without TLS.
     var certificate: ClusterCertificate?
     /// A random word that is this cluster's alone.
     var secret = ClusterSecret().text

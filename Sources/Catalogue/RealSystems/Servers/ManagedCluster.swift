@@ -47,6 +47,7 @@ final class ManagedCluster: MemberProcesses {
     let layout: Layout
     private let name: String
     private let folder: String
+    private let isOnRank: Bool
     private let members: Members
     private let relay: PeerRelay?
     private let brake: SyncBrake?
@@ -56,7 +57,10 @@ final class ManagedCluster: MemberProcesses {
     convenience init(_ product: some Product, _ request: DeploymentRequest) throws {
         let hosts = Array(repeating: Layout.host, count: request.plan.nodes)
         let ports = try ReservedPorts(at: hosts, each: product.ports.count)
-        let layout = Layout(request.plan, hosts: hosts, ports: ports.all)
+        var layout = Layout(request.plan, hosts: hosts, ports: ports.all)
+        if product.asksForCertificate {
+            layout.certificate = try ClusterCertificate(for: [Layout.host, Layout.relayHost], in: request.folder)
+        }
         try self.init(product, request, starting: layout.members, of: layout, ports)
     }
 
@@ -69,7 +73,7 @@ final class ManagedCluster: MemberProcesses {
         var located = planned
         located.program = try product.program(for: plan)
         (layout, self.ports) = (located, ports)
-        name = Program.name
+        (name, isOnRank) = (Program.name, plan.ranks != nil)
         // The form of a trial's folder, so that a later run removes it if this process is killed.
         let number = Self.clusters.add(1, ordering: .relaxed).newValue
         let parent = request.folder[..<(request.folder.lastIndex(of: "/") ?? request.folder.startIndex)]
@@ -208,7 +212,8 @@ final class ManagedCluster: MemberProcesses {
         // A program that refuses a flag names it first, and then prints its usage.
         let start = ((try? AtomicFile.read(output(of: member))) ?? []).prefix(200).prefix { $0 != 0x0A }
         let first = Printable.line(String(decoding: start, as: UTF8.self))
-        return "\(name) node \(member) \(trouble)\n  its program: \(layout.program)\n  "
+        let full = FullDisk.words(about: folder, onRank: isOnRank).map { "\n  \($0)" } ?? ""
+        return "\(name) node \(member) \(trouble)\(full)\n  its program: \(layout.program)\n  "
             + (first.isEmpty || lines.contains(first) ? "" : "its first output: \(first)\n  ")
             + (lines.isEmpty ? "it printed nothing" : "its last output:\n\(lines)")
     }

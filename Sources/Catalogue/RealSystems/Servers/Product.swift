@@ -28,6 +28,8 @@ protocol Product: Sendable {
     func hasLinks(among members: Int) -> Bool
     /// How members that listen on a network keep strangers out.
     func defence(among members: Int) -> Defence
+    /// Whether the user wants a ``Defence/certificate`` on loopback too.
+    var asksForCertificate: Bool { get }
     /// Throws if a library that the drivers need is missing.
     func requireLibraries() throws
     /// The path of the program.
@@ -59,6 +61,7 @@ enum Defence {
 extension Product {
     static var numbersElections: Bool { false }
     var startNote: String? { nil }
+    var asksForCertificate: Bool { false }
 
     func hasLeader(among members: Int) -> Bool { true }
     func hasLinks(among members: Int) -> Bool { members > 1 }

@@ -21,8 +21,8 @@ final class SpreadCluster: MemberProcesses {
         }
         let ports: [[UInt16]] = try services.map { try $0.ask(RankMessage(RankMember.Command.ports)).wait().value() }
         var layout = Layout(request.plan, hosts: ranks.hosts, ports: ports)
-        layout.isGuarded = ranks.areGuarded
-        if layout.isGuarded, product.defence(among: ports.count) == .certificate {
+        layout.isOpen = ranks.areOpen
+        if product.asksForCertificate || (ranks.areGuarded && product.defence(among: ports.count) == .certificate) {
             layout.certificate = try ClusterCertificate(for: ranks.hosts, in: request.folder)
         }
         self.layout = layout
