@@ -12,6 +12,10 @@ struct TraceLayout {
     private let separator: UInt8
     private var column = 0
     private let hasHeader: Bool
+    /// The number of cells in a row: that of a header which names the times, or else of the first row.
+    private var width = 1
+    /// Whether the first row had one cell, and no header names more.
+    private var isOneColumn = false
     /// The unit of numbers without one: a power of ten of nanoseconds, and a factor for minutes and hours.
     private var unit = (power: 9, factor: UInt64(1))
     /// Whether a comma in a date is followed by milliseconds, as in Python's logs.
@@ -31,12 +35,15 @@ struct TraceLayout {
         let names = header.flatMap { [separator] in SeparatedValues.cells(of: $0, separator: separator) } ?? []
         let words = names.prefix(cells.count).map(Self.words)
         hasHeader = names.count > 1
+        isOneColumn = !hasHeader && cells.count == 1
+        width = hasHeader && header.map(Self.namesTimes) == true ? names.count : cells.count
         let found = Self.timeColumn(words, cells)
         column = found.column
         let (cell, next) = (cells[column], cells.dropFirst(column + 1).first ?? "")
         hasCommaInDate =
             separator == UInt8(ascii: ",") && names.count != cells.count && cell.count == 19 && cell.contains(":")
             && next.utf8.prefix(while: \.isDigit).count == 3
+        if hasCommaInDate { width = cells.count }
         var assumed = hasCommaInDate ? ["the three digits after a date's comma are milliseconds"] : []
         if cells.count(where: { !$0.isEmpty }) > (hasCommaInDate ? 2 : 1), !found.isClear {
             let name = column < names.count ? " ('\(names[column].prefix(40))')" : ""
@@ -116,11 +123,29 @@ struct TraceLayout {
         return (shown ?? .comma).plain(cell)
     }
 
-    /// Whether a row without a header could be a single number as well: `0,25` or `1,700,000`.
+    /// Whether a row without a header could begin with a single number as well: `0,25`, `0,25s` or `1,700,000`.
     func mayHaveSplitNumber(in row: ArraySlice<UInt8>) -> Bool {
-        guard !hasHeader, separator == UInt8(ascii: ","), row.contains(separator) else { return false }
+        guard !hasHeader, !isOneColumn, !hasCommaInDate, separator == UInt8(ascii: ","), row.contains(separator)
+        else { return false }
         let text = String(decoding: row, as: UTF8.self).trimmed
-        return text.last != "," && (DecimalMark.comma.number(text) ?? DecimalMark.point.number(text)) != nil
+        if text.last != ",", (DecimalMark.comma.number(text) ?? DecimalMark.point.number(text)) != nil { return true }
+        // A short number behind a date is a column. Microseconds and nanoseconds have more digits.
+        let isDate = text.prefix { $0 != "," }.contains(":")
+        if isDate, text.drop(while: { $0 != "," }).dropFirst().prefix(while: \.isNumber).count < 6 { return false }
+        let start = isDate ? text[...] : text.prefix { !$0.isWhitespace }
+        return start.contains(",")
+            && TraceTime.nanoseconds(Array(start.replacing(",", with: ".").utf8)[...], power: 9) != nil
+    }
+
+    /// Whether a row has one cell too many, and digits stand on both sides of the comma after its time.
+    func hasSplitTime(in row: ArraySlice<UInt8>) -> Bool {
+        guard !isOneColumn, !hasCommaInDate, separator == UInt8(ascii: ","), hasHeader || unit.power == 9,
+            row.count(where: { $0 == separator }) >= width,
+            let cells = SeparatedValues.cells(of: row, separator: separator), cells.count == width + 1
+        else { return false }
+        let (time, next) = (cells[column].utf8, cells[column + 1].utf8)
+        return time.last?.isDigit == true && !time.contains(UInt8(ascii: ".")) && !next.isEmpty
+            && next.allSatisfy(\.isDigit)
     }
 
     /// The time in a row; nil if it has none.
@@ -132,12 +157,20 @@ struct TraceLayout {
 
     private mutating func count(in row: ArraySlice<UInt8>) -> UInt64? {
         let first = row.prefix { $0 != separator }
+        if isOneColumn, row.dropFirst(first.count + 1).first?.isDigit == true {
+            // The first row had no second column, so this comma is a part of the time.
+            let whole = plain(String(decoding: row, as: UTF8.self).trimmed)
+            return whole.flatMap { TraceTime.nanoseconds(Array($0.utf8)[...], power: unit.power) }
+        }
         if column == 0, !hasCommaInDate, let time = TraceTime.nanoseconds(first, power: unit.power) {
             marks.point = marks.point || first.contains(UInt8(ascii: "."))
             return time
         }
         guard let cells = SeparatedValues.cells(of: row, separator: separator), column < cells.count else { return nil }
-        let fraction = hasCommaInDate ? "." + (cells.dropFirst(column + 1).first?.prefix(3) ?? "") : ""
+        let digits = hasCommaInDate ? cells.dropFirst(column + 1).first?.prefix(while: \.isNumber) ?? "" : ""
+        // A number of another length shows that a column follows the date, and no milliseconds.
+        guard digits.isEmpty || digits.count == 3 else { return nil }
+        let fraction = digits.isEmpty ? "" : "." + digits
         return plain(cells[column] + fraction).flatMap { TraceTime.nanoseconds(Array($0.utf8)[...], power: unit.power) }
     }
 }

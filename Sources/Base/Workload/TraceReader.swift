@@ -33,7 +33,7 @@ package struct TraceReader {
             whole[$0] == UInt8(ascii: "#") && ($0 == whole.startIndex || whole[$0 - 1].isSpace)
                 && !Self.isSpreadsheetError(whole[$0...])
         }
-        let line = whole[..<(comment ?? whole.endIndex)]
+        let line = TraceTime.withDecimalPoint(whole[..<(comment ?? whole.endIndex)])
         if layout == nil, let comment, line.allSatisfy(\.isSpace) {
             let words = whole[(comment + 1)...].split(whereSeparator: \.isSpace)
             commentedHeader = words.count == 1 && TraceLayout.namesTimes(words[0]) ? Array(words[0])[...] : nil
@@ -48,6 +48,11 @@ package struct TraceReader {
             if layout.mayHaveSplitNumber(in: line) { ambiguousRow = (Self.shown(line), number) }
         } else if ambiguousRow != nil, line.contains(UInt8(ascii: ",")), layout?.mayHaveSplitNumber(in: line) == false {
             ambiguousRow = nil
+        }
+        if ambiguousRow == nil, layout?.hasSplitTime(in: line) == true {
+            throw refuse(
+                "'\(Self.shown(line))' has a cell too many, so its time may have a decimal comma; write times with a "
+                    + "point, or separate the cells with semicolons")
         }
         guard let time = layout?.nanoseconds(in: line) else { throw refuse(Self.notATime(line)) }
         if let last = times.last, time < last {

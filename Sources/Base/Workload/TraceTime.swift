@@ -23,6 +23,22 @@ enum TraceTime {
         return value(whole, fraction, power: power)
     }
 
+    /// A row with a point for the decimal comma of ISO 8601, where a zone behind the digits proves that it is one.
+    static func withDecimalPoint(_ row: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+        for comma in row.indices.dropFirst(19)
+        where row[comma] == UInt8(ascii: ",") && row[comma - 3] == UInt8(ascii: ":") {
+            let digits = row[(comma + 1)...].prefix(while: \.isDigit)
+            let zone = row[digits.endIndex...].prefix { !$0.isSpace && !",;\"".utf8.contains($0) }
+            guard !digits.isEmpty, !zone.isEmpty, let offset = offsetSeconds(zone), abs(offset) <= 14 * 3600 else {
+                continue
+            }
+            var changed = Array(row)
+            changed[comma - row.startIndex] = UInt8(ascii: ".")
+            return changed[...]
+        }
+        return row
+    }
+
     /// The digits after a leading point.
     private static func fraction(startOf text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         text.first == UInt8(ascii: ".") ? text.dropFirst().prefix(while: \.isDigit) : text.prefix(0)

@@ -34,6 +34,33 @@ struct ArrivalTraceTests {
         #expect(error?.description.contains(message) == true, "\(error?.description ?? "nothing")")
     }
 
+    @Test(
+        "a decimal comma keeps its fraction",
+        arguments: [
+            "0\n0,25\n1\n", "time\n0\n0,25\n1\n", "2024-05-01T10:00:00Z\n2024-05-01T10:00:00,25Z\n2024-05-01T10:00:01Z",
+            "2024-05-01T10:00:00,000000000+00:00,a\n2024-05-01T12:00:00,250000000+02:00,b\n2024-05-01T10:00:01,0Z,c",
+            "2024-05-01 10:00:00\n2024-05-01 10:00:00,25\n2024-05-01 10:00:01",
+        ])
+    func decimalCommas(text: String) throws {
+        #expect(try trace(text).starts == [0, 250_000_000, 1_000_000_000])
+    }
+
+    @Test(
+        "a comma that may be a decimal mark as well as a separator is refused",
+        arguments: [
+            "0\n1,250\n", "0,25s\n0,5s\n", "0,25 get\n1,5 put\n", "time,key\n0,a\n0,25,b\n", "time,key\n0,25,b\n",
+            "0,a\n0,25,b\n", "2024-05-01 10:00:00,250000\n2024-05-01 10:00:01,500000\n",
+            "2024-05-01 10:00:00,100\n2024-05-01 10:00:01,5\n",
+        ])
+    func unclearCommas(text: String) {
+        #expect(throws: WorkloadError.self) { try trace(text) }
+    }
+
+    @Test(
+        "a comma before a column of numbers stays a separator",
+        arguments: ["time,size\n0,25\n1,5\n", "0,25,a\n1,5,b\n", "2024-05-01 10:00:00,25\n2024-05-01 10:00:01,1500\n"])
+    func columns(text: String) throws { #expect(try trace(text).starts == [0, 1_000_000_000]) }
+
     @Test("scaling a trace changes its mean rate and keeps its pattern")
     func scaling() throws {
         let own = try trace("0\n1\n1\n4\n")
