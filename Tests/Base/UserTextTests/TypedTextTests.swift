@@ -17,11 +17,34 @@ struct TypedTextTests {
         arguments: [
             ("1,8", ["1", "8"], false), ("2, 500", ["2", "500"], false), ("1000,2000", ["1000", "2000"], false),
             ("4,096", ["4096"], true), ("1,000,000", ["1000000"], true), ("2,500", ["2", "500"], true),
-            ("10,000/s", ["10000/s"], true),
+            ("10,000/s", ["10000/s"], true), ("16,1k", ["16", "1k"], true), ("16,1k,64k", ["16", "1k", "64k"], false),
+            ("0,5ms,9ms", ["0", "5ms", "9ms"], true), ("0, 5ms", ["0", "5ms"], false),
+            ("256,4KiB", ["256", "4KiB"], false), ("0,10ms", ["0", "10ms"], true),
         ])
     func commas(text: String, values: [String], isDoubtful: Bool) {
         #expect(CommaList(text).values == values)
         #expect((CommaList(text).doubt != nil) == isDoubtful)
+    }
+
+    @Test(
+        "a comma that is likely to be a decimal mark is a conflict, with a spelling for each reading",
+        arguments: [
+            ("0,5ms", "0.5ms", "'0ms, 5ms'"), ("12,5s", "12.5s", "'12s, 5s'"), ("1,5k", "1.5k", "'1, 5k'"),
+            ("0,250ms, 1s", "0.250ms", "'0ms, 250ms'"),
+            ("exponential:0,5ms", "exponential:0.5ms", "'exponential:0ms, 5ms'"),
+        ])
+    func decimalCommas(text: String, one: String, list: String) {
+        #expect(
+            CommaList(text).conflict?.description.hasSuffix("write \(one) for one value, or \(list) for a list") == true
+        )
+    }
+
+    @Test("a point that may separate thousands has two readings")
+    func points() {
+        #expect(TwoReadings(pointIn: "2.500/s")?.description.contains("2500/s for the larger number, or 2.5/s") == true)
+        for text in ["2.5", "0.500", "1.234", "1.500ms", "1.500k", "1000"] {
+            #expect(TwoReadings(pointIn: text) == nil)
+        }
     }
 
     @Test("control characters and formulas are shown as text")

@@ -58,12 +58,25 @@ struct NetworkTests {
     }
 
     @Test(
+        "a region matrix may be written as YAML or as a table of pings",
+        arguments: [
+            "---\na b: 10ms\na c: 20ms\nb c: 30ms\n...\n", "a, b: 10ms\r\na,c: 20 ms\r\nB <-> C: 30ms",
+            "a b: 10ms\na c: 19.5ms\nb a: 10ms\nb c: 30ms\nc a: 20.5ms",
+        ])
+    func matrixForms(text: String) throws {
+        let matrix = try RegionMatrix(parsing: text, name: "mine")
+        #expect(matrix.regions == ["a", "b", "c"])
+        #expect(matrix.roundTrips.map { $0.map { $0 / 1_000_000 } } == [[0, 10, 20], [10, 0, 30], [20, 30, 0]])
+    }
+
+    @Test(
         "an invalid region matrix is rejected with the reason and line",
         arguments: [
             ("", "at least two regions"), ("a b: 1ms\na c: 2ms", "'b c' is missing"),
             ("a b: 1ms\nb a: 2ms", "line 2: 'b a' is given twice"), ("a b 1ms", "line 1: write two regions"),
             ("a b: 1", "line 1: '1' isn't a round trip"), ("a b: 2h", "line 1: '2h' isn't"),
-            ("a b: 100s", "line 1: '100s' isn't"),
+            ("a b: 100s", "line 1: '100s' isn't"), ("a b: 1 5ms", "'1 5ms' isn't"),
+            ("a b: 20ms\na b: 21ms", "two times"),
         ])
     func wrongMatrix(text: String, message: String) {
         let error = #expect(throws: RegionMatrixError.self) { try RegionMatrix(parsing: text, name: "x") }

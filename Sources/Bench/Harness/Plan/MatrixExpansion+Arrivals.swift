@@ -79,7 +79,7 @@ extension MatrixExpansion {
         do {
             found = try traces.reference(to: path, rate: rate)
         } catch {
-            throw ScenarioError("\(error)", at: place)
+            throw ScenarioError("\(error)\(NamedFile.searched(for: path, at: place))", at: place)
         }
         trial.arrival = .trace(found.reference)
         let length = found.lengthNanoseconds

@@ -17,6 +17,7 @@ extension FieldReader {
 
     func bandwidth(_ text: String) throws(Refusal) -> UInt64? {
         if text == "none" { return nil }
+        if let conflict = Quantity.bitsOrBytes(in: text) { throw Refusal("\(conflict)") }
         guard let rate = Quantity.bytesPerSecond(text), Self.bandwidths.contains(rate) else {
             throw refuse(text, "bytes or bits a second are needed, from 1kB/s to 1000GB/s, or none")
         }
@@ -28,7 +29,7 @@ extension FieldReader {
             let matrix = try RegionMatrix(named: text)
             return matrix == .lan ? nil : RegionTable(name: text, roundTrips: matrix.roundTrips)
         } catch {
-            throw Refusal("\(error)".replacing("--region-matrix: ", with: ""))
+            throw Refusal("\(error)".replacing("--region-matrix: ", with: ""), file: text)
         }
     }
 

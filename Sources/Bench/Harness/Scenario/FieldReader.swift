@@ -8,7 +8,10 @@ struct FieldReader {
     /// Why a text was refused, without its source location.
     struct Refusal: Error {
         let reason: String
-        init(_ reason: String) { self.reason = reason }
+        /// The file that the text names, if any.
+        let file: String?
+
+        init(_ reason: String, file: String? = nil) { (self.reason, self.file) = (reason, file) }
     }
 
     typealias Reading<Value> = (String) throws(Refusal) -> Value
@@ -19,7 +22,8 @@ struct FieldReader {
         do throws(Refusal) {
             return try read(text.value.trimmed)
         } catch {
-            throw ScenarioError(error.reason, at: text.place)
+            let searched = error.file.map { NamedFile.searched(for: $0, at: text.place) } ?? ""
+            throw ScenarioError(error.reason + searched, at: text.place)
         }
     }
 

@@ -37,7 +37,7 @@ package struct Scenario: Sendable {
     ) throws(ScenarioError) {
         for (setting, values) in flags where !values.isEmpty {
             let place = ScenarioPlace.commandLine(setting == .systems ? "systems" : "--\(setting.flag)")
-            let typed = TypedValues(setting, flags: values, at: place)
+            let typed = try TypedValues(setting, flags: values, at: place)
             self.flags.append(Placed(setting, at: place))
             for index in matrices.indices { try matrices[index].set(setting, typed: typed) }
         }

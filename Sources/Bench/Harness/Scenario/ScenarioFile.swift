@@ -89,7 +89,13 @@ package struct ScenarioFile {
             guard let field = TrialSetting(rawValue: key.value) else {
                 throw unknown(key, valid: TrialSetting.allNames)
             }
-            try matrix.set(field, typed: TypedValues(field, runs: runs(try texts(value, of: field, key: key))))
+            let items = try texts(value, of: field, key: key)
+            let typed = try TypedValues(field, runs: runs(items))
+            let isPlain = value.sequence?.map { $0.scalar?.style == .plain } ?? []
+            try typed.checkParts(of: field, unquoted: zip(items, isPlain).filter(\.1).map(\.0))
+            let files = typed.texts.map { NamedFile($0, of: field) }
+            try matrix.set(field, to: files.map(\.text))
+            matrix.doubts[field] = typed.doubt ?? files.compactMap(\.doubt).first
         }
     }
 
@@ -133,7 +139,7 @@ package struct ScenarioFile {
             }
             return values
         case .mapping(let shares)
-        where field == .mix && shares.allSatisfy({ $0.key.scalar != nil && $0.value.scalar != nil }):
+        where field.hasParts && shares.allSatisfy({ $0.key.scalar != nil && $0.value.scalar != nil }):
             let parts = shares.map { "\($0.key.scalar?.string ?? "")=\($0.value.scalar?.string ?? "")" }
             return [Placed(parts.joined(separator: ","), at: place(node))]
         default:

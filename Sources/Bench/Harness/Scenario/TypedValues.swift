@@ -7,17 +7,11 @@ struct TypedValues {
     /// A warning, if a comma could have been meant otherwise.
     private(set) var doubt: String?
 
-    /// The settings whose values are numbers, which may have thousands separators.
-    private static let numeric: Set<TrialSetting> = [
-        .nodes, .clients, .inFlight, .threads, .think, .rate, .keyCount, .valueSize, .hold, .lease, .timeout, .warmUp,
-        .duration, .requests, .seed, .repetitions, .rtt, .jitter,
-    ]
-
     /// The values of a flag, which may have been given several times.
-    init(_ setting: TrialSetting, flags: [String], at place: ScenarioPlace) {
+    init(_ setting: TrialSetting, flags: [String], at place: ScenarioPlace) throws(ScenarioError) {
         for flag in flags {
-            if Self.numeric.contains(setting) {
-                add(CommaList(setting.facts.number == .one ? TypedNumber.ungrouped(flag) : flag), at: [place])
+            if setting.isNumeric {
+                try add(CommaList(setting.facts.number == .one ? TypedNumber.ungrouped(flag) : flag), at: [place])
             } else if setting == .faults, flag.contains(";") {
                 texts += flag.split(separator: ";").map { Placed($0.trimmed, at: place) }
             } else if setting.facts.keepsCommas {
@@ -34,26 +28,50 @@ struct TypedValues {
     /// The items of a list in a file.
     ///
     /// - Parameter runs: the items, together where only a comma stands between them, as in `[4,096]`.
-    init(_ setting: TrialSetting, runs: [[Placed<String>]]) {
+    init(_ setting: TrialSetting, runs: [[Placed<String>]]) throws(ScenarioError) {
         for run in runs {
-            guard Self.numeric.contains(setting) else {
+            guard setting.isNumeric else {
                 texts += run
                 continue
             }
             let list = CommaList(run.map(\.value).joined(separator: ","))
             // A single item such as "2,500" is no list. Reading it as one value fails with an example.
-            if run.count == 1, list.values.count > 1, list.doubt != nil {
+            if run.count == 1, list.values.count > 1, list.doubt != nil, list.conflict == nil {
                 texts += run
             } else {
-                add(list, at: run.map(\.place))
+                try add(list, at: run.map(\.place))
             }
         }
         if setting == .mix { joinMix() }
     }
 
-    private mutating func add(_ list: CommaList, at places: [ScenarioPlace]) {
+    private mutating func add(_ list: CommaList, at places: [ScenarioPlace]) throws(ScenarioError) {
+        if let conflict = list.conflict ?? list.values.lazy.compactMap(TwoReadings.init(pointIn:)).first {
+            throw ScenarioError("\(conflict)", at: places[0])
+        }
         texts += list.values.enumerated().map { Placed($1, at: places[places.count == list.values.count ? $0 : 0]) }
         if let found = list.doubt { doubt = "\(places[0]): \(found)" }
+    }
+
+    /// Refuses a list such as `[steps=8,reads=90%]`, whose items may be the parts of one value.
+    ///
+    /// - Parameter unquoted: the items that stand without quotes.
+    func checkParts(of setting: TrialSetting, unquoted: [Placed<String>]) throws(ScenarioError) {
+        func part(_ item: Placed<String>) -> (name: String, line: Int)? {
+            let sides = item.value.split(separator: "=")
+            guard sides.count == 2, !item.value.contains(","), case .file(_, let line, _) = item.place else {
+                return nil
+            }
+            return (sides[0].trimmed, line)
+        }
+        guard setting.hasParts, texts.count > 1, !texts.allSatisfy({ $0.value.hasSuffix("=100") }) else { return }
+        for (one, next) in zip(unquoted, unquoted.dropFirst()) {
+            guard let first = part(one), let second = part(next), first.line == second.line, first.name != second.name
+            else { continue }
+            let (typed, quoted) = ("\(one.value),\(next.value)", "\"\(one.value)\", \"\(next.value)\"")
+            throw ScenarioError(
+                "\(TwoReadings(typed, ("one trial", "\"\(typed)\""), ("two", quoted)))", at: one.place)
+        }
     }
 
     /// Joins `get=95` and `put=5`, which a list has taken apart. Alone, each would mean that one operation only.
@@ -71,4 +89,12 @@ struct TypedValues {
                 + "write its parts as one value in quotes, such as \"get=95,put=5\""
         }
     }
+}
+
+extension TrialSetting {
+    /// Whether the values are numbers, in which a comma or a point may separate thousands or begin a fraction.
+    var isNumeric: Bool { !facts.keepsCommas && facts.example.first?.isNumber == true }
+
+    /// Whether a value consists of parts `name=value` with commas between them.
+    var hasParts: Bool { self == .mix || self == .transaction }
 }

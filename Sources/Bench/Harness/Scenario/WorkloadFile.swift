@@ -31,12 +31,9 @@ package struct WorkloadFile {
 
     package init(_ text: String, path: String) throws(ScenarioError) {
         self.path = path
-        for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).map(\.trimmed).enumerated() {
-            guard let first = line.first, first != "#", first != "!" else { continue }
-            let place = ScenarioPlace.file(path: path, line: index + 1, column: 1)
-            let name = line.prefix { $0 != "=" && $0 != ":" }
-            guard name.count < line.count else { throw ScenarioError("a line of a workload is name=value", at: place) }
-            properties[name.trimmed.lowercased()] = Placed(line.dropFirst(name.count + 1).trimmed, at: place)
+        for entry in JavaProperties.entries(of: text) {
+            let place = ScenarioPlace.file(path: path, line: entry.line, column: 1)
+            properties[entry.name.lowercased()] = Placed(entry.value.trimmed, at: place)
         }
         guard properties.keys.contains(where: { $0 == "recordcount" || $0.hasSuffix("proportion") }) else {
             throw ScenarioError("this is no workload of YCSB: it has neither recordcount nor a proportion", at: start)
@@ -44,20 +41,27 @@ package struct WorkloadFile {
         try takeMix()
         try takeKeys()
         try takeValueSize()
-        take("threadcount", as: .clients)
-        take("target", as: .rate)
-        take("operationcount", as: .requests)
-        take("maxexecutiontime", as: .duration, unit: "s")
+        try take("threadcount", as: .clients)
+        try take("target", as: .rate)
+        try take("operationcount", as: .requests)
+        try take("maxexecutiontime", as: .duration, unit: "s")
         properties["workload"] = nil
         if !properties.isEmpty {
             notes.append("\(path): not used: \(properties.keys.sorted().joined(separator: ", "))")
         }
     }
 
-    /// Takes a number for which 0 means that there is none.
-    private mutating func take(_ name: String, as setting: TrialSetting, unit: String = "") {
-        guard let text = properties.removeValue(forKey: name), !text.value.isEmpty, text.value != "0" else { return }
+    /// Takes a number for which 0 means that there is none. A property without a value stays among those not used.
+    private mutating func take(_ name: String, as setting: TrialSetting, unit: String = "") throws(ScenarioError) {
+        guard properties[name]?.value != "", let text = try ungrouped(name), text.value != "0" else { return }
         settings.append((setting, text.map { $0 + unit }))
+    }
+
+    /// Removes a property that is one whole number, and returns it without thousands separators.
+    private mutating func ungrouped(_ name: String) throws(ScenarioError) -> Placed<String>? {
+        guard let text = properties.removeValue(forKey: name) else { return nil }
+        if let conflict = TwoReadings(pointIn: text.value) { throw ScenarioError("\(conflict)", at: text.place) }
+        return text.map { TypedNumber.ungrouped($0) }
     }
 
     private mutating func number(_ name: String, usually usual: Double) throws(ScenarioError) -> Double {
@@ -87,10 +91,10 @@ package struct WorkloadFile {
     }
 
     private mutating func takeKeys() throws(ScenarioError) {
-        if properties["recordcount"].flatMap({ Quantity.count($0.value) }) ?? 0 > 1000 {
+        if properties["recordcount"].flatMap({ Quantity.count(TypedNumber.ungrouped($0.value)) }) ?? 0 > 1000 {
             notes.append("\(path): only the first 1000 keys are loaded before the run; other reads may find no value")
         }
-        take("recordcount", as: .keyCount)
+        try take("recordcount", as: .keyCount)
         var law = properties.removeValue(forKey: "requestdistribution") ?? Placed("uniform", at: start)
         if law.value.lowercased() == "hotspot" {
             law.value +=
@@ -100,6 +104,10 @@ package struct WorkloadFile {
     }
 
     private mutating func takeValueSize() throws(ScenarioError) {
+        for name in ["fieldcount", "fieldlength"] {
+            let text = try ungrouped(name)
+            properties[name] = text
+        }
         let bytes = try number("fieldcount", usually: 10) * number("fieldlength", usually: 100)
         if properties["fieldlengthdistribution"]?.value == "constant" { properties["fieldlengthdistribution"] = nil }
         settings.append((.valueSize, Placed("\(Int(bytes))", at: start)))

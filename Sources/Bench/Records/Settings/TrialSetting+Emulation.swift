@@ -1,4 +1,5 @@
 import ProtocolKit
+import UserText
 
 extension TrialSetting {
     /// The settings that make a trial's surroundings.
@@ -72,6 +73,17 @@ extension Quantity {
         // In `Mb` and `Mbps` the small letter stands for bits.
         let bits = ["bit", "bps", "b"].first(where: amount.hasSuffix)
         return bytes(String(amount.dropLast(bits?.count ?? 0))).map { UInt64($0) / (bits == nil ? 1 : 8) }
+    }
+
+    /// The two readings of a bandwidth such as `100mb/s`, whose small letters don't tell bits from bytes.
+    package static func bitsOrBytes(in text: String) -> TwoReadings? {
+        let amount = text.lowercased().hasSuffix("/s") ? String(text.dropLast(2)) : text
+        guard let (_, unit) = TypedNumber.split(amount), unit.hasSuffix("b"), unit == unit.lowercased(),
+            bytes(inUnit: unit) != nil
+        else { return nil }
+        let prefix = unit == "kb" ? "k" : unit.dropLast().prefix(1).uppercased() + unit.dropLast().dropFirst()
+        let stem = amount.trimmed.dropLast(unit.count) + prefix
+        return TwoReadings(text, ("bytes", "\(stem)B/s"), ("bits", "\(stem)bit/s"))
     }
 
     /// A bandwidth as ``bytesPerSecond(_:)`` reads it back exactly.

@@ -81,7 +81,8 @@ struct VariedQuantity {
         var variable = LimitStudy.Variable(name: name, words: words, unit: unit)
         if case .slowDisk = target { variable.scalesSyncs = true }
         (self.variable, self.sample) = (variable, sample)
-        range = try Self.range(parts.count > 1 ? parts[1] : usual, unit)
+        let isBandwidth = [TrialSetting.bandwidth, .diskBandwidth].map(\.rawValue).contains(name) && unit == .bytes
+        range = try Self.range(parts.count > 1 ? parts[1] : usual, unit, isBandwidth: isBandwidth)
     }
 
     /// A generous time from one release of a lock until the next, in nanoseconds.
@@ -92,15 +93,23 @@ struct VariedQuantity {
         return sample.workload.holdNanoseconds + 2 * think + 4 * round
     }
 
-    private static func range(_ text: String, _ unit: Metric.Unit) throws(ScenarioError) -> ClosedRange<Double> {
+    private static func range(_ text: String, _ unit: Metric.Unit, isBandwidth: Bool) throws(ScenarioError)
+        -> ClosedRange<Double>
+    {
         let words = text.split(separator: "..", omittingEmptySubsequences: false).map(\.trimmed)
         if unit == .nanoseconds, let bare = words.first(where: { Double($0) != nil && Quantity.duration($0) == nil }) {
             throw ScenarioError(
                 "'\(bare)' needs a unit of time (ns, us, ms, s, m or h), as in 1ms..2s", at: .commandLine("--vary"))
         }
+        for word in words {
+            if let conflict = TwoReadings(pointIn: word) ?? (isBandwidth ? Quantity.bitsOrBytes(in: word) : nil) {
+                throw ScenarioError("\(conflict)", at: .commandLine("--vary"))
+            }
+        }
         let ends = words.map { end -> Double? in
             switch unit {
             case .nanoseconds: Quantity.duration(end).map { Double($0) }
+            case .bytes where isBandwidth: Quantity.bytesPerSecond(end).map { Double($0) }
             case .bytes: Quantity.bytes(end.replacing("/s", with: "")).map { Double($0) }
             default: Quantity.count(end.replacing("/s", with: "")).map { Double($0) }
             }

@@ -86,6 +86,22 @@ struct SavedFileTests {
         try await Command.script(line, files: [name: text]).expect(status: 64, error: cause)
     }
 
+    @Test("a file that a scenario names is looked for in the current folder, and then beside the scenario")
+    func beside() async throws {
+        let files = [
+            "s.yaml": "trials:\n  - {systems: raft, arrival: 'trace:t', region-matrix: m}", "t": "0\n0.2\n",
+            "m": "a b: 1ms",
+        ]
+        func run(after line: String) async throws -> Command.Result {
+            try await Command.script(
+                "mkdir sub; mv s.yaml t m sub; \(line); coordbench run sub/s.yaml --dry-run", files: files)
+        }
+        try await run(after: "cp sub/t .").expect(status: 0, error: "t is taken from the current folder, not from sub/")
+        try await run(after: "rm sub/t").expect(status: 64, error: "in the current folder and in sub/")
+        try await run(after: "rm sub/m").expect(status: 64, error: "in the current folder and in sub/")
+        #expect(try await run(after: "true").status == 0)
+    }
+
     @Test("a stray copy of a trial's record is no repetition")
     func copiedRecord() async throws {
         let result = try await Command.script(
