@@ -5,11 +5,13 @@ struct Explanation {
     private static let mostTransactions = 12
 
     private let versions: Versions
+    private let isByProcess: Bool
     private let words: HistoryWords
     private var history: TransactionHistory { versions.history }
 
-    init(_ versions: Versions) {
-        self.versions = versions
+    /// - Parameter order: the order that the edges of the kind `realTime` stand for.
+    init(_ versions: Versions, order: NamedLevel.Order? = .realTime) {
+        (self.versions, isByProcess) = (versions, order == .process)
         words = HistoryWords(versions.history)
     }
 
@@ -77,10 +79,10 @@ struct Explanation {
     }
 
     /// The counter-example of a search that has found no execution.
-    func example(refuting level: IsolationLevel, _ transactions: [Int]) -> Counterexample {
+    func example(refuting level: String, _ transactions: [Int]) -> Counterexample {
         let shown = Array(transactions.prefix(Self.mostTransactions))
         var example = example(
-            "not \(level.rawValue): every order of the writes of \(transactions.count) transactions leads to a cycle",
+            "not \(level): every order of the writes of \(transactions.count) transactions leads to a cycle",
             shown, on: Set(shown.flatMap { history.steps[history.transactions[$0].steps].map(\.key) }))
         if shown.count < transactions.count { example.notes.append("the first \(shown.count) of them are shown") }
         return example
@@ -90,22 +92,58 @@ struct Explanation {
 
     func example(of cycle: Cycle) -> Counterexample {
         let first = cycle.edges.indices.min { cycle.edges[$0].source < cycle.edges[$1].source } ?? 0
-        let edges = cycle.edges[first...] + cycle.edges[..<first]
-        let members = edges.map { Int($0.source) }
-        let keys = Set(edges.filter { $0.dependency != .realTime }.map { history.steps[Int($0.step)].key })
-        let title = cycle.anomaly == .realTime ? "\(cycle.shape.rawValue)-realtime" : cycle.anomaly.rawValue
-        let order = members.count > Self.mostTransactions ? ["\(members.count) transactions"] : members.map(words.name)
+        let edges = Array(cycle.edges[first...] + cycle.edges[..<first])
+        let shown = Self.shownPlaces(of: edges)
+        let members = shown.map { Int(edges[$0].source) }
+        let keys = Set(
+            shown.filter { edges[$0].dependency != .realTime }.map { history.steps[Int(edges[$0].step)].key })
+        let order = shown.count < edges.count ? ["\(edges.count) transactions"] : members.map(words.name)
         var example = example(
-            "\(title), \(cycle.anomaly.meaning): \(order.joined(separator: ", ")) must each come before the next, and "
-                + "the last before the first", Array(members.prefix(Self.mostTransactions)), on: keys)
-        example.cycle = edges.map { edge in
-            let source = Int(edge.source)
-            return Counterexample.Link(
-                transaction: "\(words.actor(source)): \(words.steps(of: source, on: keys))",
-                dependency: [.writeWrite: "ww", .writeRead: "wr", .readWrite: "rw"][edge.dependency] ?? "real time",
-                reason: reason(for: edge))
+            "\(title(of: cycle)): \(order.joined(separator: ", ")) must each come before the next, and the last before "
+                + "the first", members, on: keys)
+        var links: [Counterexample.Link] = []
+        for (place, next) in zip(shown, Array(shown.dropFirst()) + [edges.count]) {
+            links.append(link(edges[place], on: keys))
+            if next > place + 1 { links.append(link(skipping: edges[(place + 1)..<next])) }
         }
+        example.cycle = links
         return example
+    }
+
+    private func title(of cycle: Cycle) -> String {
+        guard cycle.anomaly == .realTime else { return "\(cycle.anomaly.rawValue), \(cycle.anomaly.meaning)" }
+        return isByProcess
+            ? "\(cycle.shape.rawValue)-process, an order that contradicts a process's own"
+            : "\(cycle.shape.rawValue)-realtime, \(cycle.anomaly.meaning)"
+    }
+
+    /// The places of the edges to show. Of a long cycle these are its ends, and the first edges that give it its name.
+    private static func shownPlaces(of edges: [DependencyGraph.Edge]) -> [Int] {
+        guard edges.count > mostTransactions else { return Array(edges.indices) }
+        let misses = edges.indices.filter { edges[$0].dependency == .readWrite }.prefix(2)
+        let timed = edges.indices.filter { edges[$0].dependency == .realTime }.prefix(1)
+        return Set([0, 1, 2, edges.count - 1]).union(misses).union(timed).sorted()
+    }
+
+    private func name(_ dependency: DependencyGraph.Dependency) -> String {
+        [.writeWrite: "ww", .writeRead: "wr", .readWrite: "rw"][dependency] ?? (isByProcess ? "process" : "real time")
+    }
+
+    private func link(_ edge: DependencyGraph.Edge, on keys: Set<Int32>) -> Counterexample.Link {
+        Counterexample.Link(
+            transaction: "\(words.actor(Int(edge.source))): \(words.steps(of: Int(edge.source), on: keys))",
+            dependency: name(edge.dependency), reason: reason(for: edge))
+    }
+
+    /// One link for a stretch of a long cycle. It has the dependency by which the stretch is left.
+    private func link(skipping edges: ArraySlice<DependencyGraph.Edge>) -> Counterexample.Link {
+        let (first, last) = (edges[edges.startIndex], edges[edges.endIndex - 1])
+        guard edges.count > 1 else { return link(last, on: last.step < 0 ? [] : [history.steps[Int(last.step)].key]) }
+        let kinds = Set(edges.map(\.dependency)).sorted { $0.rawValue < $1.rawValue }.map { name($0) }
+        return Counterexample.Link(
+            transaction: "\(words.name(Int(first.source))) to \(words.name(Int(last.source))): \(edges.count) "
+                + "transactions that aren't shown, linked by \(kinds.joined(separator: ", "))",
+            dependency: name(last.dependency), reason: reason(for: last))
     }
 
     private func reason(for edge: DependencyGraph.Edge) -> String {
@@ -124,7 +162,8 @@ struct Explanation {
             return "\(target) \(words.read(step)), and so saw \(source)'s \(write(by: edge.source))"
         case .readWrite:
             return "\(source) \(words.read(step)), and so missed \(target)'s \(write(by: edge.target))"
-        default: return "\(source) had committed before \(target) began"
+        default:
+            return "\(source) had committed before \(isByProcess ? "its process began \(target)" : "\(target) began")"
         }
     }
 }

@@ -5,6 +5,10 @@ import Verification
 /// A level is `correct` only if an execution at that level explains all reads, and some read depended on another
 /// transaction. For lists that were read to their ends this takes linear time. Otherwise it needs an ``OrderSearch``.
 package struct IsolationFindings: Sendable {
+    static let withoutRealTime = "the history has no invocations, so it doesn't show the order of real time"
+    static let unfinishedSearch =
+        "no forbidden anomaly was found, but the search for an order of the writes ended without one"
+
     /// A counter-example for each anomaly that was found.
     package private(set) var examples: [Anomaly: Counterexample] = [:]
     /// The anomalies that the history may have, although none was found.
@@ -16,6 +20,9 @@ package struct IsolationFindings: Sendable {
     package let observedWrites: Int
     /// Whether no read depended on another transaction, and nothing else keeps the history from proving a level.
     package let isVacuous: Bool
+    /// Why the history can't prove any level; nil if it can.
+    private(set) var obstacle: String?
+    private let hasRealTime: Bool
     private var verdicts: [IsolationLevel: Verdict] = [:]
 
     /// Checks a history.
@@ -36,11 +43,14 @@ package struct IsolationFindings: Sendable {
             )
         }()
         (committed, dependencies) = (versions.hasCommitted.count { $0 }, counts.all)
-        observedWrites = counts.observed
+        (observedWrites, hasRealTime) = (counts.observed, history.hasInvocations)
         isVacuous = counts.byReads == 0 && history.obstacle == nil && history.gaps == 0
         let (search, explanation) = (CycleSearch(graph), Explanation(versions))
         for (anomaly, evidence) in versions.evidence { examples[anomaly] = explanation.example(of: anomaly, evidence) }
         for (anomaly, cycle) in search.cycles { examples[anomaly] = explanation.example(of: cycle) }
+        if !history.hasInvocations, examples.removeValue(forKey: .garbageRead) != nil {
+            obstacle = "a value was read that no completion has; its transaction may never have ended"
+        }
         if examples.count > 1 { examples[.realTime] = nil }
         unsettled = search.unsettled
         // Two updates of one version miss each other while their order is unknown, but that is no write skew.
@@ -52,8 +62,9 @@ package struct IsolationFindings: Sendable {
         }
         if examples.keys.contains(where: { $0 != .realTime }) { unsettled.insert(.realTime) }
 
-        let obstacle =
-            history.obstacle ?? (history.gaps > 0 ? "\(history.gaps) elements of lists were never shown" : nil)
+        obstacle =
+            history.obstacle ?? obstacle
+            ?? (history.gaps > 0 ? "\(history.gaps) elements of lists were never shown" : nil)
             ?? (counts.byReads == 0 ? "no committed transaction read a key that another one wrote" : nil)
         for level in IsolationLevel.allCases {
             let proof: Verdict? = obstacle.map { .unknown(reason: $0) } ?? (openLevels.contains(level) ? nil : .correct)
@@ -68,7 +79,7 @@ package struct IsolationFindings: Sendable {
                 switch order.run(until: { isOver(level, $0) }) {
                 case .found: verdicts[level] = .correct
                 case .refuted(let members) where isConclusive:
-                    verdicts[level] = .violated(explanation.example(refuting: level, members))
+                    verdicts[level] = .violated(explanation.example(refuting: level.rawValue, members))
                 case .refuted, .gaveUp: break
                 }
             }
@@ -79,9 +90,9 @@ package struct IsolationFindings: Sendable {
     package var anomalies: [Anomaly] { Anomaly.allCases.filter { examples[$0] != nil } }
 
     package func verdict(at level: IsolationLevel) -> Verdict {
-        known(at: level)
-            ?? .unknown(
-                reason: "no forbidden anomaly was found, but the search for an order of the writes ended without one")
+        let verdict = known(at: level) ?? .unknown(reason: Self.unfinishedSearch)
+        let needsTimes = level == .strictSerializable && !hasRealTime && verdict.isCorrect
+        return needsTimes ? .unknown(reason: Self.withoutRealTime) : verdict
     }
 
     /// The strongest level that the history is proved to meet.

@@ -66,6 +66,8 @@ package struct TransactionHistory: Sendable {
     private var symbols: [String] = []
     /// Why the history can't prove a level, whatever its transactions are.
     package var obstacle: String?
+    /// Whether the history says when its transactions began. Otherwise it may lack those that never ended.
+    var hasInvocations = true
     /// The unit of the times, if it isn't nanoseconds.
     var unit: String?
     /// Says what the names of transactions mean.

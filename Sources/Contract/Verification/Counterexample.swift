@@ -29,9 +29,9 @@ public struct Counterexample: Sendable, Hashable, Codable {
 
     /// A transaction of a dependency cycle, and why it must come before the next one.
     public struct Link: Sendable, Hashable, Codable {
-        /// The transaction's name and steps.
+        /// The transaction's name and steps. In a long cycle, a link may stand for many transactions.
         public var transaction: String
-        /// The kind of dependency: `ww`, `wr`, `rw` or `real time`.
+        /// The kind of dependency: `ww`, `wr`, `rw`, `real time` or `process`.
         public var dependency: String
         /// The observation that puts the transaction before the next one.
         public var reason: String

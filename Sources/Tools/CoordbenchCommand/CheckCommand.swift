@@ -21,7 +21,7 @@ struct CheckCommand: ParsableCommand {
 
             Models: \(HistoryModel.listing)
 
-            Models of transactions, in EDN or JSON: list-append (steps [:append key element] and [:r key list]); \
+            Models of transactions: list-append (steps [:append key element] and [:r key list]); \
             rw-register ([:w key value] and [:r key value]); bank (:transfer, and :read of all balances). They are \
             checked against an isolation level.
 
@@ -121,6 +121,10 @@ struct CheckCommand: ParsableCommand {
         switch model {
         case .transactions(let model): return try transactions().run(model, budget: budget)
         case .bank: return try transactions().runBank(total: total, allowsNegative: negativeBalances)
+        case .set:
+            return try SetHistoryCheck(
+                isLinearizable: try consistency.isSetLinearizable(), limit: mostOperations, ignoresTimes: ignoreTimes
+            ).run(input)
         case .operations(let operations):
             var reader = HistoryReader(
                 model: operations, failedCompareAndSet: failedCas, limit: mostOperations, ignoresTimes: ignoreTimes)
@@ -136,7 +140,8 @@ extension HistoryModel {
     static var listing: String {
         """
         register (:read, :write); cas-register (and :cas [old new]); kv (:get, :put, :delete, :cas and :append of a \
-        text, on keys); append (:append a value, :read the list); mutex (:acquire, :release).
+        text, on keys); append (:append a value, :read the list); mutex (:acquire, :release); set (:add an \
+        element, :read all).
         """
     }
 }

@@ -8,9 +8,10 @@ enum CheckedModel: Hashable, CaseIterable, ExpressibleByArgument {
     case operations(HistoryModel)
     case transactions(TransactionReader.Model)
     case bank
+    case set
 
     static let allCases =
-        HistoryModel.allCases.map(operations) + TransactionReader.Model.allCases.map(transactions) + [.bank]
+        HistoryModel.allCases.map(operations) + TransactionReader.Model.allCases.map(transactions) + [.bank, .set]
     static var allValueStrings: [String] { allCases.map(\.name) }
 
     init?(argument: String) {
@@ -23,6 +24,7 @@ enum CheckedModel: Hashable, CaseIterable, ExpressibleByArgument {
         case .operations(let model): model.rawValue
         case .transactions(let model): model.rawValue
         case .bank: "bank"
+        case .set: "set"
         }
     }
 
@@ -32,14 +34,17 @@ enum CheckedModel: Hashable, CaseIterable, ExpressibleByArgument {
 /// The value of `check --consistency`.
 enum CheckedConsistency: Hashable, CaseIterable, ExpressibleByArgument {
     case operations(ConsistencyModel)
-    case transactions(IsolationLevel)
+    case transactions(NamedLevel)
 
-    static let allCases = ConsistencyModel.allCases.map(operations) + IsolationLevel.allCases.map(transactions)
+    static let allCases = ConsistencyModel.allCases.map(operations) + NamedLevel.all.map(transactions)
     static var allValueStrings: [String] { allCases.map(\.defaultValueDescription) }
 
     init?(argument: String) {
-        // Elle has both names for it.
-        let name = argument == "strong-serializable" ? IsolationLevel.strictSerializable.rawValue : argument
+        // Elle has two names for each of these.
+        let synonyms = [
+            "strong-serializable": IsolationLevel.strictSerializable, "conflict-serializable": .serializable,
+        ]
+        let name = synonyms[argument]?.rawValue ?? argument
         guard let known = Self.allCases.first(where: { $0.defaultValueDescription == name }) else { return nil }
         self = known
     }
@@ -48,15 +53,22 @@ enum CheckedConsistency: Hashable, CaseIterable, ExpressibleByArgument {
     var defaultValueDescription: String {
         switch self {
         case .operations(let model): model.rawValue
-        case .transactions(let level): level.rawValue
+        case .transactions(let level): level.name
         }
     }
 
     /// The isolation level. Linearizability of whole transactions is strict serializability.
-    func level(for model: CheckedModel) throws(ScenarioError) -> IsolationLevel {
+    func level(for model: CheckedModel) throws(ScenarioError) -> NamedLevel {
         if case .transactions(let level) = self { return level }
-        guard self == .operations(.linearizable) else { throw refusal(model, IsolationLevel.allCases.map(\.rawValue)) }
-        return .strictSerializable
+        guard self == .operations(.linearizable) else { throw refusal(model, NamedLevel.all.map(\.name)) }
+        return NamedLevel(.strictSerializable)
+    }
+
+    /// Whether a set must be linearizable. Otherwise it must only be complete in the end.
+    func isSetLinearizable() throws(ScenarioError) -> Bool {
+        let valid = [ConsistencyModel.linearizable, .eventual]
+        guard valid.map(Self.operations).contains(self) else { throw refusal(.set, valid.map(\.rawValue)) }
+        return self == .operations(.linearizable)
     }
 
     func model(for model: CheckedModel) throws(ScenarioError) -> ConsistencyModel {

@@ -4,7 +4,7 @@ import Verification
 /// Reads a history of transactions and judges it against an isolation level.
 struct TransactionCheck {
     var input: HistoryInput
-    var level: IsolationLevel
+    var level: NamedLevel
     var limit: Int
     var ignoresTimes: Bool
 
@@ -18,13 +18,17 @@ struct TransactionCheck {
         }
         let read = ContinuousClock.now
         let findings: IsolationFindings
+        let verdict: Verdict
         let most = 1_000_000 + Self.workForOtherLevels * reader.history.steps.count
-        do {
+        let asked = level.equivalent
+        let isOver = { (isDecisive: Bool, work: Int) in
+            ContinuousClock.now - read > budget || (!isDecisive && work > most)
+        }
+        do throws(RepeatedWrite) {
             findings = try IsolationFindings(
-                of: reader.history, searching: [level] + IsolationLevel.allCases.reversed().filter { $0 != level }
-            ) {
-                ContinuousClock.now - read > budget || ($0 != level && $1 > most)
-            }
+                of: reader.history, searching: IsolationLevel.allCases.reversed().sorted { $0 == asked && $1 != asked }
+            ) { isOver($0 == asked, $1) }
+            verdict = try LevelCheck(reader.history, findings, until: isOver).verdict(at: level)
         } catch {
             let places =
                 reader.areNamedByLine
@@ -37,14 +41,16 @@ struct TransactionCheck {
         }
         let open = IsolationLevel.allCases.filter { findings.verdict(at: $0).isUnknown }.map(\.rawValue)
         let notes = open.isEmpty ? [] : ["neither proved nor refuted: \(open.joined(separator: ", "))"]
+        let isByProcess = verdict.counterexample?.cycle?.contains { $0.dependency == "process" } == true
         return CheckFinding(
-            file: input.file, form: reader.format.rawValue, model: model.rawValue, consistency: level.rawValue,
-            verdict: findings.verdict(at: level), operations: reader.history.transactions.count,
+            file: input.file, form: reader.format.rawValue, model: model.rawValue, consistency: level.name,
+            verdict: verdict, operations: reader.history.transactions.count,
             keys: reader.history.keys.count, processes: reader.processes,
             readNanoseconds: (read - start).wholeNanoseconds,
             judgeNanoseconds: (ContinuousClock.now - read).wholeNanoseconds,
             notes: reader.notes + notes + ["reads by a predicate, and so phantoms, aren't covered"],
-            anomalies: findings.anomalies.map(\.rawValue), strongestLevel: findings.strongestLevel?.rawValue)
+            anomalies: findings.anomalies.map(\.rawValue) + (isByProcess ? ["process-order"] : []),
+            strongestLevel: findings.strongestLevel?.rawValue)
     }
 
     func runBank(total: Int64?, allowsNegative: Bool) throws -> CheckFinding {
@@ -56,7 +62,7 @@ struct TransactionCheck {
         let read = ContinuousClock.now
         let verdict = bank.verdict(at: level)
         return CheckFinding(
-            file: input.file, form: bank.format.rawValue, model: "bank", consistency: level.rawValue, verdict: verdict,
+            file: input.file, form: bank.format.rawValue, model: "bank", consistency: level.name, verdict: verdict,
             operations: bank.operations, keys: bank.accounts, processes: bank.processes,
             readNanoseconds: (read - start).wholeNanoseconds,
             judgeNanoseconds: (ContinuousClock.now - read).wholeNanoseconds, notes: bank.notes,

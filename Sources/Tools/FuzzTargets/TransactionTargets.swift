@@ -9,9 +9,12 @@ extension FuzzTarget {
                 let findings = unlessRefused {
                     let reader = try TransactionReader(
                         model, limit: 100_000, ignoresTimes: false, source: source(region))
-                    return try IsolationFindings(of: reader.history, searching: IsolationLevel.allCases) {
+                    let findings = try IsolationFindings(of: reader.history, searching: IsolationLevel.allCases) {
                         $1 > 100_000
                     }
+                    let check = LevelCheck(reader.history, findings) { $1 > 10_000 }
+                    for level in NamedLevel.all { _ = try check.verdict(at: level) }
+                    return findings
                 }
                 guard let findings else { return false }
                 let verdicts = IsolationLevel.allCases.map(findings.verdict)
@@ -27,7 +30,16 @@ extension FuzzTarget {
                     try BankCheck(
                         total: nil, allowsNegative: false, limit: 100_000, ignoresTimes: false, source: source(region))
                 } != nil
-            }
+            },
+            FuzzTarget("history/set") { region throws(FuzzFailure) in
+                let history = unlessRefused {
+                    try SetHistory(limit: 100_000, ignoresTimes: false, source: source(region))
+                }
+                guard let check = history.map(SetCheck.init) else { return false }
+                guard check.verdict(isLinearizable: true).isViolated || !check.verdict(isLinearizable: false).isViolated
+                else { throw FuzzFailure("a set that loses elements is linearizable") }
+                return true
+            },
         ]
 
     private static func source(_ region: UnsafeRawBufferPointer) -> () throws(HistoryError) -> [UInt8] {

@@ -22,4 +22,25 @@ struct BruteForceTests {
         }
         #expect(verdicts.count == 3 * IsolationLevel.allCases.count)
     }
+
+    @Test("every verdict at a level with an order agrees", arguments: [true, false])
+    func ordered(hasLists: Bool) throws {
+        let levels = NamedLevel.all.filter { $0.base != nil && $0.equivalent == nil }
+        var stricter: Set<String> = []
+        for seed in 1...Self.seeds / 2 {
+            let small = SmallHistory(seed: seed, hasLists: hasLists)
+            let history = small.history
+            let findings = try IsolationFindings(of: history, searching: []) { _, _ in false }
+            for level in levels {
+                let base = try #require(level.base)
+                let verdict = try LevelCheck(history, findings) { _, _ in false }.verdict(at: level)
+                try #require(
+                    verdict.isViolated != small.meets(base, keeping: level.order),
+                    "seed \(seed), \(level.name): \(verdict)\n\(small)")
+                try #require(verdict.reason?.hasPrefix("no committed transaction read") != false, "seed \(seed)")
+                if verdict.isViolated, !findings.verdict(at: base).isViolated { stricter.insert(level.name) }
+            }
+        }
+        #expect(stricter.count >= 3)
+    }
 }

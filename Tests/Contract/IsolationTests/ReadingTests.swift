@@ -31,7 +31,8 @@ struct ReadingTests {
             ("", "the file is empty"), ("hello", "line 1: something other"),
             ("\n{:process 0 :type :invoke :value [[:append 1", "line 2: the file ends inside"),
             ("[{:process 0 :type :invoke :value []}", "outer list"),
-            ("{:process 0 :type :ok :value []}", "nothing under way"),
+            ("{:process 0 :type :ok :value []}\n{:process 0 :type :invoke :value []}", "line 1: an :ok of process 0"),
+            ("0 :invoke :txn [[:append 1\n1]]", "line 1: a step that isn't"),
             ("{:process 0 :type :invoke :value []}\n{:process 0 :type :invoke :value []}", "line 2: process 0 begins"),
             ("{:process 0 :type :start :value []}", "no type of event :start"), ("{:type :ok}", "without 'process'"),
             ("{:process 0 :type :invoke :type :ok}", "each field once"),
@@ -58,6 +59,47 @@ struct ReadingTests {
         let many = (0..<2_000).map { concurrent(["[:append \($0) 1]\(padding)[:r \($0) [1]]"]) }.joined(separator: "\n")
         #expect(try read(many).history.transactions.count == 2_000)
         #expect(try read(many, limit: 5).history.obstacle == "the history has more than 5 operations")
+    }
+
+    @Test("log lines are read after any prefix, and other lines are counted")
+    func log() throws {
+        let text = """
+            [2024-05-01 10:00:00,123] INFO starting
+            0\t:invoke\t:txn\t[[:w 4 1]]
+            :nemesis :info :kill {"n1
+            INFO jepsen.util:0 :fail :txn [[:w 4 1]] :conflict
+            1   :invoke :txn    [[:r 4 nil]]
+            1   :ok     :txn    [[:r 4 1]]
+            """
+        #expect(try findings(text, .register).anomalies == [.abortedRead])
+        #expect(try read(text, .register).notes.contains("lines without an event: 1; skipped"))
+    }
+
+    @Test("completions alone decide every level that needs no real time")
+    func completions() throws {
+        func alone(_ values: String...) -> String {
+            values.enumerated().map { "{:process \($0) :type :ok :value [\($1)]}" }.joined(separator: "\n")
+        }
+        let late = try findings(alone("[:append 1 1]", "[:r 1 []]"))
+        #expect(late.strongestLevel == .serializable && late.verdict(at: .strictSerializable).isUnknown)
+        #expect(try findings(alone("[:r 2 []] [:append 1 1]", "[:r 1 []] [:append 2 1]")).anomalies == [.writeSkew])
+        // The transaction that appended 2 may have had no completion.
+        #expect(try findings(alone("[:append 1 1]", "[:r 1 [1 2]]")).verdict(at: .readCommitted).isUnknown)
+    }
+
+    @Test("without indices, a transaction precedes another only if the file and the times agree")
+    func earlyTimes() throws {
+        func history(readFrom start: Int, to end: Int) -> String {
+            """
+            {:process 0 :type :invoke :value [[:append 1 1]] :time 100}
+            {:process 0 :type :ok :value [[:append 1 1]] :time 200}
+            {:process 1 :type :invoke :value [[:r 1 nil]] :time \(start)}
+            {:process 1 :type :ok :value [[:r 1 []]] :time \(end)}
+            """
+        }
+        #expect(try findings(history(readFrom: 170, to: 300)).strongestLevel == .strictSerializable)
+        #expect(try findings(history(readFrom: 230, to: 300)).anomalies == [.realTime])
+        #expect(throws: HistoryError.self) { try read(history(readFrom: 10, to: 30)) }
     }
 
     @Test("a repeated append is an error that names both lines")

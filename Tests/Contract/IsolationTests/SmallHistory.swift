@@ -73,8 +73,20 @@ struct SmallHistory {
         if let value = step.written { state[step.key] = (hasLists ? state[step.key] : []) + [value] }
     }
 
+    /// The process of each transaction: the first whose last transaction was answered before.
+    var processes: [Int] {
+        var ends: [UInt64] = []
+        return transactions.map { transaction in
+            let free = ends.firstIndex { $0 < transaction.invoked } ?? ends.count
+            if free == ends.count { ends.append(0) }
+            ends[free] = transaction.outcome == .unknown ? .max : transaction.returned
+            return free
+        }
+    }
+
     var history: TransactionHistory {
         var history = TransactionHistory()
+        let processes = processes
         for (number, transaction) in transactions.enumerated() {
             for step in transaction.steps {
                 let key = history.place(ofKey: Int64(step.key))
@@ -87,22 +99,30 @@ struct SmallHistory {
                 }
             }
             history.end(
-                transaction.outcome, process: Int64(number), invoked: transaction.invoked,
+                transaction.outcome, process: Int64(processes[number]), invoked: transaction.invoked,
                 returned: transaction.returned)
         }
         return history
     }
 
     /// Tries every order of commits, with and without each unanswered transaction.
-    func meets(_ level: IsolationLevel) -> Bool {
+    func meets(_ level: IsolationLevel) -> Bool { meets(min(level, .serializable), keeping: NamedLevel(level).order) }
+
+    func meets(_ level: IsolationLevel, keeping kept: NamedLevel.Order?) -> Bool {
+        let processes = processes
+        func precedes(_ first: Int, _ second: Int) -> Bool {
+            kept != nil && transactions[first].outcome == .committed
+                && transactions[first].returned < transactions[second].invoked
+                && (kept == .realTime || processes[first] == processes[second])
+        }
         func extends(_ order: [Int], _ states: [State]) -> Bool {
             let left = transactions.indices.filter { !order.contains($0) && transactions[$0].outcome != .aborted }
             let owed = left.filter { transactions[$0].outcome == .committed }
             return owed.isEmpty
                 || left.contains { next in
-                    let isEarly = owed.contains { transactions[$0].returned < transactions[next].invoked }
-                    guard !isEarly || level != .strictSerializable,
-                        explains(transactions[next], after: order, states, level)
+                    let seen = (order.lastIndex { precedes($0, next) } ?? -1) + 1
+                    guard !owed.contains(where: { precedes($0, next) }),
+                        explains(transactions[next], after: order, seeing: seen, states, level)
                     else { return false }
                     var state = states[states.count - 1]
                     for step in transactions[next].steps { apply(step, to: &state) }
@@ -112,9 +132,9 @@ struct SmallHistory {
         return extends([], [State(repeating: [], count: keys)])
     }
 
-    private func explains(_ transaction: Transaction, after order: [Int], _ states: [State], _ level: IsolationLevel)
-        -> Bool
-    {
+    private func explains(
+        _ transaction: Transaction, after order: [Int], seeing seen: Int, _ states: [State], _ level: IsolationLevel
+    ) -> Bool {
         guard transaction.outcome == .committed else { return true }
         func reads(from start: State, or others: [State]) -> Bool {
             var (state, written) = (start, Set<Int>())
@@ -129,6 +149,6 @@ struct SmallHistory {
             return reads(from: states[states.count - 1], or: level == .readCommitted ? states : [])
         }
         let lastRival = order.lastIndex { !transactions[$0].writtenKeys.isDisjoint(with: transaction.writtenKeys) }
-        return states[((lastRival ?? -1) + 1)...].contains { reads(from: $0, or: []) }
+        return states[max(seen, (lastRival ?? -1) + 1)...].contains { reads(from: $0, or: []) }
     }
 }

@@ -96,6 +96,23 @@ struct HistoryReaderTests {
         #expect(Self.labels(try Self.read(events, ignoresTimes: true)) == ["write 1"])
     }
 
+    @Test("without indices, an invocation keeps a time that steps back, and joined logs are refused")
+    func earlyTimes() throws {
+        func read(by process: Int, from start: Int, to end: Int) throws -> KeyValueOperation? {
+            try Self.read(
+                """
+                {:process 0, :type :invoke, :f :write, :value 1, :time 100}
+                {:process 0, :type :ok, :f :write, :value 1, :time 200}
+                {:process \(process), :type :invoke, :f :read, :value nil, :time \(start)}
+                {:process \(process), :type :ok, :f :read, :value nil, :time \(end)}
+                """
+            ).operations.last
+        }
+        #expect(try read(by: 1, from: 170, to: 300)?.invokedNanoseconds == 170)
+        #expect(try read(by: 0, from: 170, to: 300)?.invokedNanoseconds == 201)
+        #expect(throws: HistoryError.self) { try read(by: 1, from: 10, to: 30) }
+    }
+
     @Test("events are read from a log, and other lines are skipped")
     func log() throws {
         let history = try Self.read(

@@ -11,7 +11,9 @@ struct Cycle {
         switch misses.count {
         case 0: return edges.contains { $0.dependency == .writeRead } ? .circularFlow : .writeCycle
         case 1: return .single
-        default: return misses.contains { misses.contains(($0 + 1) % edges.count) } ? .writeSkew : .nonadjacent
+        default:
+            return misses.contains { edges[($0 + 1) % edges.count].dependency == .readWrite }
+                ? .writeSkew : .nonadjacent
         }
     }
 

@@ -14,9 +14,33 @@ struct CycleSearch {
     private var marks: [(search: Int32, vertex: Int32, edge: Int32)] = []
     private var searches: Int32 = 0
     private var work = 0
+    /// The level that must forbid a cycle's shape for the cycle to be kept.
+    private let strongest: IsolationLevel
+
+    private init(_ whole: DependencyGraph, keepingUpTo strongest: IsolationLevel) {
+        (graph, originals) = whole.cyclicPart()
+        self.strongest = strongest
+    }
+
+    /// A short cycle that a level forbids if the graph's order of transactions counts like ww; nil if there is none.
+    static func shortest(in whole: DependencyGraph, forbiddenAt level: IsolationLevel) -> Cycle? {
+        var search = CycleSearch(whole, keepingUpTo: level)
+        let (graph, rule) = (search.graph, PathRule.forbidden(at: level, withOrder: true))
+        let components = Components(of: graph, under: rule)
+        let bounds = Components(of: graph, under: .forbidden(at: .strictSerializable))
+        var best: Cycle?
+        for start in 0..<graph.transactions {
+            guard let state = components.cyclicState(of: start) else { continue }
+            search.search(
+                from: start, rule, states: (state, state), within: bounds, shorterThan: best?.edges.count ?? .max)
+            best = Anomaly.allCases.compactMap { search.cycles[$0] }.min { $0.edges.count < $1.edges.count }
+            if let best, best.edges.count == 2 || search.work > 2_000_000 + 4 * graph.edges.count { break }
+        }
+        return best
+    }
 
     init(_ whole: DependencyGraph) {
-        (graph, originals) = whole.cyclicPart()
+        self.init(whole, keepingUpTo: .strictSerializable)
         guard graph.nodes > 0 else { return }
         let serial = Components(of: graph, under: .forbidden(at: .serializable))
         for level in IsolationLevel.allCases where (level == .strictSerializable) != serial.hasCycle {
@@ -96,7 +120,7 @@ struct CycleSearch {
             if edge.dependency == .onward { path[path.count - 1].target = edge.target } else { path.append(edge) }
         }
         for cycle in Cycle.all(on: path) where cycle.edges.count < cycles[cycle.anomaly]?.edges.count ?? .max {
-            cycles[cycle.anomaly] = cycle
+            if cycle.shape.forbiddenFrom <= strongest { cycles[cycle.anomaly] = cycle }
         }
     }
 }

@@ -20,7 +20,9 @@ struct Dependencies {
     /// The levels for which the order of some writes is open, so that a graph without cycles proves nothing.
     private(set) var openLevels: Set<IsolationLevel> = []
 
-    init(_ versions: Versions) {
+    /// - Parameter order: the order of transactions to add. Its edges are of the kind `realTime`.
+    /// - Parameter bridgesLists: whether ww also leads over elements that no committed transaction has appended.
+    init(_ versions: Versions, order: NamedLevel.Order? = .realTime, bridgesLists: Bool = false) {
         self.versions = versions
         nodes = versions.history.transactions.count
         edges.reserveCapacity(2 * history.steps.count + 3 * nodes)
@@ -33,9 +35,10 @@ struct Dependencies {
                 addRegister(key, writes: writes)
             } else {
                 addList(key, unplaced: versions.isListWhole[key] ? writes : [])
+                if bridgesLists { addBridges(key, unplaced: versions.isListWhole[key] ? writes : []) }
             }
         }
-        addRealTime()
+        if order == .realTime { addRealTime() } else if order == .process { addProcessOrder() }
     }
 
     var graph: DependencyGraph {
@@ -66,6 +69,18 @@ struct Dependencies {
         if let version { addVersion(version, before: unplaced, overwrites: true) }
         // A serial order may place these appends freely, but snapshots must also keep them from overlapping.
         if unplaced.count > 1 { openLevels.insert(.snapshotIsolation) }
+    }
+
+    private mutating func addBridges(_ key: Int, unplaced: [Int]) {
+        var (writer, isAfterHole) = (Int32?.none, false)
+        for place in 0..<history.lists[key].count {
+            let step = versions.append(at: place + 1, of: key)
+            if let step, let writer, isAfterHole { add(.writeWrite, writer, versions.owner[step], step) }
+            isAfterHole = step.map { history.transactions[Int(versions.owner[$0])].outcome != .committed } ?? true
+            if let step, !isAfterHole { writer = versions.owner[step] }
+        }
+        guard let writer, isAfterHole else { return }
+        for step in unplaced { add(.writeWrite, writer, versions.owner[step], step) }
     }
 
     private mutating func addRegister(_ key: Int, writes: [Int]) {
@@ -117,6 +132,17 @@ struct Dependencies {
         }
         guard let junction else { return }
         for step in later { add(.onward, junction, versions.owner[step], step) }
+    }
+
+    /// Leads each answered commit to the later transactions of its process. One without an answer may commit at any time.
+    private mutating func addProcessOrder() {
+        var latest: [Int64: Int32] = [:]
+        for (number, transaction) in history.transactions.enumerated() where versions.hasCommitted[number] {
+            if let before = latest[transaction.process] {
+                add(.realTime, before, Int32(number), Int(DependencyGraph.noStep))
+            }
+            if transaction.outcome == .committed { latest[transaction.process] = Int32(number) }
+        }
     }
 
     /// Leads each answered commit through the chain of later answers to all transactions that began afterwards.

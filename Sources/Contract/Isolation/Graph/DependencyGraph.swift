@@ -45,6 +45,11 @@ struct DependencyGraph {
     @inline(__always)
     func edges(from node: Int) -> Range<Int> { Int(starts[node])..<Int(starts[node + 1]) }
 
+    /// The graph with some of its edges.
+    func keeping(_ isKept: (Edge) -> Bool) -> DependencyGraph {
+        DependencyGraph(transactions: transactions, nodes: nodes, edges: edges.filter(isKept))
+    }
+
     /// The part of the graph that lies on cycles, with new numbers, and the old number of each of its nodes.
     func cyclicPart() -> (graph: DependencyGraph, originals: [Int32]) {
         let components = Components(of: self, under: .forbidden(at: .strictSerializable))

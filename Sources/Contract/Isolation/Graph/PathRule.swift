@@ -16,11 +16,14 @@ struct PathRule {
 
     /// The rule whose cycles a level forbids. Snapshot isolation allows just the cycles in which one rw follows another
     /// (Cerone & Gotsman, "Analysing Snapshot Isolation", PODC 2016).
-    static func forbidden(at level: IsolationLevel) -> PathRule {
-        switch level {
-        case .readCommitted: PathRule([0, 0, -1, -1])
-        case .snapshotIsolation: PathRule([0, 0, 1, -1], [0, 0, -1, -1])
-        case .serializable: PathRule([0, 0, 0, -1])
+    ///
+    /// - Parameter withOrder: whether the order of real time or of processes counts like ww.
+    static func forbidden(at level: IsolationLevel, withOrder: Bool = false) -> PathRule {
+        let order: Int8 = withOrder ? 0 : -1
+        return switch level {
+        case .readCommitted: PathRule([0, 0, -1, order])
+        case .snapshotIsolation: PathRule([0, 0, 1, order], [0, 0, -1, order])
+        case .serializable: PathRule([0, 0, 0, order])
         case .strictSerializable: PathRule([0, 0, 0, 0])
         }
     }

@@ -53,9 +53,11 @@ package struct BankCheck {
         if total == nil, let first { notes.append("the total is that of the first read, \(first.total) (--total)") }
     }
 
-    package func verdict(at level: IsolationLevel) -> Verdict {
-        guard level > .readCommitted else {
-            return .unknown(reason: "read-committed allows wrong totals, so a bank's history can't refute it")
+    package func verdict(at level: IsolationLevel) -> Verdict { verdict(at: NamedLevel(level)) }
+
+    package func verdict(at level: NamedLevel) -> Verdict {
+        guard let base = level.base, base > .readCommitted else {
+            return .unknown(reason: "\(level.name) allows wrong totals, so a bank's history can't refute it")
         }
         if let violation { return .violated(violation) }
         if isCut { return .unknown(reason: "the history has more than \(operations - 1) operations") }
@@ -81,7 +83,12 @@ package struct BankCheck {
             operations += 1
             return try open.begin(isRead, by: process, event, scanner)
         }
-        let operation = try open.end(by: process, event, scanner)
+        let isAlone = open.endAlone(by: process, event, scanner)
+        if isAlone { operations += 1 }
+        let operation =
+            isAlone
+            ? .init(content: isRead, time: event.time, moment: event.moment, line: event.line)
+            : try open.end(by: process, event, scanner)
         guard operation.content == isRead else {
             throw HistoryError(
                 line: event.line, "process \(scanner.excerpt(event.process)) ends another operation than it began",

@@ -1,7 +1,7 @@
 import UserText
 import Verification
 
-/// Reads the events of a Jepsen history in EDN or JSON, one map after the other, and gives them ascending times.
+/// Reads the events of a Jepsen history in EDN, JSON or log lines, and gives them ascending times.
 struct EventStream {
     typealias Source = () throws(HistoryError) -> [UInt8]
 
@@ -14,8 +14,12 @@ struct EventStream {
         var function: ValueScanner.Span?
         /// A scanner at the start of the value; nil if there is none.
         var value: ValueScanner?
-        var time: UInt64
+        /// Whether the event has a field `key`.
+        var hasKey: Bool
+        var moment: HistoryClock.Moment
         var line: Int
+
+        var time: UInt64 { moment.now }
     }
 
     private let source: Source
@@ -27,7 +31,10 @@ struct EventStream {
     private var isInList = false
     private var clock = HistoryClock()
     private var namedClients: Set<[UInt8]> = []
-    private var (skipped, early) = (0, 0)
+    private var (skipped, early, unsettled) = (0, 0, 0)
+    /// The lines of a log that have no event, and the first of them.
+    private var otherLines = (count: 0, first: 0)
+    private var hasLoggedEvent = false
     private(set) var format = HistoryFormat.edn
 
     init(_ source: @escaping Source, ignoresTimes: Bool) throws(HistoryError) {
@@ -42,8 +49,7 @@ struct EventStream {
             throw HistoryError(line: 0, "the file is empty", remedy: "a history has at least one operation")
         }
         format = HistoryReader.format(ofStart: buffer[place...])
-        guard format != .log else { throw Self.notAnEvent(line) }
-        isInList = "[(".utf8.contains(buffer[place])
+        isInList = format != .log && "[(".utf8.contains(buffer[place])
         if isInList { place += 1 }
     }
 
@@ -52,8 +58,17 @@ struct EventStream {
 
     /// What was skipped or assumed.
     var notes: [String] {
-        (skipped > 0 ? ["events of the nemesis and other observers: \(skipped); skipped"] : [])
-            + (early > 0 ? ["events whose time is before an earlier event's: \(early); taken by their indices"] : [])
+        let counted = [
+            (otherLines.count, "lines without an event", "skipped"),
+            (skipped, "events of the nemesis and other observers", "skipped"),
+            (early, "events whose time is before an earlier event's", "taken by their indices"),
+            (
+                unsettled, "events without an index whose time steps back",
+                "only the order that file and times share counts"
+            ),
+        ]
+        return (format == .log ? ["events happened in the order of the lines; a log's times aren't read"] : [])
+            + counted.filter { $0.0 > 0 }.map { "\($0.1): \($0.0); \($0.2)" }
     }
 
     /// Makes sure that the longest event fits between the place and the buffer's end.
@@ -77,11 +92,13 @@ struct EventStream {
             try bytes.withUnsafeBufferPointer { region throws(HistoryError) in
                 var scanner = ValueScanner(bytes: region, isJSON: format == .json, place: place, line: line)
                 while goesOn, scanner.place < end {
-                    if let event = try next(&scanner) { goesOn = try body(event, scanner) }
+                    let event = format == .log ? try nextLine(&scanner) : try next(&scanner)
+                    if let event { goesOn = try body(event, scanner) }
                 }
                 (place, line) = (min(scanner.place, region.count), scanner.line)
             }
             guard hasEnded else { continue }
+            if format == .log, !hasLoggedEvent { throw Self.notAnEvent(otherLines.first) }
             guard isInList, goesOn else { return }
             throw HistoryError(
                 line: line, "the file ends before its outer list is closed",
@@ -90,8 +107,36 @@ struct EventStream {
     }
 
     private struct Fields {
-        var type, process, function, time, index: ValueScanner.Span?
+        var type, process, function, time, index, key: ValueScanner.Span?
         var value: ValueScanner?
+    }
+
+    /// Reads one line of a log; nil if it has no event of a client.
+    private mutating func nextLine(_ scanner: inout ValueScanner) throws(HistoryError) -> Event? {
+        let (bytes, start, line) = (scanner.bytes, scanner.place, scanner.line)
+        let end = bytes[start...].firstIndex(of: UInt8(ascii: "\n")) ?? bytes.count
+        guard end - start <= InputLimit.line.bytes else {
+            throw HistoryError(line: line, "a line that is too long", remedy: InputLimit.line.sentence)
+        }
+        (scanner.place, scanner.line) = (end + 1, line + 1)
+        guard let words = LogEvent(in: bytes, line: start..<end) else {
+            if !bytes[start..<end].allSatisfy(\.isSpace) {
+                otherLines = (otherLines.count + 1, otherLines.count == 0 ? line : otherLines.first)
+            }
+            return nil
+        }
+        hasLoggedEvent = true
+        // A value ends with its line.
+        var value = ValueScanner(
+            bytes: UnsafeBufferPointer(rebasing: bytes[..<end]), isJSON: false, place: words.function.upperBound,
+            line: line)
+        try? value.skipSpace()
+        var probe = value
+        let isNull =
+            value.isAtEnd || (value.next == UInt8(ascii: "n") && (try? probe.skipValue()).map(value.isNull) == true)
+        let fields = Fields(
+            type: words.type, process: words.process, function: words.function, value: isNull ? nil : value)
+        return try event(of: fields, scanner, line: line)
     }
 
     /// Reads one item at the top level; nil if it is no event of a client.
@@ -140,6 +185,7 @@ struct EventStream {
         case scanner.spells(name, "f"): isRepeated = set(&fields.function)
         case scanner.spells(name, "time"): isRepeated = set(&fields.time)
         case scanner.spells(name, "index"): isRepeated = set(&fields.index)
+        case scanner.spells(name, "key"): isRepeated = !scanner.isNull(span) && set(&fields.key)
         default: isRepeated = false
         }
         if isRepeated { throw ValueScanner.Stuck() }
@@ -154,7 +200,7 @@ struct EventStream {
         if ignoresTimes {
             clock.tick()
         } else if try clock.advance(to: (time ?? Self.longInteger(fields.time, scanner), index, line)) {
-            early += 1
+            if clock.isUnsettled { unsettled += 1 } else { early += 1 }
         }
         guard !scanner.spells(process, "nemesis"), isClient(process, type: word, scanner) else {
             skipped += 1
@@ -171,7 +217,8 @@ struct EventStream {
                     line: line, "no type of event \(scanner.excerpt(word))", remedy: "there are invoke, ok, fail, info")
             }
         return Event(
-            type: type, process: process, function: fields.function, value: fields.value, time: clock.now, line: line)
+            type: type, process: process, function: fields.function, value: fields.value, hasKey: fields.key != nil,
+            moment: clock.moment, line: line)
     }
 
     /// A process with a name in place of a number only reports, unless it has invoked something.
@@ -191,6 +238,6 @@ struct EventStream {
     private static let example = "each is a map with each field once, such as {:process 0, :type :invoke, :value [...]}"
 
     private static func notAnEvent(_ line: Int) -> HistoryError {
-        HistoryError(line: line, "something other than an event in EDN or JSON", remedy: example)
+        HistoryError(line: line, "something other than an event in EDN, JSON or a log", remedy: example)
     }
 }

@@ -5,13 +5,20 @@ struct OpenOperations<Content> {
     struct Operation {
         var content: Content
         var time: UInt64
+        var moment: HistoryClock.Moment
         var line: Int
     }
 
     private var open: [Int64: Operation] = [:]
-    private var seen: Set<Int64> = []
+    /// The end of each process's last operation.
+    private var lastEnds: [Int64: UInt64] = [:]
+    private var hasInvocations = false
+    /// The error about the first event, if that is a completion. It applies as soon as an invocation follows.
+    private var firstAlone: HistoryError?
 
-    var processes: Int { seen.count }
+    var processes: Int { Set(lastEnds.keys).union(open.keys).count }
+    /// Whether the history has completions and no invocation.
+    var areCompletionsAlone: Bool { firstAlone != nil }
     var count: Int { open.count }
 
     /// The operations that never ended, in the order of the file.
@@ -22,8 +29,11 @@ struct OpenOperations<Content> {
     mutating func begin(
         _ content: Content, by process: Int64, _ event: EventStream.Event, _ scanner: ValueScanner
     ) throws(HistoryError) {
-        seen.insert(process)
-        let operation = Operation(content: content, time: event.time, line: event.line)
+        if let firstAlone { throw firstAlone }
+        hasInvocations = true
+        let operation = Operation(
+            content: content, time: event.moment.start(after: lastEnds[process]), moment: event.moment, line: event.line
+        )
         guard let before = open.updateValue(operation, forKey: process) else { return }
         throw HistoryError(
             line: event.line,
@@ -34,8 +44,22 @@ struct OpenOperations<Content> {
     mutating func end(
         by process: Int64, _ event: EventStream.Event, _ scanner: ValueScanner
     ) throws(HistoryError) -> Operation {
-        if let operation = open.removeValue(forKey: process) { return operation }
-        throw HistoryError(
+        guard let operation = open.removeValue(forKey: process) else { throw Self.unpaired(event, scanner) }
+        try event.moment.checkCompletion(of: operation.moment)
+        lastEnds[process] = event.time
+        return operation
+    }
+
+    /// Takes a completion as a whole operation, if the history has had no invocation. Returns whether it did.
+    mutating func endAlone(by process: Int64, _ event: EventStream.Event, _ scanner: ValueScanner) -> Bool {
+        guard !hasInvocations else { return false }
+        firstAlone = firstAlone ?? Self.unpaired(event, scanner)
+        lastEnds[process] = event.time
+        return true
+    }
+
+    private static func unpaired(_ event: EventStream.Event, _ scanner: ValueScanner) -> HistoryError {
+        HistoryError(
             line: event.line,
             "an :\(event.type) of process \(scanner.excerpt(event.process)), which has nothing under way",
             remedy: "every :ok, :fail and :info needs an :invoke of the same process before it")

@@ -4,6 +4,7 @@ import Verification
 ///
 /// An event's value is a list of steps: `[:append key element]` or `[:w key value]`, and `[:r key answer]`. The steps of
 /// a committed transaction are those of its `:ok`. Of other transactions only the writes of the invocation count.
+/// A history may also have completions alone. It then has no order of real time.
 package struct TransactionReader {
     package enum Model: String, Sendable, CaseIterable {
         case listAppend = "list-append"
@@ -51,13 +52,16 @@ package struct TransactionReader {
             throw HistoryError(line: 0, "no transaction in it", remedy: "a client's event has \(expected)")
         }
         (format, history.unit) = (stream.format, stream.unit)
+        history.hasInvocations = !open.areCompletionsAlone
+        let event = history.hasInvocations ? "invocation" : "completion"
         if !areNamedByLine { history.numberByInvocation() }
         history.naming =
             areNamedByLine
-            ? "a transaction's number is the line of its invocation"
-            : "transactions are numbered in the order of their invocations"
+            ? "a transaction's number is the line of its \(event)"
+            : "transactions are numbered in the order of their \(event)s"
         let unanswered = history.transactions.count { $0.outcome == .unknown }
         notes = [model == .listAppend ? "every list starts empty" : "every register starts as nil"] + stream.notes
+        if !history.hasInvocations { notes.append("the history has no invocations, and so no order of real time") }
         if unanswered > 0 {
             notes.append("transactions without an answer: \(unanswered); each committed if one of its writes was read")
         }
@@ -85,18 +89,32 @@ package struct TransactionReader {
     private mutating func add(_ event: EventStream.Event, _ scanner: ValueScanner) throws(HistoryError) {
         let process = try number(event.process, scanner)
         if event.type == .invoke {
-            if event.line == lastInvocationLine { areNamedByLine = false }
-            lastInvocationLine = event.line
+            name(by: event)
             var writes: [Write] = []
             try readSteps(of: event, isAnswered: false) { writes.append($1) }
             return try open.begin(writes, by: process, event, scanner)
         }
+        if open.endAlone(by: process, event, scanner) { return try add(alone: event, of: process) }
         let operation = try open.end(by: process, event, scanner)
         guard event.type == .ok else {
             return end(operation, as: event.type == .fail ? .aborted : .unknown, of: process, at: event.time)
         }
         try readSteps(of: event, isAnswered: true) { $0.add($1) }
         history.end(.committed, process: process, invoked: operation.time, returned: event.time, name: operation.line)
+    }
+
+    private mutating func name(by event: EventStream.Event) {
+        if event.line == lastInvocationLine { areNamedByLine = false }
+        lastInvocationLine = event.line
+    }
+
+    /// Adds a transaction of which only the completion is known. It may have begun at any time.
+    private mutating func add(alone event: EventStream.Event, of process: Int64) throws(HistoryError) {
+        name(by: event)
+        try readSteps(of: event, isAnswered: event.type == .ok) { $0.add($1) }
+        history.end(
+            event.type == .ok ? .committed : event.type == .fail ? .aborted : .unknown, process: process, invoked: 0,
+            returned: event.time, name: event.line)
     }
 
     private mutating func add(_ write: Write) {

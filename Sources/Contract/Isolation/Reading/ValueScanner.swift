@@ -148,6 +148,14 @@ struct ValueScanner {
         return UInt8(ascii: closing)
     }
 
+    /// Enters the set or list that begins here, and returns its closing bracket; nil if there is none.
+    mutating func enterSet() -> UInt8? {
+        skipTags()
+        guard isAt("#", "{") else { return enter() }
+        place += 1
+        return enter(map: true)
+    }
+
     /// Moves to the next element of a list or map; returns false after leaving it.
     @inline(__always)
     mutating func hasElement(before closing: UInt8) throws(Stuck) -> Bool {

@@ -9,6 +9,7 @@ struct HistoryBuilder {
         var value: DataValue
         var hasValue: Bool
         var time: UInt64
+        var moment: HistoryClock.Moment
         var line: Int
     }
 
@@ -20,6 +21,8 @@ struct HistoryBuilder {
     private var clock = HistoryClock()
     private var operations: [KeyValueOperation] = []
     private var open = ValueMap<Open>()
+    /// The end of each process's last operation.
+    private var lastEnds = ValueMap<UInt64>()
     private var isKeyed = false
     private var events = 0
     private var hasRecords = false
@@ -81,7 +84,7 @@ struct HistoryBuilder {
                     remedy: "give every concurrent process a number of its own, or end the first with :info")
             }
             if case .integer = process {} else { notes.count(.namedProcess, line: event.line) }
-            open.insert(try begun(event), at: process)
+            open.insert(try begun(event, by: process), at: process)
             return
         }
         guard let begun = open.remove(process) else {
@@ -94,10 +97,12 @@ struct HistoryBuilder {
                 line: event.line, "process \(process) ends '\(event.function)' but began '\(begun.verb.rawValue)'",
                 remedy: "the events of line \(begun.line) and of this one don't belong together")
         }
+        try clock.moment.checkCompletion(of: begun.moment)
+        lastEnds.update(clock.now, at: process)
         try end(begun, by: event, process)
     }
 
-    private mutating func begun(_ event: HistoryEvent) throws(HistoryError) -> Open {
+    private mutating func begun(_ event: HistoryEvent, by process: DataValue) throws(HistoryError) -> Open {
         let verb =
             if let verb = event.verb, verbs.contains(verb) { verb } else {
                 try model.verb(event.function, line: event.line)
@@ -120,8 +125,8 @@ struct HistoryBuilder {
         // Keys are numbered in the order in which they are first used.
         if key != nil { _ = vocabulary.number(ofKey: key) }
         return Open(
-            verb: verb, key: key, isTuple: isTuple, value: value, hasValue: event.hasValue, time: clock.now,
-            line: event.line)
+            verb: verb, key: key, isTuple: isTuple, value: value, hasValue: event.hasValue,
+            time: clock.moment.start(after: lastEnds[process]), moment: clock.moment, line: event.line)
     }
 
     // MARK: Completing

@@ -51,7 +51,7 @@ public enum HistoryModel: String, Sendable, Hashable, CaseIterable {
             word == "txn"
             ? "--model list-append or rw-register knows transactions"
             : others.isEmpty
-                ? "it knows \(known)"
+                ? "it knows \(known)\(word == "add" ? "; --model set knows 'add'" : "")"
                 : "it knows \(known); --model \(others.map(\.rawValue).joined(separator: " or ")) knows '\(word)'"
         throw HistoryError(line: line, "model \(rawValue) has no operation '\(word)'", remedy: remedy)
     }

@@ -4,7 +4,7 @@ struct HistoryNotes {
     enum Kind: Int, CaseIterable {
         case otherLine, nemesis, namedProcess, unknownField, trailingText
         case missingValue, changedValue, keptValue, earlyTime, unreadableTime, failedCompareAndSet, unanswered
-        case unansweredRead, missingExpectation, increment, lockPair, lockValue
+        case unansweredRead, missingExpectation, increment, lockPair, lockValue, unsettledTime
 
         /// What is counted, and what was done with it.
         fileprivate var words: (subject: String, treatment: String) {
@@ -18,6 +18,8 @@ struct HistoryNotes {
             case .changedValue: ("writes that ended with another value than they began with", "the last one counts")
             case .keptValue: ("writes that ended without their value", "the invocation's value counts")
             case .earlyTime: ("events whose time is before an earlier event's", "taken in the order of their indices")
+            case .unsettledTime:
+                ("events without an index whose time steps back", "only the order that file and times share counts")
             case .unreadableTime: ("times or indices that are no whole number", "taken in the order of the file")
             case .failedCompareAndSet: ("failed cas", "taken to have had no effect, for any reason (--failed-cas)")
             case .unanswered: ("writes without an answer", "each may have happened at any later time, or never")

@@ -31,35 +31,19 @@ struct LogLines {
 
     private func event(_ text: [UInt8], _ line: Int, _ notes: inout HistoryNotes) throws(HistoryError) -> HistoryEvent?
     {
-        let words = text.split(whereSeparator: \.isSpace)
-        for index in words.indices.dropLast(2) {
-            guard words[index + 1].first == UInt8(ascii: ":"), words[index + 2].first == UInt8(ascii: ":") else {
-                continue
-            }
-            let type = String(decoding: words[index + 1].dropFirst(), as: UTF8.self).lowercased()
-            guard let process = Self.process(words[index], before: type) else { continue }
-            let function = String(decoding: words[index + 2].dropFirst(), as: UTF8.self).lowercased()
-            var event = HistoryEvent(
-                client: HistoryEvent.client(process, doing: function),
-                type: try HistoryEvent.EventType(parsing: type, line: line), function: function,
-                verb: HistoryModel.Verb(rawValue: function), value: .null,
-                line: line)
-            // The nemesis logs any text as its value.
-            if event.client != nil { try Self.readValue(text[words[index + 2].endIndex...], into: &event, &notes) }
-            return event
-        }
-        return nil
-    }
-
-    /// The process that a word is: a number or the nemesis, or any other name before a known type.
-    private static func process(_ word: ArraySlice<UInt8>, before type: String) -> DataValue? {
-        let text = String(decoding: word, as: UTF8.self)
-        if let number = Int64(text) { return .integer(number) }
-        if text == ":nemesis" || text == "nemesis" { return .symbol(Array(word)) }
-        // `:type :ok :f` is a part of a map, as in the analysis at the end of a log.
-        guard HistoryEvent.EventType(rawValue: type) != nil, !text.hasSuffix(":type") else { return nil }
-        let number = text.split { $0 == ":" || $0 == "]" }.last.flatMap { Int64($0) }
-        return number.map { .integer($0) } ?? .symbol(Array(word.filter { $0 != UInt8(ascii: "\"") }))
+        guard let words = text.withUnsafeBufferPointer({ LogEvent(in: $0, line: 0..<$0.count) }) else { return nil }
+        let type = String(decoding: text[words.type].dropFirst(), as: UTF8.self).lowercased()
+        let function = String(decoding: text[words.function].dropFirst(), as: UTF8.self).lowercased()
+        let process: DataValue =
+            Int64(String(decoding: text[words.process], as: UTF8.self)).map { .integer($0) }
+            ?? .symbol(text[words.process].filter { $0 != UInt8(ascii: "\"") })
+        var event = HistoryEvent(
+            client: HistoryEvent.client(process, doing: function),
+            type: try HistoryEvent.EventType(parsing: type, line: line), function: function,
+            verb: HistoryModel.Verb(rawValue: function), value: .null, line: line)
+        // The nemesis logs any text as its value.
+        if event.client != nil { try Self.readValue(text[words.function.upperBound...], into: &event, &notes) }
+        return event
     }
 
     private static func readValue(
