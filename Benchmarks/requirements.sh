@@ -79,7 +79,7 @@ require_servers() {
     for package in $wanted; do
         case $package in
         etcd-server) $as_root systemctl disable etcd ;;
-        redis-server | postgresql) $as_root systemctl disable "$package" ;;
+        redis-server | postgresql | pgbouncer) $as_root systemctl disable "$package" ;;
         esac >/dev/null 2>&1 || true
     done
 }

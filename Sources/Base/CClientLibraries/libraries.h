@@ -53,6 +53,7 @@ CCLIENT_LIBRARY(OpenSSLFunctions, "libssl.so.3", CCLIENT_OPENSSL)
     X(PQconninfoParse) X(PQconninfoFree) X(PQfreemem)                                                               \
     X(PQconnectStartParams) X(PQconnectPoll) X(PQstatus) X(PQsocket) X(PQfinish) X(PQerrorMessage)                  \
     X(PQsetnonblocking) X(PQsetNoticeProcessor) X(PQsendQuery) X(PQsendQueryPrepared) X(PQflush) X(PQconsumeInput)  \
+    X(PQsendQueryParams) X(PQbackendPID)                                                                            \
     X(PQisBusy) X(PQgetResult) X(PQresultStatus) X(PQresultErrorField) X(PQntuples) X(PQgetvalue) X(PQgetlength)    \
     X(PQcmdTuples) X(PQclear) X(PQtransactionStatus)
 CCLIENT_LIBRARY(LibPQFunctions, "libpq.so.5", CCLIENT_LIBPQ)

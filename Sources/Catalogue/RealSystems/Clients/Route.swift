@@ -11,6 +11,8 @@ final class Route<Link: Connection> {
     private let make: (_ server: Int) -> Link
     /// Whether waiting work fails after every server has been tried once.
     var givesUp: Bool
+    /// Whether the search begins at the first server again when a connection that was ready has ended.
+    var prefersFirst = false
     private(set) var current: Link?
     private var turn = 0
     private var failedAttempts = 0
@@ -54,7 +56,7 @@ final class Route<Link: Connection> {
             for (work, body) in ready { use(work, body) }
         }
         link.onEnd = { [self] failure in
-            (current, turn) = (nil, turn + 1)
+            (current, turn) = (nil, wasReady && prefersFirst ? 0 : turn + 1)
             if !wasReady { missed(failure) }
         }
         seat.hub.after(min(Self.longestHandshake, seat.hub.timeout)) {

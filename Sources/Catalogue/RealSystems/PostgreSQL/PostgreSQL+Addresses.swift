@@ -25,6 +25,6 @@ extension PostgreSQL {
             for name in Self.files { parameters[name] = parameters[name].map(expandingHome) }
             return parameters
         }
-        return PostgreSQLServers(endpoints, parameters, request.plan, schema: schema)
+        return PostgreSQLServers(endpoints, parameters, request.plan, schema: schema, allowance: allowance)
     }
 }

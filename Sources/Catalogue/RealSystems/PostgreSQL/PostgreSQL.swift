@@ -16,11 +16,13 @@ struct PostgreSQL: Product {
 
     let ports = [PortUse.clients]
     let schema: PostgreSQLServers.Schema
+    let allowance: PostgreSQLAllowance
     private let chosenProgram: String?
 
     init(_ options: inout OptionReader, schema: PostgreSQLServers.Schema) {
         self.schema = schema
         chosenProgram = ServerProgram.option(&options)
+        allowance = schema == .locks ? PostgreSQLAllowance() : PostgreSQLAllowance(&options)
     }
 
     func hasLeader(among members: Int) -> Bool { false }

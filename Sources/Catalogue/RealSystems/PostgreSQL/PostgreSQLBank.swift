@@ -12,15 +12,18 @@ final class PostgreSQLBank {
     /// A transfer's changes on one server.
     private struct Branch {
         let server: Int
-        let statements: String
+        /// The arguments of the statement that changes a balance, for each account.
+        let moves: [[Int64]]
         /// The quoted name of its prepared transaction.
         let name: String
         /// The connection on which it was to be prepared; nil until then.
-        var session: String?
+        var session: (name: String, isPooled: Bool)?
     }
 
     private let hub: ClientHub
     private let servers: PostgreSQLServers
+    /// For each server, the statement that changes a balance.
+    private let moves: [PostgreSQLStatement]
     private let pool: Pool<Routes>
     /// For each server, the connection that ends branches whose own connection has failed.
     private let resolvers: [Pool<Route<PostgreSQLConnection>>]
@@ -28,14 +31,19 @@ final class PostgreSQLBank {
 
     init(_ seat: Seat, of servers: PostgreSQLServers, inFlight: Int) {
         (hub, self.servers) = (seat.hub, servers)
-        pool = Pool(limit: inFlight) {
-            servers.endpoints.indices.map { server in
-                let move = "UPDATE \(servers.table(on: server)) SET balance = balance + $2 WHERE id = $1"
-                return servers.route(
-                    seat, to: [server], setUp: "\(servers.timeLimit) PREPARE move (int, bigint) AS \(move)")
+        let moves = servers.endpoints.indices.map(servers.table).map { table in
+            PostgreSQLStatement("move", [.int, .bigint]) {
+                "UPDATE \(table) SET balance = balance + \($0[1]) WHERE id = \($0[0])"
             }
         }
-        resolvers = servers.endpoints.indices.map { server in Pool(limit: 1) { servers.route(seat, to: [server]) } }
+        self.moves = moves
+        pool = Pool(limit: inFlight) {
+            moves.enumerated().map { server, move in
+                servers.route(seat, to: [server], PostgreSQLSession(settings: [servers.timeLimit], statements: [move]))
+            }
+        }
+        resolvers = servers.endpoints.indices.map { server in Pool(limit: 1) { servers.controlRoute(seat, to: server) }
+        }
     }
 
     func perform(_ operation: BankOperation, _ call: Call<BankResult>) {
@@ -85,8 +93,11 @@ final class PostgreSQLBank {
                     return result(lists).map(call.answer) ?? call.fail(.notDone(.overloaded, "accounts are missing"))
                 }
                 routes[lists.count].use(call) { connection in
-                    connection.run(statement(lists.count), call) {
-                        next(lists + [$0.values.compactMap { Int64($0.text) }])
+                    connection.transact(statement(lists.count), call) { result in
+                        switch result {
+                        case .success(let rows): next(lists + [rows.texts.compactMap { Int64($0) }])
+                        case .failure(let refusal): connection.refuse(call, PostgreSQLConnection.failure(refusal))
+                        }
                     }
                 }
             }
@@ -96,17 +107,20 @@ final class PostgreSQLBank {
 
     private func branches(of changes: [(account: UInt32, amount: Int64)], id: UInt64) -> [Branch] {
         (0..<count).compactMap { server in
-            let own = changes.filter { Int($0.account) % count == server }.map { "EXECUTE move(\($0), \($1));" }
-            return own.isEmpty
-                ? nil : Branch(server: server, statements: own.joined(), name: "'\(servers.tag)\(id):\(server)'")
+            let own = changes.filter { Int($0.account) % count == server }.map { [Int64($0), $1] }
+            return own.isEmpty ? nil : Branch(server: server, moves: own, name: "'\(servers.tag)\(id):\(server)'")
         }
+    }
+
+    private func changes(of branch: Branch, on connection: PostgreSQLConnection) -> String {
+        branch.moves.map { moves[branch.server].call($0, isPrepared: !connection.isPooled) }.joined()
     }
 
     private func transfer(_ branches: [Branch], _ call: Call<BankResult>) {
         guard branches.count > 1 else {
             return pool.lend(to: call) { routes in
                 routes[branches[0].server].use(call) { connection in
-                    connection.attempt(branches[0].statements, call) { result in
+                    connection.transact(self.changes(of: branches[0], on: connection), call) { result in
                         guard case .failure(let refusal) = result else { return call.answer(.committed) }
                         if refusal.isOverdraft { return call.answer(.aborted(.insufficientFunds)) }
                         connection.refuse(call, PostgreSQLConnection.failure(refusal))
@@ -136,9 +150,14 @@ final class PostgreSQLBank {
             end("ROLLBACK", all.prefix(place), routes) { _ in call.fail(.notDone(failure.error, failure.text)) }
         }
         routes[branch.server].use(step) { [self] connection in
-            branch.session = connection.name
-            connection.attempt("BEGIN; \(branch.statements) PREPARE TRANSACTION \(branch.name)", step) {
-                [self] result in
+            branch.session = (connection.name, connection.isPooled)
+            let changes = changes(of: branch, on: connection)
+            // `BEGIN` takes in the statements before it. So an overdraft leaves no open transaction, which a pooler in
+            // statement mode would refuse.
+            let body =
+                connection.isPooled
+                ? "SET LOCAL application_name = '\(connection.name)'; \(changes) BEGIN;" : "BEGIN; \(changes)"
+            connection.transact("\(body) PREPARE TRANSACTION \(branch.name)", step) { [self] result in
                 if case .failure(let refusal) = result, !refusal.isOverdraft {
                     return connection.refuse(step, PostgreSQLConnection.failure(refusal))
                 }
@@ -178,10 +197,14 @@ final class PostgreSQLBank {
         countDown()
     }
 
-    /// Repeats a decision until the server has it. A session that may still prepare the branch is ended first.
-    private func resolve(_ verb: String, _ branch: Branch) {
+    /// Repeats a decision until the server has it. A session that may still prepare the branch is ended first. A
+    /// pooler's session serves other clients too, so it is only awaited.
+    private func resolve(_ verb: String, _ branch: Branch, isRepeat: Bool = false) {
+        let (name, isPooled) = branch.session ?? (" ", false)
         let ending =
-            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '\(branch.session ?? " ")'"
+            "SELECT \(isPooled ? "pid" : "pg_terminate_backend(pid)") FROM pg_stat_activity WHERE application_name = '\(name)'"
+        // A pooler may still pass on a query whose client has gone.
+        if isPooled, !isRepeat { hub.after(hub.timeout) { self.resolve(verb, branch, isRepeat: true) } }
         hub.insist { [resolvers] work in
             resolvers[branch.server].lend(to: work) { route in
                 route.use(work) { connection in
@@ -199,6 +222,20 @@ final class PostgreSQLBank {
                     }
                 }
             }
+        }
+    }
+}
+
+extension PostgreSQLConnection {
+    /// Runs statements as one transaction.
+    ///
+    /// Behind a pooler it waits for a lock only briefly, and then begins again. Otherwise waiters could fill the pool,
+    /// and keep out both the `COMMIT PREPARED` that they wait for and all other clients.
+    fileprivate func transact(_ statements: String, _ work: Pending, then: @escaping (Result<Rows, Refusal>) -> Void) {
+        guard isPooled else { return attempt(statements, work, then: then) }
+        attempt("\(localSettings) SET LOCAL lock_timeout = 50; \(statements)", work) { [self] result in
+            guard case .failure(let refusal) = result, refusal.isLockTimeout else { return then(result) }
+            transact(statements, work, then: then)
         }
     }
 }

@@ -13,6 +13,8 @@ final class PostgreSQLConnection: Connection {
         var values: [Bytes] = []
         /// The rows that the last statement has changed.
         var changed: Int64 = 0
+
+        var texts: [String] { values.map(\.text) }
     }
 
     /// An error that the server has raised.
@@ -20,12 +22,23 @@ final class PostgreSQLConnection: Connection {
         /// The SQLSTATE; empty for an error of libpq.
         let code: String
         let text: String
+
+        var isLockTimeout: Bool { code == "55P03" }
     }
 
-    /// The connection's `application_name`, which no other has.
+    /// The `application_name` of a direct connection.
     let name: String
+    /// Returns why the connection must not be used. It is asked before connecting, and again with the greeting.
+    var objection: (PostgreSQLGreeting?) -> Failure? = { _ in nil }
+    /// Nil for a managed server.
+    private(set) var greeting: PostgreSQLGreeting?
+    /// Whether other clients may get the server's session. Then nothing must outlast a transaction.
+    private(set) var isPooled = false
+    /// The statements with which a transaction gets the settings; empty if the session has them.
+    private(set) var localSettings = ""
     private let parameters: [String: String]
-    private let setUp: String?
+    private let session: PostgreSQLSession
+    private let greetingQuery: String?
     private var handle: OpaquePointer?
     private var watched: (socket: Int32, slot: Int)?
     private var isConnected = false
@@ -33,17 +46,21 @@ final class PostgreSQLConnection: Connection {
     private var awaited: (work: Pending?, then: (Result<Rows, Refusal>) -> Void)?
     private var outcome = Result<Rows, Refusal>.success(Rows())
 
-    /// - Parameter setUp: statements that run before the connection is ready.
-    init(_ seat: Seat, server: Int, parameters: [String: String], name: String, setUp: String?) {
-        (self.parameters, self.name, self.setUp) = (parameters, name, setUp)
+    /// - Parameter greeting: the query of ``PostgreSQLGreeting``; nil if the connection is known to be direct.
+    init(
+        _ seat: Seat, server: Int, parameters: [String: String], name: String, session: PostgreSQLSession,
+        greeting: String?
+    ) {
+        (self.parameters, self.name, self.session, greetingQuery) = (parameters, name, session, greeting)
         super.init(seat, server: server)
     }
 
     // MARK: Connecting
 
     override func open() throws(Failure) {
-        // Each connection is to one host, and the primary among several has been found already.
-        let pairs = parameters.merging(["application_name": name, "target_session_attrs": "any"]) { $1 }
+        if let failure = objection(nil) { throw failure }
+        // Each connection is to one host, and its greeting tells whether that is the primary.
+        let pairs = parameters.merging(["target_session_attrs": "any"]) { $1 }
         let (keys, values) = (pairs.keys.map { strdup($0) } + [nil], pairs.values.map { strdup($0) } + [nil])
         defer { for text in keys + values { free(text) } }
         handle = pq.PQconnectStartParams(keys.map { UnsafePointer($0) }, values.map { UnsafePointer($0) }, 0)
@@ -82,11 +99,30 @@ final class PostgreSQLConnection: Connection {
             isConnected = true
             _ = pq.PQsetnonblocking(handle, 1)
             try watch(CLINUX_READABLE)
-            guard let setUp else { return becomeReady() }
-            attempt(setUp, nil) { [self] result in
-                if case .failure(let refusal) = result { end(Self.failure(refusal)) } else { becomeReady() }
-            }
+            if let greetingQuery { handshake(greetingQuery, then: greet) } else { setUp() }
         default: throw .notDone(.unreachable, lastError)
+        }
+    }
+
+    private func greet(_ rows: Rows) {
+        guard let greeting = PostgreSQLGreeting(rows.texts, announced: pq.PQbackendPID(handle)) else {
+            return end(.malformed("it doesn't answer as PostgreSQL does"))
+        }
+        (self.greeting, isPooled) = (greeting, greeting.isPooled)
+        if let failure = objection(greeting) { return end(failure) }
+        guard isPooled else { return setUp() }
+        localSettings = session.localSettings
+        becomeReady()
+    }
+
+    private func setUp() { handshake(session.setUp(named: name)) { [self] _ in becomeReady() } }
+
+    private func handshake(_ statements: String, then: @escaping (Rows) -> Void) {
+        attempt(statements, nil) { [self] result in
+            switch result {
+            case .success(let rows): then(rows)
+            case .failure(let refusal): end(Self.failure(refusal))
+            }
         }
     }
 
@@ -113,21 +149,22 @@ final class PostgreSQLConnection: Connection {
         attempt(statements, work, then: failing(work, then))
     }
 
-    /// Runs a prepared statement, with arguments and results in binary form. An error fails the work.
-    func execute(_ statement: StaticString, _ arguments: [Bytes], _ work: Pending, then: @escaping (Rows) -> Void) {
-        attempt(prepared: statement, arguments, work, then: failing(work, then))
+    /// Runs one of the session's statements, with arguments and results in binary form. An error fails the work.
+    func execute(
+        _ statement: PostgreSQLStatement, _ arguments: [Bytes], _ work: Pending, then: @escaping (Rows) -> Void
+    ) {
+        attempt(statement, arguments, work, then: failing(work, then))
     }
 
-    /// Runs a prepared statement likewise, and hands an error to `then` too.
+    /// Runs one of the session's statements likewise, and hands an error to `then` too.
     func attempt(
-        prepared statement: StaticString, _ arguments: [Bytes], _ work: Pending,
+        _ statement: PostgreSQLStatement, _ arguments: [Bytes], _ work: Pending,
         then: @escaping (Result<Rows, Refusal>) -> Void
     ) {
         expect(work, then)
         var joined: [UInt8] = []
         joined.reserveCapacity(arguments.reduce(1) { $0 + $1.count })
         for argument in arguments { argument.withUnsafeBytes { joined += $0 } }
-        let name = UnsafeRawPointer(statement.utf8Start).assumingMemoryBound(to: CChar.self)
         let status = joined.withUnsafeBytes { region in
             var next = region.baseAddress?.assumingMemoryBound(to: CChar.self)
             let starts = arguments.map { argument in
@@ -135,7 +172,11 @@ final class PostgreSQLConnection: Connection {
                 return next
             }
             let lengths = arguments.map { Int32($0.count) }
-            return pq.PQsendQueryPrepared(handle, name, Int32(starts.count), starts, lengths, Self.binary, 1)
+            let count = Int32(starts.count)
+            // The unnamed statement travels with its arguments, so both reach the same session.
+            return isPooled
+                ? pq.PQsendQueryParams(handle, statement.text, count, statement.types, starts, lengths, Self.binary, 1)
+                : pq.PQsendQueryPrepared(handle, statement.name, count, starts, lengths, Self.binary, 1)
         }
         didSend(status)
     }
@@ -195,6 +236,12 @@ final class PostgreSQLConnection: Connection {
     private func finishQuery() throws(Failure) {
         guard pq.PQstatus(handle) == CONNECTION_OK else { throw .unknown(.disconnected, lastError) }
         guard let (work, then) = awaited.take(), work?.isOver != true else { return }
+        if let work, case .failure(let refusal) = outcome, refusal.code == "25006" {
+            // The server no longer takes writes. The next connection looks for one that does.
+            let failure = Failure.notDone(.noLeader, Self.failure(refusal).text)
+            end(failure)
+            return work.fail(failure)
+        }
         guard pq.PQtransactionStatus(handle) == PQTRANS_INERROR else { return then(outcome) }
         attempt("ROLLBACK", work) { [outcome] _ in then(outcome) }
     }

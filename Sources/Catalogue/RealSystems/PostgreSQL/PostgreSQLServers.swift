@@ -1,5 +1,6 @@
 import Harness
 import LoopbackRuntime
+import Measurement
 import ProtocolKit
 import Records
 import Synchronization
@@ -19,77 +20,184 @@ final class PostgreSQLServers: ServerGroup {
         case lists
     }
 
+    /// What is known about the server at one address.
+    private struct Member {
+        /// The quoted name of the table's schema and a dot; empty if `search_path` decides.
+        var qualifier = ""
+        /// No client connects while the load has this many sessions.
+        var sessionLimit = Int.max
+        /// No client connects before this time.
+        var barredUntil: UInt64 = 0
+    }
+
+    private struct State {
+        var members: [Member]
+        /// The servers that took writes at the start, and hold the load's data.
+        var holders: [Int] = []
+        /// The servers that have taken writes since, with their identities.
+        var primaries: [(server: Int, identity: String)] = []
+        var hasPooler = false
+        var warnings: [String] = []
+        var reasonToStop: String?
+    }
+
+    /// The `application_name` of connections that make no load.
+    static let controlName = "coordbench"
+
     let endpoints: [Endpoint]
     let notes = ServerNotes()
     /// The start of the names of the load's connections and prepared transactions.
     let tag: String
+    let schema: Schema
+    let plan: PlannedTrial
+    let allowance: PostgreSQLAllowance
     private let parameters: [[String: String]]
-    private let schema: Schema
-    private let plan: PlannedTrial
     /// The number in the last connection's name. Ranks begin far apart, so that their names differ.
     private let connections = Atomic(Int.random(in: 0..<1 << 40))
-    /// The servers that hold the load's data.
-    private let holders = Guarded<[Int]>([])
+    private let isStopped = Atomic(false)
+    private let state: Mutex<State>
 
-    init(_ endpoints: [Endpoint], _ parameters: [[String: String]], _ plan: PlannedTrial, schema: Schema) {
-        (self.endpoints, self.parameters, self.plan, self.schema) = (endpoints, parameters, plan, schema)
+    init(
+        _ endpoints: [Endpoint], _ parameters: [[String: String]], _ plan: PlannedTrial, schema: Schema,
+        allowance: PostgreSQLAllowance = PostgreSQLAllowance()
+    ) {
+        (self.endpoints, self.parameters, self.plan) = (endpoints, parameters, plan)
+        (self.schema, self.allowance) = (schema, allowance)
         // A name has at most 63 bytes, and the prefix ends with its random part.
         tag = String((plan.workload.keyPrefix ?? "").suffix(40))
+        state = Mutex(State(members: endpoints.map { _ in Member() }))
     }
+
+    private var isManaged: Bool { plan.connect.isEmpty }
+
+    /// Whether the addresses are those of a primary and its standbys.
+    private var canFailOver: Bool { schema != .accounts && endpoints.count > 1 }
+
+    private var holders: [Int] { state.withLock { $0.holders } }
 
     /// The quoted name of the load's table on a server. Two addresses may lead to one database.
-    func table(on server: Int) -> String { "\"\(tag)\(schema == .accounts ? "accounts\(server)" : "rows")\"" }
-
-    /// A route to the server that takes writes.
-    func route(_ seat: Seat, setUp: String) -> Route<PostgreSQLConnection> {
-        route(seat, to: holders.value, setUp: setUp)
+    func table(on server: Int) -> String {
+        state.withLock { $0.members[server].qualifier }
+            + "\"\(tag)\(schema == .accounts ? "accounts\(server)" : "rows")\""
     }
 
-    func route(_ seat: Seat, to servers: [Int], setUp: String? = nil) -> Route<PostgreSQLConnection> {
+    /// The condition that a column holds the name of one of the load's connections or prepared transactions.
+    func isOwn(_ column: String) -> String { "left(\(column), \(tag.utf8.count)) = '\(tag)'" }
+
+    /// The first half of the number of each advisory lock. It follows from the load's random prefix, which keeps the load
+    /// off the locks of applications and of other runs.
+    var lockClass: Int32 { tag.utf8.reduce(0) { $0 &* 16_777_619 ^ Int32($1) } & Int32.max | 1 << 30 }
+
+    /// The setting with which a server gives up a wait when its client does.
+    var timeLimit: String { "statement_timeout = \(min(max(1, plan.timeoutNanoseconds / 1_000_000), 1 << 30))" }
+
+    // MARK: Connections
+
+    /// A route of the load to the server that takes writes, whichever that is when it connects.
+    func route(_ seat: Seat, _ session: PostgreSQLSession) -> Route<PostgreSQLConnection> {
+        let route = route(seat, to: order(from: holders.first ?? 0), session)
+        // Otherwise a timeout could move one client to a promoted standby, while the others stay on the old primary.
+        route.prefersFirst = true
+        return route
+    }
+
+    func route(_ seat: Seat, to servers: [Int], _ session: PostgreSQLSession) -> Route<PostgreSQLConnection> {
         Route(seat, servers: servers) { [self] server in
             let name = "\(tag)\(connections.add(1, ordering: .relaxed).newValue)"
-            return PostgreSQLConnection(seat, server: server, parameters: parameters[server], name: name, setUp: setUp)
+            let connection = connection(seat, to: server, name: name, session)
+            connection.objection = { [self] in objection(to: $0, of: server) }
+            return connection
         }
     }
 
-    /// The statement after which a server gives up a wait when its client does.
-    var timeLimit: String { "SET statement_timeout = \(min(max(1, plan.timeoutNanoseconds / 1_000_000), 1 << 30));" }
+    /// A route that makes no load, and that any server may take.
+    func controlRoute(_ seat: Seat, to server: Int) -> Route<PostgreSQLConnection> {
+        Route(seat, servers: [server]) { [self] in connection(seat, to: $0, name: Self.controlName, PostgreSQLSession())
+        }
+    }
 
-    func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>) {
-        route(seat, to: [member]).use(call) { connection in
-            connection.run("SHOW server_version", call) { rows in
-                call.answer(
-                    MemberStatus(version: rows.values.first.map { "postgresql \($0.text.prefix { $0 != " " })" }))
+    private func connection(
+        _ seat: Seat, to server: Int, name: String, _ session: PostgreSQLSession
+    ) -> PostgreSQLConnection {
+        PostgreSQLConnection(
+            seat, server: server, parameters: parameters[server], name: name, session: session,
+            greeting: isManaged ? nil : PostgreSQLGreeting.query(tag: tag))
+    }
+
+    /// Why a client must not use a server now.
+    ///
+    /// - Parameter greeting: nil before the client connects.
+    private func objection(to greeting: PostgreSQLGreeting?, of server: Int) -> Failure? {
+        let crowded = Failure.notDone(.unreachable, "sessions that the load has given up still wait in the server")
+        let now = MonotonicClock.now()
+        guard let greeting else { return now < state.withLock({ $0.members[server].barredUntil }) ? crowded : nil }
+        guard greeting.takesWrites else { return .notDone(.noLeader, "it takes no writes") }
+        note(greeting, of: server)
+        // A session that waits for a disk or a synchronous standby doesn't notice that its client has gone.
+        return state.withLock { state in
+            guard greeting.loadSessions >= state.members[server].sessionLimit else { return nil }
+            state.members[server].barredUntil = now + .seconds(1)
+            return crowded
+        }
+    }
+
+    /// Notes a server that takes writes.
+    private func note(_ greeting: PostgreSQLGreeting, of server: Int) {
+        state.withLock { state in
+            if greeting.isPooled { state.hasPooler = true }
+            let isNew = !state.primaries.contains { $0.identity == greeting.identity }
+            if isNew, schema != .accounts, state.primaries.count < 16 {
+                state.primaries.append((server, greeting.identity))
+            }
+        }
+    }
+
+    private func attempt(
+        _ statements: String, on server: Int, _ control: Control
+    ) throws -> Result<[String], PostgreSQLConnection.Refusal> {
+        try control.ask(server) { seat, call in
+            self.controlRoute(seat, to: server).use(call) {
+                $0.attempt(statements, call) { call.answer($0.map(\.texts)) }
             }
         }
     }
 
     @discardableResult
-    private func run(_ statements: String, on server: Int, _ control: Control) throws -> [String] {
-        try control.ask(server) { seat, call in
-            self.route(seat, to: [server]).use(call) { $0.run(statements, call) { call.answer($0.values.map(\.text)) } }
+    func run(_ statements: String, on server: Int, _ control: Control) throws -> [String] {
+        try control.explained(
+            attempt(statements, on: server, control).mapError(PostgreSQLConnection.failure), of: server)
+    }
+
+    private func greetings(_ control: Control) -> [Result<PostgreSQLGreeting?, Failure>] {
+        control.askEach(Array(endpoints.indices), within: .seconds(10)) { server, seat, call in
+            self.controlRoute(seat, to: server).use(call) { call.answer($0.greeting) }
         }
     }
 
+    func status(of member: Int, _ seat: Seat, _ outer: Call<MemberStatus>) {
+        // As for libpq, some of the hosts may be down. `prepare` names them.
+        let call =
+            canFailOver
+            ? Call<MemberStatus>(seat.hub, started: outer.started) { outer.answer((try? $0.get()) ?? MemberStatus()) }
+            : outer
+        controlRoute(seat, to: member).use(call) { connection in
+            connection.run("SHOW server_version", call) { rows in
+                call.answer(MemberStatus(version: rows.texts.first.map { "postgresql \($0.prefix { $0 != " " })" }))
+            }
+        }
+    }
+
+    // MARK: Before the load
+
     func prepare(_ control: Control) throws {
-        let writable = try endpoints.indices.filter {
-            try run("SHOW transaction_read_only", on: $0, control) == ["off"]
-        }
-        guard writable.count == (schema == .accounts ? endpoints.count : 1) else {
-            throw DeploymentError(
-                "\(writable.count) of the \(endpoints.count) servers take writes, and the load needs "
-                    + (schema == .accounts ? "all" : "exactly one")
-                    + "; a standby takes none, nor does a role with default_transaction_read_only")
-        }
-        for server in writable { try checkRoom(on: server, control) }
-        holders.value = writable
+        let servers = try find(control, admits: true)
         let columns =
             switch schema {
             case .rows: "key bytea PRIMARY KEY, value bytea NOT NULL"
             case .lists: "key bigint PRIMARY KEY, length bigint NOT NULL, elements bigint[] NOT NULL"
             case .accounts, .locks: "id int PRIMARY KEY, balance bigint CHECK (balance >= 0)"
             }
-        for server in writable where schema != .locks {
+        for server in servers where schema != .locks {
             // With room in its page, a row's next version needs no change of the index.
             try run(
                 "CREATE TABLE IF NOT EXISTS \(table(on: server)) (\(columns)) WITH (fillfactor = 50)", on: server,
@@ -97,36 +205,106 @@ final class PostgreSQLServers: ServerGroup {
         }
     }
 
-    func join(_ control: Control) throws { try prepare(control) }
+    func join(_ control: Control) throws { _ = try find(control, admits: false) }
 
-    /// Refuses a load that would take the connections that others need, and notes the settings of a running server.
-    private func checkRoom(on server: Int, _ control: Control) throws {
-        guard !plan.connect.isEmpty else { return }
-        let shown =
-            ["fsync", "synchronous_commit", "default_transaction_isolation"]
-            + (schema == .lists ? ["deadlock_timeout"] : [])
-        let free = [
-            """
-            least(
-                current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
-                    - (SELECT count(*) FROM pg_stat_activity WHERE datname IS NOT NULL),
-                (SELECT rolconnlimit FROM pg_roles WHERE rolname = session_user AND rolconnlimit >= 0 AND NOT rolsuper))
-            """,
-            "current_setting('max_prepared_transactions')::int - (SELECT count(*) FROM pg_prepared_xacts)",
-        ]
-        let values = try run((free.map { "SELECT \($0);" } + shown.map { "SHOW \($0);" }).joined(), on: server, control)
-        for (name, value) in zip(shown, values.dropFirst(2)) { notes.add("\(name)=\(Printable.line(value))") }
-        let users = plan.clients * plan.inFlight
-        let limits =
-            ["max_connections (or the role's limit)"] + (schema == .accounts ? ["max_prepared_transactions"] : [])
-        for (name, value) in zip(limits, values) where Int(value) ?? 0 < users {
-            throw DeploymentError(
-                "\(plan.connect[server]) has \(Int(value) ?? 0) of \(name) free, and the load needs \(users); raise "
-                    + "that setting, or lower --clients or --in-flight")
+    /// Finds the servers that get the load's data.
+    ///
+    /// - Parameter admits: whether to check that the load does them no harm.
+    private func find(_ control: Control, admits: Bool) throws -> [Int] {
+        let writable = isManaged ? [] : try writableServers(control)
+        for (server, greeting) in writable {
+            note(greeting, of: server)
+            let shares = writable.count { $0.greeting.identity == greeting.identity }
+            // Sessions of a pooler may differ in their `search_path`, so statements name the schema.
+            let query = """
+                SELECT quote_ident(nspname) || '.' FROM pg_namespace WHERE nspname = current_schema();
+                SELECT oid FROM pg_namespace WHERE nspname = current_schema()
+                """
+            let namespace = try run(query, on: server, control)
+            let limit = greeting.isPooled ? Int.max : try sessionLimit(on: server, shares: shares, control)
+            let member = Member(qualifier: namespace.first ?? "", sessionLimit: limit)
+            state.withLock { state in
+                for place in canFailOver ? Array(endpoints.indices) : [server] { state.members[place] = member }
+            }
+            guard admits else { continue }
+            try admitLoad(
+                on: server, shares: shares, isPooled: greeting.isPooled,
+                namespace: namespace.last.flatMap { Int($0) } ?? 0, control)
+            try noteSettings(of: server, isPooled: greeting.isPooled, control)
+        }
+        // Only now is there anything to remove. Even dropping a table that doesn't exist fires event triggers.
+        let servers = isManaged ? Array(endpoints.indices) : writable.map(\.server)
+        state.withLock { $0.holders = servers }
+        return servers
+    }
+
+    /// All servers for accounts, and otherwise the first address of the primary.
+    private func writableServers(_ control: Control) throws -> [(server: Int, greeting: PostgreSQLGreeting)] {
+        var writable: [(server: Int, greeting: PostgreSQLGreeting)] = []
+        var silent: [String] = []
+        for (server, outcome) in greetings(control).enumerated() {
+            do {
+                guard let greeting = try control.explained(outcome, of: server), greeting.takesWrites else { continue }
+                writable.append((server, greeting))
+            } catch  where canFailOver {
+                silent.append("\(error)")
+            }
+        }
+        let count = schema == .accounts ? writable.count : Set(writable.map(\.greeting.identity)).count
+        guard count == (schema == .accounts ? endpoints.count : 1) else {
+            let reason =
+                "\(count) of the \(endpoints.count) servers take writes, and the load needs "
+                + (schema == .accounts ? "all" : "exactly one")
+                + "; a standby takes none, nor does a role with default_transaction_read_only"
+            throw DeploymentError((silent + [reason]).joined(separator: "; "))
+        }
+        state.withLock { $0.warnings = silent.map { "the load began without \($0)" } }
+        return schema == .accounts ? writable : [writable[0]]
+    }
+
+    // MARK: During the load
+
+    /// Watches the growth of running servers, and makes the clients fail once the load must stop.
+    func guarding<Operation, Answer>(
+        _ clients: [(Operation, Call<Answer>) -> Void], _ seats: [Seat]
+    ) -> [(Operation, Call<Answer>) -> Void] {
+        guard !isManaged, let seat = seats.first else { return clients }
+        for server in holders {
+            let session = PostgreSQLSession()
+            let route = schema == .accounts ? route(seat, to: [server], session) : route(seat, session)
+            seat.hub.after(0) { [self] in
+                PostgreSQLGrowth.watch(table(on: server), on: route, seat.hub) { [self] growth in
+                    guard let reason = growth.objection(limitBytes: allowance.growthBytes) else { return true }
+                    state.withLock { $0.reasonToStop = "the load on \(plan.connect[server]) was stopped: \(reason)" }
+                    isStopped.store(true, ordering: .relaxed)
+                    return false
+                }
+            }
+        }
+        return clients.map { client in
+            { [self] operation, call in
+                guard isStopped.load(ordering: .relaxed) else { return client(operation, call) }
+                call.fail(.notDone(.rejected, "the load was stopped"))
+            }
         }
     }
 
+    func check() throws {
+        if let reason = state.withLock({ $0.reasonToStop }) { throw DeploymentError(reason) }
+    }
+
+    // MARK: After the load
+
     func review(_ record: inout TrialRecord, _ control: Control) {
+        let (warnings, primaries) = state.withLock { ($0.warnings, $0.primaries) }
+        record.warnings += warnings
+        if primaries.count > 1 {
+            let addresses = primaries.map { plan.connect[$0.server] }.joined(separator: ", then ")
+            let hasLost = schema != .locks && record.verdicts.contains { $0.verdict.isViolated }
+            record.warnings.append(
+                "the primary was restarted or replaced during the trial (\(addresses))"
+                    + (hasLost ? "; PostgreSQL may then lose commits that no synchronous standby had" : ""))
+        }
         guard let setting = notes.all.first(where: { $0.hasPrefix("deadlock_timeout=") }), !setting.hasSuffix("ms")
         else { return }
         record.warnings.append(
@@ -135,26 +313,53 @@ final class PostgreSQLServers: ServerGroup {
     }
 
     func removeData(_ control: Control) throws {
-        let isOwn = { [tag] (column: String) in "left(\(column), \(tag.utf8.count)) = '\(tag)'" }
-        for server in holders.value {
-            let others = "FROM pg_stat_activity WHERE \(isOwn("application_name")) AND pid <> pg_backend_pid()"
-            // A session of the load may still prepare a transaction, which would keep the table locked.
-            for _ in 0..<100 {
-                if try run("SELECT pg_terminate_backend(pid) \(others)", on: server, control).isEmpty { break }
-                Pause.milliseconds(10)
-            }
-            guard schema != .locks else { continue }
-            let query =
-                "SELECT quote_literal(gid) FROM pg_prepared_xacts WHERE \(isOwn("gid")) AND database = current_database()"
-            for name in try run(query, on: server, control) {
-                try run("ROLLBACK PREPARED \(name)", on: server, control)
-            }
-            try run("DROP TABLE IF EXISTS \(table(on: server))", on: server, control)
+        guard !holders.isEmpty else { return }
+        guard !isManaged, schema != .accounts else {
+            for server in holders { try removeData(on: server, control) }
+            return
         }
+        // A failover may be under way.
+        let patience = Patience(nanoseconds: canFailOver && schema != .locks ? .seconds(10) : 0) {
+            control.isCancelled()
+        }
+        repeat {
+            var isRemoved = false
+            for case (let server, .success(let greeting?)) in greetings(control).enumerated() where greeting.takesWrites
+            {
+                note(greeting, of: server)
+                try removeData(on: server, control)
+                isRemoved = true
+            }
+            if isRemoved || schema == .locks { return }
+            Pause.milliseconds(200)
+        } while !patience.isOver
+        throw DeploymentError("no server takes writes")
+    }
+
+    private func removeData(on server: Int, _ control: Control) throws {
+        // A pooler's sessions serve other clients too, so they must end their work by themselves.
+        for _ in 0..<100 where !state.withLock({ $0.hasPooler }) {
+            let ending = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE \(isOwn("application_name"))"
+            if try run(ending, on: server, control).isEmpty { break }
+            Pause.milliseconds(10)
+        }
+        guard schema != .locks else { return }
+        let prepared =
+            "SELECT quote_literal(gid) FROM pg_prepared_xacts WHERE \(isOwn("gid")) AND database = current_database()"
+        // A session may still prepare a transaction, which keeps the table locked until the next round.
+        let drop = "SET LOCAL lock_timeout = 500; DROP TABLE IF EXISTS \(table(on: server))"
+        for _ in 0..<20 {
+            for name in try run(prepared, on: server, control) {
+                _ = try attempt("ROLLBACK PREPARED \(name)", on: server, control)
+            }
+            guard case .failure(let refusal) = try attempt(drop, on: server, control) else { return }
+            guard refusal.isLockTimeout else { break }
+        }
+        try run(drop, on: server, control)
     }
 
     var removalCommand: String {
-        let tables = holders.value.map(table).joined(separator: ", ")
+        let tables = holders.map(table).joined(separator: ", ")
         return
             (schema == .accounts
             ? "ROLLBACK PREPARED for each name in pg_prepared_xacts that begins with \(tag), then " : "")

@@ -7,7 +7,7 @@ import ProtocolKit
 import Records
 import Verification
 
-/// A table of PostgreSQL as a key-value store. Each operation is one prepared statement.
+/// A table of PostgreSQL as a key-value store. Each operation is one statement.
 struct PostgreSQLSystem: RealSystem {
     typealias ProvidedService = KeyValueService
 
@@ -23,38 +23,53 @@ struct PostgreSQLSystem: RealSystem {
     init(_ options: inout OptionReader) { product = PostgreSQL(&options, schema: .rows) }
 
     func makeClients(_ seats: [Seat], of servers: PostgreSQLServers, _ settings: DriverSettings) -> [Client] {
-        let table = servers.table(on: 0)
-        let statements = """
-            PREPARE get (bytea) AS SELECT value FROM \(table) WHERE key = $1;
-            PREPARE put (bytea, bytea) AS INSERT INTO \(table) VALUES ($1, $2) ON CONFLICT (key) DO UPDATE SET value = $2;
-            PREPARE remove (bytea) AS DELETE FROM \(table) WHERE key = $1;
-            PREPARE first (bytea, bytea) AS INSERT INTO \(table) VALUES ($1, $2) ON CONFLICT DO NOTHING;
-            PREPARE swap (bytea, bytea, bytea) AS UPDATE \(table) SET value = $2 WHERE key = $1 AND value = $3
-            """
-        return seats.map { seat in
-            let pool = Pool(limit: settings.inFlight) { servers.route(seat, setUp: statements) }
-            return { command, call in pool.lend(to: call) { $0.use(call) { Self.perform(command, on: $0, call) } } }
+        let statements = Statements(table: servers.table(on: 0))
+        let clients: [Client] = seats.map { seat in
+            let pool = Pool(limit: settings.inFlight) { servers.route(seat, statements.session) }
+            return { command, call in pool.lend(to: call) { $0.use(call) { statements.perform(command, on: $0, call) } }
+            }
         }
+        return servers.guarding(clients, seats)
     }
 
-    private static func perform(
-        _ command: KeyValueCommand, on connection: PostgreSQLConnection, _ call: Call<KeyValueResponse>
-    ) {
-        let count = { (rows: PostgreSQLConnection.Rows) in call.answer(.integer(rows.changed)) }
-        switch command {
-        case .get(let key):
-            connection.execute("get", [key], call) { call.answer($0.values.first.map { .value($0) } ?? .absent) }
-        case .put(let key, let value): connection.execute("put", [key, value], call) { _ in call.answer(.done) }
-        case .delete(let key): connection.execute("remove", [key], call, then: count)
-        case .compareAndSet(let key, nil, let value): connection.execute("first", [key, value], call, then: count)
-        case .compareAndSet(let key, let expected?, let value):
-            connection.execute("swap", [key, value, expected], call, then: count)
-        case .increment, .append: call.fail(.notDone(.rejected, "the driver has no such operation"))
+    private final class Statements {
+        private let get, put, remove, first, swap: PostgreSQLStatement
+
+        init(table: String) {
+            get = PostgreSQLStatement("get", [.bytea]) { "SELECT value FROM \(table) WHERE key = \($0[0])" }
+            put = PostgreSQLStatement("put", [.bytea, .bytea]) {
+                "INSERT INTO \(table) VALUES (\($0[0]), \($0[1])) ON CONFLICT (key) DO UPDATE SET value = \($0[1])"
+            }
+            remove = PostgreSQLStatement("remove", [.bytea]) { "DELETE FROM \(table) WHERE key = \($0[0])" }
+            first = PostgreSQLStatement("first", [.bytea, .bytea]) {
+                "INSERT INTO \(table) VALUES (\($0[0]), \($0[1])) ON CONFLICT DO NOTHING"
+            }
+            swap = PostgreSQLStatement("swap", [.bytea, .bytea, .bytea]) {
+                "UPDATE \(table) SET value = \($0[1]) WHERE key = \($0[0]) AND value = \($0[2])"
+            }
+        }
+
+        var session: PostgreSQLSession { PostgreSQLSession(statements: [get, put, remove, first, swap]) }
+
+        func perform(_ command: KeyValueCommand, on connection: PostgreSQLConnection, _ call: Call<KeyValueResponse>) {
+            let count = { (rows: PostgreSQLConnection.Rows) in call.answer(.integer(rows.changed)) }
+            switch command {
+            case .get(let key):
+                connection.execute(get, [key], call) { call.answer($0.values.first.map { .value($0) } ?? .absent) }
+            case .put(let key, let value): connection.execute(put, [key, value], call) { _ in call.answer(.done) }
+            case .delete(let key): connection.execute(remove, [key], call, then: count)
+            case .compareAndSet(let key, nil, let value): connection.execute(first, [key, value], call, then: count)
+            case .compareAndSet(let key, let expected?, let value):
+                connection.execute(swap, [key, value, expected], call, then: count)
+            case .increment, .append: call.fail(.notDone(.rejected, "the driver has no such operation"))
+            }
         }
     }
 }
 
 /// PostgreSQL's advisory locks, at the level of the session. Each user has a connection, and a lock lasts as long as it.
+///
+/// Behind a pooler the lock is that of a transaction, which can't stay in a session that the pooler lends again.
 struct PostgreSQLLockSystem: RealSystem {
     typealias ProvidedService = LockService
 
@@ -74,15 +89,16 @@ struct PostgreSQLLockSystem: RealSystem {
     }
 
     func makeClients(_ seats: [Seat], of servers: PostgreSQLServers, _ settings: DriverSettings) -> [Client] {
-        // The first half of each lock's number spells "coor", which keeps the load off other applications' locks.
-        let statements = """
-            \(servers.timeLimit) PREPARE take (int) AS SELECT pg_advisory_lock(1668247410, $1);
-            PREPARE give (int) AS SELECT pg_advisory_unlock(1668247410, $1)
-            """
-        return seats.map { seat in clientOfUsers { Self.user(servers.route(seat, setUp: statements)) } }
+        let space = servers.lockClass
+        let take = PostgreSQLStatement("take", [.int]) { "SELECT pg_advisory_lock(\(space), \($0[0]))" }
+        let give = PostgreSQLStatement("give", [.int]) { "SELECT pg_advisory_unlock(\(space), \($0[0]))" }
+        let session = PostgreSQLSession(settings: [servers.timeLimit], statements: [take, give])
+        return seats.map { seat in clientOfUsers { Self.user(servers.route(seat, session), space, take, give) } }
     }
 
-    private static func user(_ route: Route<PostgreSQLConnection>) -> Client {
+    private static func user(
+        _ route: Route<PostgreSQLConnection>, _ space: Int32, _ take: PostgreSQLStatement, _ give: PostgreSQLStatement
+    ) -> Client {
         var holding: PostgreSQLConnection?
         let number = { (lock: UInt32) in [withUnsafeBytes(of: lock.bigEndian) { Bytes(copying: $0) }] }
         return { operation, call in
@@ -91,15 +107,22 @@ struct PostgreSQLLockSystem: RealSystem {
             if case .acquire(let lock, _, _) = operation {
                 return route.use(call) { connection in
                     holding = connection
-                    connection.execute("take", number(lock), call) { _ in
+                    let grant = { (_: PostgreSQLConnection.Rows) in
                         call.answer(.granted(LockGrant(token: 0, arrival: 0, waitedMicroseconds: 0)))
                     }
+                    guard connection.isPooled else { return connection.execute(take, number(lock), call, then: grant) }
+                    let statements = """
+                        BEGIN ISOLATION LEVEL READ COMMITTED; \(connection.localSettings)
+                        SELECT pg_advisory_xact_lock(\(space), \(Int32(bitPattern: lock)))
+                        """
+                    connection.run(statements, call, then: grant)
                 }
             }
             guard case .release(let lock, _, _) = operation, let connection = holding, connection.isOpen else {
                 return call.fail(.notDone(.disconnected, "the lock was lost with its connection"))
             }
-            connection.execute("give", number(lock), call) { call.answer(.released($0.values == [Bytes([1])])) }
+            if connection.isPooled { return connection.run("COMMIT", call) { _ in call.answer(.released(true)) } }
+            connection.execute(give, number(lock), call) { call.answer(.released($0.values == [Bytes([1])])) }
         }
     }
 }
@@ -123,6 +146,6 @@ struct PostgreSQLBankSystem: RealSystem {
     }
 
     func makeClients(_ seats: [Seat], of servers: PostgreSQLServers, _ settings: DriverSettings) -> [Client] {
-        seats.map { PostgreSQLBank($0, of: servers, inFlight: settings.inFlight).perform }
+        servers.guarding(seats.map { PostgreSQLBank($0, of: servers, inFlight: settings.inFlight).perform }, seats)
     }
 }

@@ -35,47 +35,70 @@ struct PostgreSQLTransactionSystem: RealSystem {
     var promise: IsolationPromise { IsolationPromise(IsolationLevel(rawValue: level.rawValue) ?? .snapshotIsolation) }
 
     func makeClients(_ seats: [Seat], of servers: PostgreSQLServers, _ settings: DriverSettings) -> [Client] {
-        let (table, answer) = (servers.table(on: 0), "length || ' ' || array_to_string(elements, ' ')")
+        let statements = TransactionStatements(table: servers.table(on: 0), level)
         // A scan of a small table would lock all of it at level serializable, and so abort more than need be.
-        let statements = """
-            \(servers.timeLimit) SET enable_seqscan = off; SET lock_timeout = 0;
-            SET default_transaction_isolation = '\(level.rawValue.replacing("-", with: " "))';
-            PREPARE look (bigint) AS SELECT \(answer) FROM \(table) WHERE key = $1;
-            PREPARE extend (bigint, bigint) AS INSERT INTO \(table) AS t VALUES ($1, 1, ARRAY[$2]) ON CONFLICT (key)
-                DO UPDATE SET length = t.length + 1,
-                    elements = (t.elements || $2)[greatest(1, cardinality(t.elements) + 2 - \(StoredValue.keptElements)):]
-                RETURNING \(answer);
-            PREPARE put1 (bigint, bigint) AS INSERT INTO \(table) VALUES ($1, 1, ARRAY[$2]) ON CONFLICT (key)
-                DO UPDATE SET length = 1, elements = ARRAY[$2];
-            PREPARE put2 (bigint, bigint, bigint) AS INSERT INTO \(table) VALUES ($1, 2, ARRAY[$2, $3]) ON CONFLICT (key)
-                DO UPDATE SET length = 2, elements = ARRAY[$2, $3]
-            """
-        return seats.map { seat in
-            let pool = Pool(limit: settings.inFlight) { servers.route(seat, setUp: statements) }
+        let session = PostgreSQLSession(
+            settings: [servers.timeLimit, "enable_seqscan = off", "lock_timeout = 0"], statements: statements.all)
+        let clients: [Client] = seats.map { seat in
+            let pool = Pool(limit: settings.inFlight) { servers.route(seat, session) }
             var random = SeededGenerator(seed: UInt64(seat.number))
             return { plan, call in
                 // Beginning again would write the values of the first attempts once more.
                 call.restart = nil
                 let pauses = SeededGenerator(seed: random.next())
-                pool.lend(to: call) { PostgreSQLTransaction(plan, call, $0, retries, pauses).attempt() }
+                pool.lend(to: call) { PostgreSQLTransaction(plan, call, $0, statements, retries, pauses).attempt() }
             }
         }
+        return servers.guarding(clients, seats)
     }
 }
 
-/// The attempts of one transaction. Each step is a prepared statement, and the first travels with `BEGIN`.
+/// The statements that transactions are made of.
+private final class TransactionStatements {
+    let begin: String
+    let look, extend, putOne, putTwo: PostgreSQLStatement
+
+    init(table: String, _ level: PostgreSQLTransactionSystem.Level) {
+        let answer = "length || ' ' || array_to_string(elements, ' ')"
+        func put(_ arguments: [String]) -> String {
+            let (length, elements) = (arguments.count - 1, "ARRAY[\(arguments.dropFirst().joined(separator: ", "))]")
+            return """
+                INSERT INTO \(table) VALUES (\(arguments[0]), \(length), \(elements)) ON CONFLICT (key)
+                DO UPDATE SET length = \(length), elements = \(elements)
+                """
+        }
+        begin = "BEGIN ISOLATION LEVEL \(level.rawValue.replacing("-", with: " "));"
+        look = PostgreSQLStatement("look", [.bigint]) { "SELECT \(answer) FROM \(table) WHERE key = \($0[0])" }
+        extend = PostgreSQLStatement("extend", [.bigint, .bigint]) {
+            """
+            INSERT INTO \(table) AS t VALUES (\($0[0]), 1, ARRAY[\($0[1])]) ON CONFLICT (key)
+            DO UPDATE SET length = t.length + 1,
+                elements = (t.elements || \($0[1]))[greatest(1, cardinality(t.elements) + 2 - \(StoredValue.keptElements)):]
+            RETURNING \(answer)
+            """
+        }
+        putOne = PostgreSQLStatement("put1", [.bigint, .bigint], put)
+        putTwo = PostgreSQLStatement("put2", [.bigint, .bigint, .bigint], put)
+    }
+
+    var all: [PostgreSQLStatement] { [look, extend, putOne, putTwo] }
+}
+
+/// The attempts of one transaction. Each step is one statement, and the first travels with `BEGIN`.
 private final class PostgreSQLTransaction {
     private let plan: TransactionPlan
     private let call: Call<TransactionResult>
     private let route: Route<PostgreSQLConnection>
+    private let statements: TransactionStatements
     private let retries: RetryPolicy
     private var random: SeededGenerator
     private var result = TransactionResult()
 
     init(
         _ plan: TransactionPlan, _ call: Call<TransactionResult>, _ route: Route<PostgreSQLConnection>,
-        _ retries: RetryPolicy, _ random: SeededGenerator
+        _ statements: TransactionStatements, _ retries: RetryPolicy, _ random: SeededGenerator
     ) {
+        self.statements = statements
         (self.plan, self.call, self.route, self.retries, self.random) = (plan, call, route, retries, random)
     }
 
@@ -89,15 +112,17 @@ private final class PostgreSQLTransaction {
                 call.answer(result)
             }
         }
-        let name: StaticString =
-            step.action == .read ? "look" : step.action == .append ? "extend" : elements.count == 1 ? "put1" : "put2"
+        let put = elements.count == 1 ? statements.putOne : statements.putTwo
+        let statement = step.action == .read ? statements.look : step.action == .append ? statements.extend : put
         let numbers = [step.key] + elements
         if result.answers.isEmpty {
-            let arguments = numbers.map { "\($0)" }.joined(separator: ", ")
-            connection.attempt("BEGIN; EXECUTE \(name)(\(arguments))", call) { self.receive($0, connection) }
+            let first = statement.call(numbers, isPrepared: !connection.isPooled)
+            connection.attempt(statements.begin + connection.localSettings + first, call) {
+                self.receive($0, connection)
+            }
         } else {
             let arguments = numbers.map { withUnsafeBytes(of: $0.bigEndian) { Bytes(copying: $0) } }
-            connection.attempt(prepared: name, arguments, call) { self.receive($0, connection) }
+            connection.attempt(statement, arguments, call) { self.receive($0, connection) }
         }
         // At the deadline the connection is closed, which rolls back a transaction that hasn't sent COMMIT.
         (call.mayHaveEffect, call.setback) = (false, .notDone(.timedOut, "no answer in time"))

@@ -21,7 +21,7 @@ final class SharedLibrary<Functions>: @unchecked Sendable {  // constant after `
     }
 }
 
-/// The client libraries.
+/// The client libraries. After a change of a table in `libraries.h`, touch this file, which an incremental build skips.
 enum Library {
     static let nghttp2 = SharedLibrary(NGHTTP2Functions(), package: "libnghttp2-14", open: openNGHTTP2Functions)
     static let openSSL = SharedLibrary(OpenSSLFunctions(), package: "libssl3", open: openOpenSSLFunctions)

@@ -122,7 +122,9 @@ struct RunningServerTests {
                 """
             try lies.write(to: own.folder.appendingPathComponent("lies.sql"), atomically: true, encoding: .utf8)
             try await own.shell("\(psql) \"$(cat lies.sql)\"")
-            for system in ["postgresql", "postgresql-lock"] { try await expectCaught("\(system) \(address)") }
+            for system in ["postgresql[event-triggers=on]", "postgresql-lock"] {
+                try await expectCaught("\(system) \(address)")
+            }
         }
     }
 

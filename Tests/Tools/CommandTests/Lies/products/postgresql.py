@@ -2,7 +2,7 @@
 
 import struct
 
-from postgresql_session import Database, Refusal, Session
+from postgresql_session import PROCESS, Database, Refusal, Session
 from sockets import Connection
 
 PROTOCOL = 3 << 16
@@ -40,9 +40,9 @@ class Client(Connection):
         if int.from_bytes(body[:4], "big") != PROTOCOL:
             # It is a request for encryption.
             return self.send(b"N")
-        words = body[4:].split(b"\0")
-        self.session = Session(self.server, self, words[words.index(b"application_name") + 1].decode())
+        self.session = Session(self.server, self)
         self.message(b"R", bytes(4))
+        self.message(b"K", struct.pack(">ii", PROCESS, 0))
         self.message(b"Z", b"I")
 
     def bind(self, body):

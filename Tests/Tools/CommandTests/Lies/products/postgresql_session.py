@@ -6,7 +6,10 @@ import re
 from liar import Values
 
 KEPT_ELEMENTS = 8
-SETTINGS = {"server_version": b"15.0", "deadlock_timeout": b"10ms"}
+PROCESS = 7
+SETTINGS = {"server_version": b"15.0", "server_version_num": b"150000", "deadlock_timeout": b"10ms"}
+# The answers to the checks before a load, by the name of their column.
+COLUMNS = {"process": PROCESS, "identity": 1, "sessions": 0, "allowed": 1000, "used": 0, "bytes": 0}
 
 
 class Refusal(Exception):
@@ -54,10 +57,9 @@ class Database:
 
 
 class Session:
-    def __init__(self, database, client, name):
+    def __init__(self, database, client):
         self.database, self.liar, self.client = database, database.liar, client
         self.transaction, self.status = Transaction(database.commits), b"I"
-        database.sessions[name] = self
 
     def finish(self, commits):
         self.database.end(self.transaction, commits)
@@ -86,7 +88,9 @@ class Session:
         match text.split():
             case ["EXECUTE", call, *_]:
                 return (yield from self.execute(call.partition("(")[0], numbers()))
-            case ["BEGIN"]:
+            case ["SET", "application_name", "=", name]:
+                database.sessions[name.strip("'")] = self
+            case ["BEGIN", *_]:
                 self.transaction, self.status = Transaction(database.commits), b"T"
             case ["ROLLBACK"]:
                 self.finish(commits=False)
@@ -118,8 +122,8 @@ class Session:
             case ["SELECT", "pg_terminate_backend(pid)", *_, "application_name", "=", name]:
                 if session := database.sessions.get(name.strip("'")):
                     session.client.close()
-            case ["SELECT", *_] if "current_setting" in text:
-                return [b"1000"]
+            case ["SELECT", *_, "AS", column] if column in COLUMNS:
+                return [b"%d" % COLUMNS[column]]
 
     def commit(self):
         self.status = b"I"

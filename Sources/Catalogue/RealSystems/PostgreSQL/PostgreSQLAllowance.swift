@@ -1,0 +1,23 @@
+import ProtocolKit
+
+/// What a user lets a load do to a running server, beyond what is safe on any.
+struct PostgreSQLAllowance: Sendable {
+    private(set) var firesEventTriggers = false
+    private(set) var feedsLogicalSlots = false
+    /// The limit for the load's table, and for the log that the server can't remove.
+    private(set) var growthBytes = Int.max
+
+    /// The allowance of a load that creates nothing.
+    init() {}
+
+    init(_ options: inout OptionReader) {
+        firesEventTriggers = options.toggle(
+            "event-triggers", default: false, "with --connect, create the table although event triggers fire")
+        feedsLogicalSlots = options.toggle(
+            "logical-slots", default: false, "with --connect, write although a logical slot decodes the load")
+        let mebibytes = options.integer(
+            "max-growth-mib", 1...100_000_000, default: 1_024,
+            "with --connect, the load stops when its table, or the log that is held back, is larger")
+        growthBytes = mebibytes << 20
+    }
+}
