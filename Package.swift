@@ -319,7 +319,9 @@ let package = Package(
                 "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics",
                 "Systems", "Torture", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ],
-            exclude: ["Lies/products", "RealSystems/small_store.py", "RealSystems/split_brain.py"]),
+            exclude: [
+                "Lies/products", "RealSystems/bystander.py", "RealSystems/small_store.py", "RealSystems/split_brain.py",
+            ]),
     ],
     swiftLanguageModes: [.v6]
 )

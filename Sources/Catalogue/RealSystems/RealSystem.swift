@@ -6,7 +6,7 @@ import Ranks
 import Records
 
 /// A service of a product that people run. The product starts and finds its servers, and the system adds the clients.
-protocol RealSystem: OutsideSystem, AddressedSystem, SlowableSystem, SpreadSystem, SystemOptions
+protocol RealSystem: OutsideSystem, AddressedSystem, SlowableSystem, SpreadSystem, SweepableSystem, SystemOptions
 where SystemDriver == ClientDriver<ProvidedService.Operation, ProvidedService.Result> {
     associatedtype Program: Product
     typealias Client = (ProvidedService.Operation, Call<ProvidedService.Result>) -> Void
@@ -14,6 +14,8 @@ where SystemDriver == ClientDriver<ProvidedService.Operation, ProvidedService.Re
     var product: Program { get }
 
     func makeClients(_ seats: [Seat], of servers: Program.Servers, _ settings: DriverSettings) -> [Client]
+    /// The connections of all of a trial's clients.
+    func connections(of plan: PlannedTrial) -> Int
     /// Why a trial can't be run, beyond the reasons that all real systems share.
     func ownObjection(to plan: PlannedTrial) -> String?
 }
@@ -71,7 +73,7 @@ extension RealSystem {
     }
 
     func connect(_ request: DeploymentRequest) throws -> any Deployment {
-        try RealDeployment(connecting: product, request)
+        try RealDeployment(connecting: product, request, demand(of: request.plan))
     }
 
     func objection(toRanksOf plan: PlannedTrial, isOpen: Bool) -> String? {

@@ -128,7 +128,10 @@ struct CompareCommand: ParsableCommand {
         if !Terminal.wantsQuickLook, let shortage = design.shortage(for: options) {
             design.length = try length(instead: shortage) ?? design.length
         }
-        if dryRun { return try Terminal.write(format == .json ? JSONText.of(design) : DesignText.of(design)) }
+        if dryRun {
+            let text = try format == .json ? JSONText.of(design) : DesignText.of(design)
+            return try Terminal.write(plan: text, of: design.cells.flatMap { [$0.a, $0.b] }, isJSON: format == .json)
+        }
         try DebugBuild.refuse(unless: allowDebug)
         let interruption = Interruption()
         let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")

@@ -38,6 +38,7 @@ struct Coordbench: ParsableCommand {
             HistoryCommand.self, ReportCommand.self, FloorCommand.self, ServeCommand.self, NodeCommand.self,
             SimulateCommand.self, TortureCommand.self, CheckCommand.self, PlaceCommand.self, CalibrateCommand.self,
             DoctorCommand.self, LimitCommand.self, TuneCommand.self, CheckpointsCommand.self, FilesCommand.self,
+            CleanCommand.self,
         ])
 }
 
@@ -115,9 +116,11 @@ nonisolated func joiningNegativeNumbers(in arguments: [String]) -> [String] {
 nonisolated func refuseStrayLogin(in arguments: [String]) throws(ScenarioError) {
     for (place, word) in arguments.enumerated() where Credentials.areIn(address: word) {
         let follows = place > 0 && arguments[place - 1] == "--connect"
-        guard (follows || word.hasPrefix("--connect=")) && ["run", "compare", "limit"].contains(arguments[0]) else {
+        let takesAddresses = ["run", "compare", "limit", "clean"].contains(arguments[0])
+        guard (follows || word.hasPrefix("--connect=")) && takesAddresses else {
             throw ScenarioError(
-                "this is an address with a login, so it isn't shown; only --connect of run, compare and limit takes one",
+                "this is an address with a login, so it isn't shown; only --connect of run, compare, limit and "
+                    + "clean takes one",
                 at: .commandLine("argument \(place + 1)"))
         }
     }

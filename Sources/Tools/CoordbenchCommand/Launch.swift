@@ -9,7 +9,7 @@ enum Launch {
     private static let shared = ["run", "compare", "gate"]
     /// The commands whose copies would disturb each other's results.
     private static let solitary = [
-        "calibrate", "torture", "baseline", "history", "floor", "limit", "tune", "checkpoints",
+        "calibrate", "torture", "baseline", "history", "floor", "limit", "tune", "checkpoints", "clean",
     ]
 
     /// Takes this process's part in a job. It returns only in the process that is to run the command.

@@ -42,10 +42,7 @@ struct LoadFlags: ParsableArguments, CustomReflectable {
     mutating func takePasswords(for arguments: [String]) {
         guard let field = fields.firstIndex(where: { $0.field == .connect && !$0.values.isEmpty }) else { return }
         let typed = fields[field].values
-        let reader = AddressReader(arguments: arguments, in: .offered)
-        guard let lists = try? reader.servers(in: typed.map { Placed($0, at: .commandLine("--connect")) }),
-            let stored = try? lists.map({ try $0.map { try passwords.take(from: $0) } })
-        else { return }
+        guard let stored = passwords.take(fromFlags: typed, for: arguments) else { return }
         fields[field].values = stored.flatMap { $0 }
         for (text, addresses) in zip(typed, stored) { shownAddresses[text] = addresses.joined(separator: ",") }
     }
@@ -71,6 +68,17 @@ struct LoadFlags: ParsableArguments, CustomReflectable {
     }
 }
 
+extension ServerPasswords {
+    /// Keeps the passwords in the values of `--connect`, and returns each value's addresses without them.
+    ///
+    /// - Returns: nil if an address can't be read.
+    mutating func take(fromFlags typed: [String], for arguments: [String]) -> [[String]]? {
+        let reader = AddressReader(arguments: arguments, in: .offered)
+        let lists = try? reader.servers(in: typed.map { Placed($0, at: .commandLine("--connect")) })
+        return try? lists?.map { try $0.map { try take(from: $0) } }
+    }
+}
+
 extension TrialSetting {
     /// The placeholder for the value in help texts.
     fileprivate var valueName: String {
@@ -85,6 +93,8 @@ extension TrialSetting {
 
 /// The flag that lets a load harm a running server.
 struct EvictionFlag: ParsableArguments {
-    @Flag(help: "Load a running server even if it is so full that it will evict keys of its users.")
+    @Flag(
+        name: [.long, .customLong("allow-harm")],
+        help: "Load a running server even if that may evict keys of its users, or use up their connections.")
     var allowEviction = false
 }

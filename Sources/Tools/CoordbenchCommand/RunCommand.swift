@@ -135,7 +135,10 @@ struct RunCommand: ParsableCommand {
         Terminal.warn(plan.notes)
         for limit in try plan.judgingLimits(catalogue: .offered) { Terminal.note("note: \(limit)") }
         for note in try SystemCatalogue.offered.startNotes(of: plan.trials) { Terminal.note("note: \(note)") }
-        if dryRun { return try Terminal.write(format == .json ? JSONText.of(plan) : plan.text) }
+        if dryRun {
+            return try Terminal.write(
+                plan: format == .json ? JSONText.of(plan) : plan.text, of: plan.trials, isJSON: format == .json)
+        }
         try DebugBuild.refuse(unless: allowDebug || plan.trials.allSatisfy(\.runsInSimulator))
         try plan.trials.forEach(SystemCatalogue.offered.checkPrograms)
         let servers = try KnownServers(of: request.scenarios, passwords: load.passwords, catalogue: .offered)

@@ -28,6 +28,7 @@ final class SignalWatch {
         source = DispatchSource.makeReadSource(fileDescriptor: ends[0], queue: queue)
         source.setEventHandler(handler: Self.handler(interruption, message, reading: ends[0]))
         source.activate()
+        interruption.onReport { Terminal.note($0) }
         if let exchange = RankJob.current?.exchange {
             exchange.onStop {
                 guard interruption.request() else { return }
@@ -69,6 +70,7 @@ final class SignalWatch {
                 guard interruption.request() else {
                     // A batch system signals each of a job's processes, so rank 0 hears of one signal many times.
                     if RankJob.current != nil { continue }
+                    for words in interruption.lastWords { Terminal.note("warning: \(words)") }
                     _exit(ExitStatus.interrupted.rawValue)
                 }
                 Terminal.note(message)

@@ -23,6 +23,7 @@ extension FuzzTarget {
         FuzzTarget("wire/http") { AnswerReaders.http($0) },
         FuzzTarget("wire/protobuf") { AnswerReaders.protobuf($0) },
         FuzzTarget("wire/jute") { AnswerReaders.jute($0) },
+        FuzzTarget("wire/limits") { AnswerReaders.limits($0) },
         FuzzTarget("wire/slots") { AnswerReaders.slots($0) },
     ]
 

@@ -15,7 +15,7 @@ struct UsageTests {
         "the command line explains every command, with an example",
         arguments: [
             "list", "run", "report", "floor", "serve", "node", "simulate", "check", "compare", "gate", "baseline",
-            "history", "calibrate", "torture", "place", "doctor", "limit", "tune", "checkpoints", "files",
+            "history", "calibrate", "torture", "place", "doctor", "limit", "tune", "checkpoints", "files", "clean",
         ])
     func commandHelp(name: String) async throws {
         let result = try await Command.run(["help", name])
@@ -189,6 +189,7 @@ enum Snapshots {
           checkpoints             Measures what snapshots and restarts cost, over the
                                   snapshot interval.
           files                   Puts, gets and lists files on a served file-system.
+          clean                   Finds and removes what killed runs left on servers.
 
           See 'coordbench help <subcommand>' for detailed help.
 

@@ -101,7 +101,12 @@ public struct DeploymentRequest: Sendable {
     /// Where members can stay for the trial's next block; nil if they must stop with this one.
     package var kept: KeptServers? { plan.faults.isEmpty ? environment.kept : nil }
 
-    /// Whether a load may make running servers evict their users' keys.
+    /// Counts deletions, and tells the user of a long removal.
+    package func makeRemovalProgress() -> RemovalProgress {
+        RemovalProgress { [environment] in environment.interruption.report($0) }
+    }
+
+    /// Whether a load may harm the other users of running servers, such as by evicting their keys.
     package var allowsEviction: Bool { environment.allowsEviction }
 }
 

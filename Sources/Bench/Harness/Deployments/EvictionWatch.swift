@@ -13,7 +13,9 @@ struct EvictionWatch {
 
     /// A watch from now on; nil if the server never evicts.
     init?(_ probe: ServerProbe, _ interruption: Interruption) {
-        guard probe.state.evictionPolicy != nil || probe.state.hidesFacts else { return nil }
+        guard probe.state.evictionPolicy != nil || (probe.state.hidesRoom && probe.state.speaksForItself) else {
+            return nil
+        }
         (socket, before, self.interruption) = (probe.socket, probe.state, interruption)
         if before.hidesFacts { keys = keyCount }
     }
@@ -31,7 +33,7 @@ struct EvictionWatch {
     }
 
     private var finding: String? {
-        guard let policy = before.evictionPolicy else {
+        guard let policy = before.evictionPolicy, !before.hidesFacts else {
             let lost = keys.flatMap { keys in keyCount.map { keys - $0 } } ?? 0
             return (lost > 0 ? "has \(lost) keys fewer than before the load, and " : "")
                 + "may have evicted keys; this user may not run INFO to find out"

@@ -4,13 +4,16 @@ import Synchronization
 import UserText
 
 /// Servers of the Redis protocol: those under `--connect`, or one that a user's command starts for the trial.
-final class RedisServers: Deployment, @unchecked Sendable {  // only `incidents` is called from other threads
+final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` and `lines` belong to the harm watch
     /// Where the load goes. If a single server redirects writes, that is the redirection's target.
     private(set) var addresses: [SocketAddress] = []
     private let request: DeploymentRequest
     private let started: StartedServer?
     private var warnings: [String] = []
     private var evictions: [EvictionWatch] = []
+    private var rooms: [RedisRoom] = []
+    /// The connections to the servers that are Redis and have other users.
+    private var lines: [RedisLine] = []
     private lazy var poll = InfoPoll(addresses, request.environment.interruption)
     private var lastUsage: [MemberUsage?] = []
     /// The servers that were found to have exited or restarted.
@@ -27,22 +30,47 @@ final class RedisServers: Deployment, @unchecked Sendable {  // only `incidents`
         var addressOfRun: [String: String] = [:]
         for text in texts {
             let probe = try ServerProbe(text, environment.passwords)
-            // A server that was started for this trial holds nobody's data.
-            try probe.state.check(request.plan, allowsEviction: environment.allowsEviction || started != nil)
-            if let watch = EvictionWatch(probe, environment.interruption) { evictions.append(watch) }
+            try probe.state.checkFit(request.plan, leavesSpare: false)
             if let run = probe.state.run, let other = addressOfRun.updateValue(text, forKey: run) {
                 throw TrialError.sameServer(first: other, second: text)
             }
             let elsewhere =
                 texts.count == 1 ? try probe.redirection(prefix: request.plan.workload.keyPrefix ?? "") : nil
+            var loaded = probe
             if let elsewhere, elsewhere != probe.socket {
+                if probe.state.facts["coordbench_wire_version"] == nil { loaded = try ServerProbe(at: elsewhere) }
                 warnings.append("\(probe.socket) sends writers to \(elsewhere), which was measured instead")
             }
+            // A server that was started for this trial has no other users.
+            if started == nil { try protect(loaded) }
+            if let watch = EvictionWatch(loaded, environment.interruption) { evictions.append(watch) }
             addresses.append(elsewhere ?? probe.socket)
         }
         // A restart before the first window loses data too.
         _ = usage()
     }
+
+    private func protect(_ probe: ServerProbe) throws {
+        let (state, plan) = (probe.state, request.plan)
+        try state.check(plan, allowsEviction: request.allowsEviction)
+        guard state.hidesFacts || ServerIdentity.names.contains(ServerIdentity(facts: state.facts)?.system ?? "") else {
+            return
+        }
+        let line = RedisLine(probe.socket)
+        let keys = (0..<RedisRoom.keysNeeded).map { "\(plan.workload.keyPrefix ?? "")room\($0)" }
+        rooms.append(try RedisRoom(state, plan, allowsEviction: request.allowsEviction, keys: keys, ask: line.ask))
+        lines.append(line)
+    }
+
+    var isSweepable: Bool { !lines.isEmpty }
+
+    func danger() -> String? { rooms.compactMap { $0.danger() }.first }
+
+    private var heartbeat: String { (request.plan.workload.keyPrefix ?? "") + SignOfLife.heartbeatName }
+
+    func beat(_ number: Int) { for line in lines { _ = try? line.ask([["SET", heartbeat, "\(number)"]]) } }
+
+    func removeHeartbeat() { for line in lines { _ = try? line.ask([["DEL", heartbeat]]) } }
 
     func usage() -> [MemberUsage?] {
         let usage = poll.facts().map { facts in
@@ -84,8 +112,9 @@ final class RedisServers: Deployment, @unchecked Sendable {  // only `incidents`
         }
         let client = ShellText.text(of: ["redis-cli", "-c"] + address.clientArguments)
         let denial = errors.last { $0.hasPrefix("NOPERM") }
-        return (denial.map { "it answered '\($0)', so a user with more rights is needed; " } ?? "")
-            + "this removes them: " + listings.map { "\($0) | \(client) > /dev/null" }.joined(separator: "; ")
+        let rights = denial.map { "it answered '\($0)', so a user with more rights is needed; " } ?? ""
+        let all = listings + (isSweepable ? ["echo DEL \(heartbeat)"] : [])
+        return rights + "this removes them: " + all.map { "\($0) | \(client) > /dev/null" }.joined(separator: "; ")
     }
 
     func review(_ record: inout TrialRecord) {
@@ -93,5 +122,8 @@ final class RedisServers: Deployment, @unchecked Sendable {  // only `incidents`
         for watch in evictions { watch.review(&record) }
     }
 
-    func stop(withinNanoseconds limit: UInt64) { started?.stop() }
+    func stop(withinNanoseconds limit: UInt64) {
+        rooms = []
+        started?.stop()
+    }
 }

@@ -11,14 +11,30 @@ struct ServerProbe {
 
     /// Connects, makes sure that the server speaks the Redis protocol, logs in, and reads `INFO`.
     init(_ text: String, _ passwords: ServerPasswords) throws {
-        let connection: ControlConnection
-        (socket, connection) = try Self.connect(text, passwords)
+        let (socket, connection) = try Self.connect(text, passwords)
+        try self.init(text, socket, connection)
+    }
+
+    /// Asks a server that another has named.
+    init(at socket: SocketAddress) throws {
+        var bare = socket
+        bare.login = nil
+        try self.init("\(socket)", socket, try ControlConnection(to: bare))
+    }
+
+    private init(_ text: String, _ socket: SocketAddress, _ connection: ControlConnection) throws {
+        self.socket = socket
         state = ServerState(address: text)
         // The password goes to no server of another kind.
-        guard try greet(connection) else { return }
+        guard try greet(connection) else {
+            state.isSilent = true
+            return
+        }
         self.connection = connection
         try logIn(connection)
         try readState(connection)
+        // A late answer would be taken for the next one.
+        if (try? state.learn(connection.pipeline)) == nil { self.connection = try? ControlConnection(to: socket) }
     }
 
     private static func connect(_ text: String, _ passwords: ServerPasswords) throws -> (
@@ -77,20 +93,23 @@ struct ServerProbe {
     private mutating func readState(_ connection: ControlConnection) throws(TrialError) {
         guard let answer = try? connection.ask(["INFO"]) else {
             // A proxy may close the connection for a command that it doesn't know.
+            (state.hidesFacts, state.speaksForItself) = (true, false)
             self.connection = try? ControlConnection(to: socket)
             return
         }
+        var greeting: [String: String] = [:]
         if case .error(let line) = answer {
             if line.text.hasPrefix("NOAUTH") { throw .needsPassword(address: state.address) }
-            state.hidesFacts = line.text.hasPrefix("NOPERM")
+            // Envoy has this wording. A server that merely speaks the protocol has no memory limit to hide.
+            state.speaksForItself = !line.text.contains("unsupported command")
+            let hello = state.speaksForItself ? try? connection.ask(["HELLO", "2"]) : nil
+            if hello == nil { self.connection = try? ControlConnection(to: socket) }
+            greeting = hello.map(ServerState.pairs) ?? [:]
+            state.hidesFacts = line.text.hasPrefix("NOPERM") || !state.speaksForItself || greeting["server"] != nil
         }
         state.facts = (try? ControlConnection.facts(answer)) ?? [:]
         guard state.facts["coordbench_wire_version"] == nil else { return }
-        var isCluster = state.facts["cluster_enabled"] == "1"
-        if state.hidesFacts, case .array(let facts)? = try? connection.ask(["HELLO", "2"]) {
-            isCluster = facts.contains(.bulk("cluster"))
-        }
-        guard isCluster else { return }
+        guard state.facts["cluster_enabled"] == "1" || greeting["mode"] == "cluster" else { return }
         let cluster = (try? connection.ask(["CLUSTER", "INFO"])).flatMap { try? ControlConnection.facts($0) }
         state.isSharded = cluster?["cluster_size"] != "1"
     }

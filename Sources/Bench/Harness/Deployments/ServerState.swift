@@ -1,3 +1,5 @@
+import LoopbackRuntime
+import RESP
 import Records
 import UserText
 
@@ -7,8 +9,14 @@ package struct ServerState: Sendable {
     let address: String
     /// The answer to `INFO`; empty without one.
     package var facts: [String: String] = [:]
-    /// Whether the user may not run `INFO`.
-    var hidesFacts = false
+    /// Whether a Redis server, or a proxy in front of some, doesn't answer this user's `INFO`.
+    package var hidesFacts = false
+    /// False for a proxy, which may mix the commands of its clients, or end a connection for a command that it lacks.
+    var speaksForItself = true
+    /// Whether the server has taken the connection, and answered nothing.
+    var isSilent = false
+    /// Whether clients may get a message for each of the load's writes.
+    var notifiesSubscribers = false
     /// Whether it is a node of a Redis Cluster that spreads keys over several nodes.
     var isSharded = false
 
@@ -17,16 +25,31 @@ package struct ServerState: Sendable {
     /// What a connection takes in Redis besides its requests, and what an allocator's size classes add to a value.
     private static let bytesOfConnection = 40_000.0
     private static let allocationFactor = 1.25
+    /// The most that a load may take on a server that hides its memory.
+    private static let mostHiddenBytes = Double(4 << 20)
 
     private func number(_ name: String) -> Double? {
         facts[name].flatMap { Double($0) }.flatMap { $0.isFinite && $0 >= 0 ? $0 : nil }
     }
 
+    var hasMemoryLimit: Bool { number("maxmemory") ?? 0 > 0 }
+
+    /// Whether the server refuses all users' writes when it is full.
+    var failsWhenFull: Bool { hasMemoryLimit && evictionPolicy == nil }
+
+    /// Whether it isn't known how much memory the server has left.
+    var hidesRoom: Bool { hidesFacts && number("maxmemory") != 0 && freeBytes == nil }
+
+    /// The memory that is left under `maxmemory`, or else on the server's host; nil if the server doesn't say.
+    var freeBytes: Double? {
+        guard let used = number("used_memory") else { return nil }
+        let limit = hasMemoryLimit ? number("maxmemory") : number("total_system_memory")
+        return limit.flatMap { $0 > 0 ? max(0, $0 - used) : nil }
+    }
+
     /// The policy by which a full server deletes keys; nil if it never does.
     package var evictionPolicy: String? {
-        guard number("maxmemory") ?? 0 > 0, let policy = facts["maxmemory_policy"], policy != "noeviction" else {
-            return nil
-        }
+        guard hasMemoryLimit, let policy = facts["maxmemory_policy"], policy != "noeviction" else { return nil }
         return Printable.line(String(policy.prefix(40)))
     }
 
@@ -37,8 +60,7 @@ package struct ServerState: Sendable {
 
     /// What couldn't be checked.
     var doubt: String? {
-        hidesFacts
-            ? "this user may not run INFO on \(address), so it isn't known whether the load makes it evict keys" : nil
+        hidesRoom ? "\(address) doesn't answer this user's INFO, so its free memory isn't known" : nil
     }
 
     /// `sentinel` or `cluster` if the load's keys are on other servers than this one; otherwise nil.
@@ -49,38 +71,120 @@ package struct ServerState: Sendable {
         return isSharded && (tag.first == "}" || !tag.contains("}")) ? "cluster" : nil
     }
 
+    /// Checks that the server is of the kind that the trial needs, and that the load leaves its other users alone.
     package func check(_ trial: PlannedTrial, allowsEviction: Bool) throws(TrialError) {
+        try checkFit(trial, leavesSpare: !allowsEviction)
+        try checkRoom(for: trial, needing: Self.neededBytes(trial), allowsEviction: allowsEviction)
+        guard notifiesSubscribers, !allowsEviction else { return }
+        throw .wouldDisturb(
+            address: address,
+            reason: "it has subscribers to keyspace notifications (notify-keyspace-events), which would get a message "
+                + "for each write, and be disconnected if they fall behind")
+    }
+
+    /// The checks that also a server without other users must pass.
+    ///
+    /// - Parameter leavesSpare: whether a quarter of the free connections must stay free.
+    func checkFit(_ trial: PlannedTrial, leavesSpare: Bool) throws(TrialError) {
         let isFollowed = ServerIdentity.managed.contains(trial.systemName) && trial.variant != trial.systemName
         if isSharded, !isFollowed, trial.connect.count > 1 || mode(keyPrefix: trial.workload.keyPrefix) != nil {
             throw .redisCluster(address: address)
         }
         if !isFollowed, mode(keyPrefix: nil) == "sentinel" { throw .sentinel(address: address) }
-        if let most = number("maxclients"), let present = number("connected_clients"),
-            present + Double(trial.clients) > most
-        {
-            throw .refusesConnection(
-                address: address,
-                reason:
-                    "it takes \(MetricText.number(most)) clients (maxclients) and has \(MetricText.number(present)), and "
-                    + "the load has \(trial.clients) more")
-        }
-        if !allowsEviction, let danger = evictionDanger(trial) { throw .wouldEvict(address: address, reason: danger) }
+        guard let most = number("maxclients"), let present = number("connected_clients"),
+            Double(trial.clients) > (most - present) * (leavesSpare ? 0.75 : 1)
+        else { return }
+        throw .refusesConnection(
+            address: address,
+            reason:
+                "it takes \(MetricText.number(most)) clients (maxclients) and has \(MetricText.number(present)), and "
+                + "the load has \(trial.clients) more" + (leavesSpare ? "; a quarter of the rest must stay free" : ""))
     }
 
-    /// Why the load would make the server evict keys of its users; nil if it wouldn't.
-    private func evictionDanger(_ trial: PlannedTrial) -> String? {
-        let holdsKeys = facts.contains {
-            $0.key.hasPrefix("db") && $0.value.hasPrefix("keys=") && !$0.value.hasPrefix("keys=0,")
+    /// The memory that a trial's keys and connections take in one server.
+    static func neededBytes(_ trial: PlannedTrial) -> Double {
+        allocationFactor * trial.dataBytes
+            + Double(trial.clients) * (bytesOfConnection + 2 * Double(trial.inFlight) * trial.meanValueBytes)
+    }
+
+    /// Refuses a load that would take more than half of the free memory. No flag allows it to make others' writes fail.
+    func checkRoom(for trial: PlannedTrial, needing needed: Double, allowsEviction: Bool) throws(TrialError) {
+        let takes = "the load takes about \(Quantity.describe(bytes: needed))"
+        let grows = "appended values grow without a bound"
+        if hidesRoom || isSilent {
+            guard !allowsEviction, trial.growsWithoutBound || needed > Self.mostHiddenBytes else { return }
+            throw .wouldDisturb(
+                address: address,
+                reason: "it doesn't answer this user's INFO, so a load may take only "
+                    + "\(Quantity.describe(bytes: Self.mostHiddenBytes)) of its memory, and "
+                    + "\(trial.growsWithoutBound ? grows : takes); grant INFO, or lower --key-count or --value-size")
         }
-        guard let policy = evictionPolicy, holdsKeys, let most = number("maxmemory") else { return nil }
-        let room = max(0, most - (number("used_memory") ?? most))
-        let situation = "it evicts keys when it is full (\(policy)) and has \(Quantity.describe(bytes: room)) left"
-        if trial.workload.mix.kinds.contains("append") {
-            return "\(situation), and appended values grow without a bound"
+        guard let free = freeBytes, failsWhenFull || !allowsEviction else { return }
+        // The host's memory fills slowly enough for the watch during the load.
+        let isUnbounded = trial.growsWithoutBound && hasMemoryLimit && !allowsEviction
+        guard isUnbounded || needed > free / 2 else { return }
+        let left = "has \(Quantity.describe(bytes: free)) left, half of which must stay free, and "
+        let situation = left + (isUnbounded ? grows : takes)
+        if let policy = evictionPolicy {
+            throw .wouldEvict(address: address, reason: "it evicts keys when it is full (\(policy)) and \(situation)")
         }
-        let connections =
-            Double(trial.clients) * (Self.bytesOfConnection + 2 * Double(trial.inFlight) * trial.meanValueBytes)
-        let needed = Self.allocationFactor * trial.storedBytes + connections
-        return needed > room ? "\(situation), and the load takes about \(Quantity.describe(bytes: needed))" : nil
+        let limit = hasMemoryLimit ? "it answers all writes with OOM when it is full (noeviction) and" : "its host"
+        throw .lacksRoom(address: address, reason: "\(limit) \(situation)")
+    }
+}
+
+// The questions that `INFO` doesn't answer.
+extension ServerState {
+    /// Finds out what else bears on a load's harm. A question that the user may not ask stays open.
+    package mutating func learn(_ ask: RedisRoom.Pipeline) throws {
+        guard speaksForItself, facts["coordbench_wire_version"] == nil, mode(keyPrefix: nil) != "sentinel" else {
+            return
+        }
+        if hidesFacts {
+            for answer in try ask([["CONFIG", "GET", "maxmemory"], ["CONFIG", "GET", "maxmemory-policy"]]) {
+                for (name, value) in Self.pairs(answer) { facts[name.replacing("-", with: "_")] = value }
+            }
+            if hasMemoryLimit { try readMemory(ask) }
+        }
+        let hasPatterns = number("pubsub_patterns") ?? 0 > 0
+        guard hasPatterns || number("pubsub_channels") ?? 0 > 0 else { return }
+        let answers = try ask([["CONFIG", "GET", "notify-keyspace-events"], ["PUBSUB", "CHANNELS", "__keyevent@*"]])
+        guard let flags = answers.first.flatMap({ Self.pairs($0)["notify-keyspace-events"] }) else { return }
+        var channels: [String] = []
+        if case .array(let names)? = answers.last { for case .bulk(let name) in names { channels.append(name.text) } }
+        notifiesSubscribers = Self.notifies(flags: flags, channels: channels, hasPatterns: hasPatterns)
+    }
+
+    /// Whether a load's events may reach a subscriber. Redis doesn't list the patterns, so any of them may match.
+    static func notifies(flags: String, channels: [String], hasPatterns: Bool) -> Bool {
+        let classes: [(flag: Character, events: [Substring])] = [
+            ("$", ["set", "incrby", "append"]), ("g", ["del", "expire"]),
+        ]
+        let events = classes.filter { flags.contains($0.flag) || flags.contains("A") }.flatMap(\.events)
+        guard !events.isEmpty, flags.contains("E") || flags.contains("K") else { return false }
+        let isNamed = channels.contains { events.contains($0.split(separator: ":").last ?? "") }
+        return hasPatterns || (flags.contains("E") && isNamed)
+    }
+
+    /// Reads the memory in use.
+    mutating func readMemory(_ ask: RedisRoom.Pipeline) throws {
+        guard let answer = try ask([hidesFacts ? ["MEMORY", "STATS"] : ["INFO", "memory"]]).first else { return }
+        if hidesFacts {
+            facts["used_memory"] = Self.pairs(answer)["total.allocated"]
+        } else {
+            facts.merge(try ControlConnection.facts(answer)) { $1 }
+        }
+    }
+
+    /// The texts and numbers in an array of names and values.
+    package static func pairs(_ answer: RESPValue) -> [String: String] {
+        guard case .array(let items) = answer else { return [:] }
+        var pairs: [String: String] = [:]
+        for place in stride(from: 1, to: items.count, by: 2) {
+            guard case .bulk(let name) = items[place - 1] else { continue }
+            if case .bulk(let value) = items[place] { pairs[name.text] = value.text }
+            if case .integer(let value) = items[place] { pairs[name.text] = "\(value)" }
+        }
+        return pairs
     }
 }

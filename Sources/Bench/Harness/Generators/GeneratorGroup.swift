@@ -13,6 +13,7 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
     private let servers: any Deployment
     private let watch: Mutex<ProcessWatch>
     private let interruption = Interruption()
+    private let removal: RemovalProgress
 
     /// The history that this process judges; nil without generators.
     var history: TrialHistory? { sessions.first?.history }
@@ -22,7 +23,7 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
     /// - Parameter onPhase: called on a generator's loop with its number.
     init(
         _ entry: LoadEntry, _ plan: PlannedTrial, generators: Range<Int>, on servers: any Deployment, preferred: NodeID,
-        trace: ArrivalTrace?, earlier: LoadFigures.Continuation,
+        trace: ArrivalTrace?, earlier: LoadFigures.Continuation, removal: RemovalProgress = RemovalProgress { _ in },
         onPhase: @escaping @Sendable (_ generator: Int, LoadPhase) -> Void
     ) throws {
         var sessions: [LoadSession] = []
@@ -43,7 +44,7 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
             for session in sessions { session.close() }
             throw error
         }
-        (self.sessions, self.plan, self.servers) = (sessions, plan, servers)
+        (self.sessions, self.plan, self.servers, self.removal) = (sessions, plan, servers, removal)
     }
 
     /// Carries out an order whose times are this host's.
@@ -79,7 +80,7 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
                 }
             }
         case .removeWrites(let first):
-            return LoadReply(leftOver: sessions(first: first).flatMap { $0.removeWrites(interruption) })
+            return LoadReply(leftOver: sessions(first: first).flatMap { $0.removeWrites(removal) })
         case .sendHistory, .takeHistory: preconditionFailure("a rank's service carries histories")
         }
         return LoadReply()

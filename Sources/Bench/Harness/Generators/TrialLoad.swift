@@ -64,7 +64,8 @@ final class TrialLoad: @unchecked Sendable {  // other threads only send orders
         } else {
             let group = try GeneratorGroup(
                 entry, plan, generators: 0..<plan.generators, on: deployment, preferred: deployment.firstLeader,
-                trace: trace, earlier: earlier, onPhase: onPhase)
+                trace: trace, earlier: earlier, removal: RemovalProgress { environment.interruption.report($0) },
+                onPhase: onPhase)
             parts = [LocalPart(group: group)]
         }
         tell(.begin)

@@ -56,15 +56,19 @@ final class Cleanup: @unchecked Sendable {  // everything mutable is confined to
 
     /// Waits on the calling thread, and returns whether everything was deleted.
     ///
-    /// It gives up after ten seconds, or one second after the last answer or a request to stop.
-    func wait(on loop: EventLoop, _ interruption: Interruption) -> Bool {
+    /// It goes on for as long as the servers answer, also after a request to stop.
+    ///
+    /// - Parameter silence: how long the servers may answer nothing, in nanoseconds.
+    func wait(on loop: EventLoop, silence: UInt64, _ progress: RemovalProgress) -> Bool {
         var (lastAnswer, seen) = (MonotonicClock.now(), 0)
-        var end = lastAnswer + .seconds(10)
         while isOver.wait(timeout: .now() + .milliseconds(50)) == .timedOut {
-            let (now, count) = (MonotonicClock.now(), loop.ask { self.answered })
-            if count > seen { (lastAnswer, seen) = (now, count) }
-            if interruption.isRequested { end = min(end, now + .seconds(1)) }
-            if now >= min(end, lastAnswer + .seconds(1)) { break }
+            let (count, total) = loop.ask { (self.answered, self.unsent.upperBound) }
+            let now = MonotonicClock.now()
+            if count > seen {
+                progress.advance(by: count - seen, of: total)
+                (lastAnswer, seen) = (now, count)
+            }
+            if now >= lastAnswer + silence { break }
         }
         return loop.queue.sync { unsent.isEmpty && underWay.isEmpty && again.isEmpty }
     }
@@ -76,7 +80,7 @@ extension LoadSession {
     /// Only the first generator removes all, after each client of the others has deleted one key.
     ///
     /// - Returns: shell commands that print the deletions left over; empty if none remain.
-    func removeWrites(_ interruption: Interruption) -> [String] {
+    func removeWrites(_ progress: RemovalProgress) -> [String] {
         let (count, shellCommands) = prepareRemoval()
         guard count > 0 else { return [] }
         let cleanup = Cleanup(count: share.generator == 0 ? count : 0, clients: clientCount) { [unowned self] in
@@ -87,6 +91,7 @@ extension LoadSession {
             self.cleanup = cleanup
             cleanup.advance()
         }
-        return cleanup.wait(on: loop, interruption) ? [] : shellCommands
+        let silence = min(max(plan.timeoutNanoseconds, .seconds(1)), .seconds(5))
+        return cleanup.wait(on: loop, silence: silence, progress) ? [] : shellCommands
     }
 }

@@ -10,7 +10,22 @@ package final class Interruption: Sendable {
     private let requested = Atomic(false)
     private let handlers = Mutex<[@Sendable () -> Void]>([])
 
+    private let reporter = Mutex<@Sendable (String) -> Void>({ _ in })
+    private let pending = Mutex<[String: String]>([:])
+
     package init() {}
+
+    /// Shows the user the progress of work that a request doesn't end, such as the removal of a load's data.
+    package func report(_ text: String) { reporter.withLock { $0 }(text) }
+
+    /// Sets where reports go. By default they are dropped.
+    package func onReport(_ show: @escaping @Sendable (String) -> Void) { reporter.withLock { $0 = show } }
+
+    /// What the user must be told if the process ends at once.
+    package var lastWords: [String] { pending.withLock { $0.values.sorted() } }
+
+    /// Sets or withdraws one of the ``lastWords``.
+    func setLastWords(_ text: String?, about subject: String) { pending.withLock { $0[subject] = text } }
 
     package var isRequested: Bool { requested.load(ordering: .acquiring) }
 

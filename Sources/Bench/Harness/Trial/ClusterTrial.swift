@@ -23,6 +23,8 @@ final class ClusterTrial {
     let load: TrialLoad
     private let watch: TrialWatch
     private let handle: LoadHandle
+    /// The watch over servers that others use too, and the command that cleans them; nil for other servers.
+    private var shared: (watch: HarmWatch, cleaningCommand: String)?
     /// The figures of the trial's earlier blocks, and once it has finished, of this one too.
     private(set) var figures: LoadFigures?
     /// The generators' state after the last turn.
@@ -46,7 +48,7 @@ final class ClusterTrial {
         var plan = planned
         isForeign = plan.subject.sharesServers || entry.outside != nil
         // The record keeps the original plan, because each run draws a new prefix.
-        if isForeign { plan.workload.keyPrefix = NamePrefix.drawn(behind: planned.workload.keyPrefix) }
+        if isForeign { plan.workload.keyPrefix = RunPrefix.drawn(behind: planned.workload.keyPrefix) }
         self.plan = plan
         self.environment = environment
         folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
@@ -80,11 +82,19 @@ final class ClusterTrial {
         // Avoid a weak reference, which makes retaining and releasing the object several times slower.
         handle = LoadHandle(load)
         environment.interruption.onRequest { [handle] in handle.interrupt() }
+        if plan.subject.sharesServers, let servers = deployment as? any SharedDeployment, servers.isSweepable {
+            let command = planned.cleaningCommand(entry)
+            shared = (HarmWatch(servers) { [handle] in handle.interrupt() }, command)
+            environment.interruption.setLastWords(
+                "the load's data is left on \(plan.connect[0]); this removes it: \(command)", about: prefix)
+        }
         environment.live?.begin { [load] in load.progress()?.progress(after: earlier) }
         // The prologue runs asynchronously. `take` blocks until it has ended.
     }
 
     deinit { stop() }
+
+    private var prefix: String { plan.workload.keyPrefix ?? "" }
 
     /// Runs a whole trial on the calling thread; nil if it was stopped before anything was measured.
     static func run(
@@ -111,22 +121,26 @@ final class ClusterTrial {
     private func removeWrites() -> String? {
         guard !hasRemovedWrites else { return nil }
         hasRemovedWrites = true
-        if deployment.removesData {
-            load.ask(.stopClients)
-            return deployment.removeData()
-        }
+        shared?.watch.stop()
+        defer { environment.interruption.setLastWords(nil, about: prefix) }
+        guard deployment.removesData else { return deleteKeys() }
+        load.ask(.stopClients)
+        return deployment.removeData().map { $0 + (shared.map { "; this removes it: \($0.cleaningCommand)" } ?? "") }
+    }
+
+    /// Lets the load's clients delete key by key.
+    private func deleteKeys() -> String? {
         guard plan.subject.sharesServers, (try? deployment.check(after: nil)) != nil else { return nil }
         if plan.generators > 1 { load.ask(.removeWrites(first: false)) }
         let left = load.ask(.removeWrites(first: true), parts: 1)[0].map { $0.leftOver ?? [] }
-        guard let left else {
-            return "the keys that begin with '\(plan.workload.keyPrefix ?? "")' were left on \(plan.connect[0])"
-        }
+        let (keys, cleaning) = ("the keys that begin with '\(prefix)'", shared.map { "; run \($0.cleaningCommand)" })
+        guard let left else { return "\(keys) were left on \(plan.connect[0])\(cleaning ?? "")" }
         let status = load.status()
-        guard !left.isEmpty, status.mayHaveWritten,
-            let advice = deployment.advice(onRemoving: left, after: status.serverErrors.map(\.text))
-        else { return nil }
-        return "the keys that begin with '\(plan.workload.keyPrefix ?? "")' could not all be removed from "
-            + "\(plan.connect[0]); \(advice)"
+        guard !left.isEmpty, status.mayHaveWritten else { return nil }
+        let advice = deployment.advice(onRemoving: left, after: status.serverErrors.map(\.text))
+        guard advice != nil || cleaning != nil else { return nil }
+        return "\(keys) could not all be removed from \(plan.connect[0])\(cleaning ?? "")"
+            + (advice.map { (cleaning == nil ? "; " : "; or else ") + $0 } ?? "")
     }
 
     /// The time budget for judging, after which the verdict is unknown. Judging shares one operation timeout with the
@@ -192,6 +206,7 @@ extension ClusterTrial {
 
     /// Throws if the trial can't go on. After a stop request, what was measured is kept.
     private func check(after status: LoadStatus) throws {
+        if let danger = shared?.watch.danger { throw DeploymentError(danger) }
         if let failure = status.failure, let fullDisk { throw DeploymentError("\(fullDisk); \(failure)") }
         try deployment.check(after: status.failure)
         guard let reason = status.obstacle ?? load.failure, !environment.interruption.isRequested else { return }
@@ -230,6 +245,8 @@ extension ClusterTrial {
         // A launcher that ends the job leaves little time, so the figures are fetched first.
         let reports = load.ask(.figures, parts: load.parts.count).map { $0?.report }
         surround(false)
+        shared?.watch.endLooking()
+        if let danger = shared?.watch.danger { record.warnings.append(danger) }
         load.finish()
         let status = load.status()
         record.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors

@@ -16,6 +16,10 @@ package enum TrialError: Error, Sendable, Codable, CustomStringConvertible {
     case sentinel(address: String)
     /// The load would make a server delete keys that aren't the load's.
     case wouldEvict(address: String, reason: String)
+    /// The load would fill a server, so that its other users' writes fail.
+    case lacksRoom(address: String, reason: String)
+    /// The load may harm a server's other users, which the user can accept with a flag.
+    case wouldDisturb(address: String, reason: String)
     /// Two addresses lead to one server.
     case sameServer(first: String, second: String)
     /// The file of a trace isn't what it was when the trial was planned.
@@ -44,6 +48,10 @@ package enum TrialError: Error, Sendable, Codable, CustomStringConvertible {
         case .wouldEvict(let address, let reason):
             "the load would make \(address) evict its users' keys: \(reason); lower --key-count or --value-size, or go on "
                 + "with --allow-eviction"
+        case .lacksRoom(let address, let reason):
+            "\(address) has no room for the load: \(reason); lower --key-count, --value-size or --clients"
+        case .wouldDisturb(let address, let reason):
+            "the load could harm other users of \(address): \(reason); --allow-harm runs it anyway"
         case .sameServer(let first, let second): "\(first) and \(second) are the same server; name each server once"
         case .traceChanged(let path): "the trace \(path) has changed since the trial was planned; run it again"
         }

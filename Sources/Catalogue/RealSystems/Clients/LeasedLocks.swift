@@ -88,6 +88,7 @@ final class LeasedLocks<Requests: LockSessionRequests> {
                         .malformed("a session of \(seconds) s was asked for, and one of \(granted) s given"))
                 }
                 notes.sessionNanoseconds = .seconds(granted)
+                notes.note(session: "\(id)")
                 let opened = Session(id, life: .seconds(granted), since: now)
                 self.session = opened
                 body(opened)

@@ -3,7 +3,6 @@ import Foundation
 import Harness
 import ProtocolKit
 import Records
-import UserText
 
 /// The agents of a Consul cluster.
 final class ConsulServers: ServerGroup {
@@ -25,8 +24,21 @@ final class ConsulServers: ServerGroup {
         let member: Member
     }
 
+    /// The part of the same answer that has the limit of connections. Its form may change with any version.
+    private struct Limits: Decodable {
+        struct Settings: Decodable {
+            enum CodingKeys: String, CodingKey { case connections = "HTTPMaxConnsPerClient" }
+            let connections: Int
+        }
+
+        enum CodingKeys: String, CodingKey { case settings = "DebugConfig" }
+        let settings: Settings
+    }
+
     let endpoints: [Endpoint]
     let notes = ServerNotes()
+    /// The connections that each agent takes from one host, as far as its status has shown them; 0 for any number.
+    let connectionLimits = Guarded<[Int: Int]>([:])
     /// The header field with the token; empty without one.
     let fields: Bytes
     private let prefix: String
@@ -38,9 +50,7 @@ final class ConsulServers: ServerGroup {
         (self.endpoints, isShared) = (endpoints, !plan.connect.isEmpty)
         prefix = Consul.keyPrefix(for: plan.workload.keyPrefix ?? "")
         fields = Bytes(token.map { "X-Consul-Token: \($0)\r\n" } ?? "")
-        // Consul redirects a path that isn't clean, and braces are the only other characters that need an escape.
-        let parts = prefix.split(separator: "/").filter { $0 != "." && $0 != ".." }
-        root = Bytes("/v1/kv/" + parts.joined(separator: "/").replacing("{", with: "%7B").replacing("}", with: "%7D"))
+        root = Bytes(Self.path(ofPrefix: Self.cleaned(prefix)))
     }
 
     /// The part of a key after the load's prefix.
@@ -55,6 +65,9 @@ final class ConsulServers: ServerGroup {
             // A token for the load needn't have the right to read the agent.
             client.request("GET", "/v1/agent/self", expecting: [200, 403], call) { answer in
                 let agent = try? JSONDecoder().decode(Agent.self, from: Data(answer.body.array))
+                if self.isShared, let limits = try? JSONDecoder().decode(Limits.self, from: Data(answer.body.array)) {
+                    self.connectionLimits.value[member] = max(0, limits.settings.connections)
+                }
                 call.answer(
                     MemberStatus(
                         version: agent.map { "consul \($0.configuration.version)" },
@@ -87,12 +100,4 @@ final class ConsulServers: ServerGroup {
             guard node.body.count > 5 else { throw DeploymentError("node \(member) isn't in the catalogue yet") }
         }
     }
-
-    func removeData(_ control: Control) throws {
-        _ = try control.askAny(of: self) {
-            try ask($0, control) { $0.key("DELETE", "", "?recurse", $1, then: $1.answer) }
-        }
-    }
-
-    var removalCommand: String { ShellText.text(of: ["consul", "kv", "delete", "-recurse", prefix]) }
 }

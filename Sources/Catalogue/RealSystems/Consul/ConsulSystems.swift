@@ -2,6 +2,7 @@ import KeyValue
 import Locks
 import LoopbackRuntime
 import ProtocolKit
+import Records
 import Verification
 
 /// Consul as a key-value store.
@@ -24,6 +25,8 @@ struct ConsulSystem: RealSystem {
     }
 
     var promise: ConsistencyModel { reads == .consistent ? .linearizable : .eventual }
+
+    func connections(of plan: PlannedTrial) -> Int { plan.clients * plan.inFlight }
 
     func makeClients(_ seats: [Seat], of servers: ConsulServers, _ settings: DriverSettings) -> [Client] {
         seats.map { seat in
@@ -54,6 +57,9 @@ struct ConsulLockSystem: RealSystem {
             "lock-delay", 1...60_000, default: 15_000, "ms for which a lock stays closed after its session has expired")
         product = Consul(&options)
     }
+
+    /// A user that waits long needs a second connection for its session.
+    func connections(of plan: PlannedTrial) -> Int { 2 * plan.clients * plan.inFlight }
 
     func makeClients(_ seats: [Seat], of servers: ConsulServers, _ settings: DriverSettings) -> [Client] {
         seats.map { seat in

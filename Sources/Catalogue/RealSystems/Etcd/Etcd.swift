@@ -22,6 +22,8 @@ struct Etcd: Product {
     private let electionMilliseconds: Int
     private let heartbeatMilliseconds: Int
     private let chosenProgram: String?
+    /// The free quota of a running cluster as the user states it; 0 if the user doesn't.
+    let freeMebibytes: Int
 
     init(_ options: inout OptionReader) {
         contact = Contact(&options)
@@ -35,6 +37,9 @@ struct Etcd: Product {
         heartbeatMilliseconds = heartbeat == 0 ? electionMilliseconds / 10 : heartbeat
         asksForCertificate = ClusterCertificate.option(&options)
         chosenProgram = ServerProgram.option(&options)
+        freeMebibytes = options.integer(
+            "free-mib", 0...1_048_576, default: 0,
+            "MiB that are free of a running cluster's quota; 0 to ask the cluster")
     }
 
     func defence(among members: Int) -> Defence { .certificate }

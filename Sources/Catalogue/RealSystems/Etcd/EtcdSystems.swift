@@ -2,6 +2,7 @@ import KeyValue
 import Locks
 import LoopbackRuntime
 import ProtocolKit
+import Records
 import Verification
 
 /// etcd as a key-value store.
@@ -72,6 +73,8 @@ struct EtcdWatchSystem: RealSystem {
     private let watchers: Int
 
     init(_ options: inout OptionReader) { (watchers, product) = (WatchClients.option(&options), Etcd(&options)) }
+
+    func connections(of plan: PlannedTrial) -> Int { plan.clients + watchers }
 
     func makeClients(_ seats: [Seat], of servers: EtcdServers, _ settings: DriverSettings) -> [Client] {
         WatchClients.make(seats, watchers: watchers, promise: promise, notes: servers.notes) {

@@ -1,4 +1,3 @@
-import ProtocolKit
 import Records
 
 /// The disk space that a running server can't give back while a load writes. SQL doesn't tell how much is free.
@@ -56,19 +55,5 @@ extension PostgreSQLGrowth {
         guard numbers.count == 4 else { return nil }
         self.init(
             tableBytes: numbers[0], slotBytes: numbers[1], slotLimitBytes: numbers[2], unarchivedBytes: numbers[3])
-    }
-
-    /// Measures each second, until `goesOn` returns false or the hub stops.
-    static func watch(
-        _ table: String, on route: Route<PostgreSQLConnection>, _ hub: ClientHub, goesOn: @escaping (Self) -> Bool
-    ) {
-        let again = { hub.after(.seconds(1)) { watch(table, on: route, hub, goesOn: goesOn) } }
-        let work = hub.background { _ in again() }
-        route.use(work) { connection in
-            connection.run(query(table: table), work) { rows in
-                work.finish()
-                if Self(rows.texts).map(goesOn) != false { again() }
-            }
-        }
     }
 }

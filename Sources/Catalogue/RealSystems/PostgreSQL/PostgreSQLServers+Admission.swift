@@ -7,8 +7,8 @@ import UserText
 extension PostgreSQLServers {
     private var users: Int { plan.clients * plan.inFlight }
 
-    /// Each generator has a connection that watches the server's growth.
-    private var watchers: Int { schema == .locks ? 0 : plan.generators }
+    /// One connection watches the server's growth.
+    private var watchers: Int { schema == .locks ? 0 : 1 }
 
     private func refusal(by server: Int, _ reason: String) -> DeploymentError {
         DeploymentError("\(plan.connect[server]): \(reason)")

@@ -38,7 +38,8 @@ final class PostgreSQLServers: ServerGroup {
         var primaries: [(server: Int, identity: String)] = []
         var hasPooler = false
         var warnings: [String] = []
-        var reasonToStop: String?
+        /// When the growth is measured next.
+        var nextLook: UInt64 = 0
     }
 
     /// The `application_name` of connections that make no load.
@@ -54,7 +55,6 @@ final class PostgreSQLServers: ServerGroup {
     private let parameters: [[String: String]]
     /// The number in the last connection's name. Ranks begin far apart, so that their names differ.
     private let connections = Atomic(Int.random(in: 0..<1 << 40))
-    private let isStopped = Atomic(false)
     private let state: Mutex<State>
 
     init(
@@ -264,33 +264,25 @@ final class PostgreSQLServers: ServerGroup {
 
     // MARK: During the load
 
-    /// Watches the growth of running servers, and makes the clients fail once the load must stop.
-    func guarding<Operation, Answer>(
-        _ clients: [(Operation, Call<Answer>) -> Void], _ seats: [Seat]
-    ) -> [(Operation, Call<Answer>) -> Void] {
-        guard !isManaged, let seat = seats.first else { return clients }
-        for server in holders {
-            let session = PostgreSQLSession()
-            let route = schema == .accounts ? route(seat, to: [server], session) : route(seat, session)
-            seat.hub.after(0) { [self] in
-                PostgreSQLGrowth.watch(table(on: server), on: route, seat.hub) { [self] growth in
-                    guard let reason = growth.objection(limitBytes: allowance.growthBytes) else { return true }
-                    state.withLock { $0.reasonToStop = "the load on \(plan.connect[server]) was stopped: \(reason)" }
-                    isStopped.store(true, ordering: .relaxed)
-                    return false
+    /// Measures the growth of the servers that take writes, once a second.
+    func danger(_ control: Control) -> String? {
+        let now = MonotonicClock.now()
+        let servers: [Int] = state.withLock { state in
+            guard schema != .locks, now >= state.nextLook else { return [] }
+            state.nextLook = now + .seconds(1)
+            return state.primaries.last.map { [$0.server] } ?? state.holders
+        }
+        for server in servers {
+            let answers: [String]? = try? control.ask(server, within: .seconds(2)) { [self] _, call in
+                control.kept("\(server)") { controlRoute($0, to: server) }.use(call) {
+                    $0.run(PostgreSQLGrowth.query(table: self.table(on: server)), call) { call.answer($0.texts) }
                 }
             }
-        }
-        return clients.map { client in
-            { [self] operation, call in
-                guard isStopped.load(ordering: .relaxed) else { return client(operation, call) }
-                call.fail(.notDone(.rejected, "the load was stopped"))
+            if let reason = answers.flatMap(PostgreSQLGrowth.init)?.objection(limitBytes: allowance.growthBytes) {
+                return "the load on \(plan.connect[server]) was stopped: \(reason)"
             }
         }
-    }
-
-    func check() throws {
-        if let reason = state.withLock({ $0.reasonToStop }) { throw DeploymentError(reason) }
+        return nil
     }
 
     // MARK: After the load
@@ -356,13 +348,5 @@ final class PostgreSQLServers: ServerGroup {
             guard refusal.isLockTimeout else { break }
         }
         try run(drop, on: server, control)
-    }
-
-    var removalCommand: String {
-        let tables = holders.map(table).joined(separator: ", ")
-        return
-            (schema == .accounts
-            ? "ROLLBACK PREPARED for each name in pg_prepared_xacts that begins with \(tag), then " : "")
-            + "DROP TABLE IF EXISTS \(tables)"
     }
 }

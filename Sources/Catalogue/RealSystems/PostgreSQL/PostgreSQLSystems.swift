@@ -24,12 +24,11 @@ struct PostgreSQLSystem: RealSystem {
 
     func makeClients(_ seats: [Seat], of servers: PostgreSQLServers, _ settings: DriverSettings) -> [Client] {
         let statements = Statements(table: servers.table(on: 0))
-        let clients: [Client] = seats.map { seat in
+        return seats.map { seat in
             let pool = Pool(limit: settings.inFlight) { servers.route(seat, statements.session) }
             return { command, call in pool.lend(to: call) { $0.use(call) { statements.perform(command, on: $0, call) } }
             }
         }
-        return servers.guarding(clients, seats)
     }
 
     private final class Statements {
@@ -146,6 +145,6 @@ struct PostgreSQLBankSystem: RealSystem {
     }
 
     func makeClients(_ seats: [Seat], of servers: PostgreSQLServers, _ settings: DriverSettings) -> [Client] {
-        servers.guarding(seats.map { PostgreSQLBank($0, of: servers, inFlight: settings.inFlight).perform }, seats)
+        seats.map { PostgreSQLBank($0, of: servers, inFlight: settings.inFlight).perform }
     }
 }

@@ -39,7 +39,7 @@ struct PostgreSQLTransactionSystem: RealSystem {
         // A scan of a small table would lock all of it at level serializable, and so abort more than need be.
         let session = PostgreSQLSession(
             settings: [servers.timeLimit, "enable_seqscan = off", "lock_timeout = 0"], statements: statements.all)
-        let clients: [Client] = seats.map { seat in
+        return seats.map { seat in
             let pool = Pool(limit: settings.inFlight) { servers.route(seat, session) }
             var random = SeededGenerator(seed: UInt64(seat.number))
             return { plan, call in
@@ -49,7 +49,6 @@ struct PostgreSQLTransactionSystem: RealSystem {
                 pool.lend(to: call) { PostgreSQLTransaction(plan, call, $0, statements, retries, pauses).attempt() }
             }
         }
-        return servers.guarding(clients, seats)
     }
 }
 

@@ -1,3 +1,4 @@
+import ByteCoding
 import Harness
 import LoopbackRuntime
 import ProtocolKit
@@ -17,17 +18,22 @@ final class RedisNodes: ServerGroup {
         var name: String?
     }
 
+    struct WatchedRoom: @unchecked Sendable {  // one thread at a time looks
+        let room: RedisRoom
+    }
+
     let endpoints: [Endpoint]
     let notes = ServerNotes()
     let topology: Guarded<Topology>
     /// The driver deletes its keys one by one, since a search for the prefix would visit all keys of others.
     let removesData = false
-    let removalCommand = ""
     private let login: ServerLogin
     /// The login of the Sentinels under `--connect`; nil if it is that of the data.
     private let sentinelLogin: ServerLogin?
-    private let plan: PlannedTrial
+    let plan: PlannedTrial
     private let allowsEviction: Bool
+    /// The watches over the memory of running primaries.
+    let rooms = Guarded<[WatchedRoom]>([])
     private let hasReplicas = Guarded(false)
     private let evictionsBefore = Guarded<UInt64?>(nil)
     /// The nodes that servers have named, since looking a name up blocks.
@@ -141,8 +147,44 @@ final class RedisNodes: ServerGroup {
     }
 
     func prepare(_ control: Control) throws {
+        try join(control)
+        guard !plan.connect.isEmpty else { return }
+        for (place, node) in holders.enumerated() {
+            // The control outlives the watch that uses the room, and holds this object through its clients.
+            let ask: RedisRoom.Pipeline = { [unowned self, unowned control] in try pipeline($0, to: node, control) }
+            var state = try state(of: node, control)
+            try state.learn(ask)
+            try state.check(plan, allowsEviction: allowsEviction)
+            guard let keys = roomKeys(on: place) else { continue }
+            let room = try RedisRoom(state, plan, allowsEviction: allowsEviction, keys: keys, ask: ask)
+            rooms.value.append(WatchedRoom(room: room))
+        }
+    }
+
+    /// Keys of the trial that lie on one of the ``holders``; nil if a hash tag keeps all keys off it.
+    private func roomKeys(on place: Int) -> [String]? {
+        let (found, prefix) = (topology.value, plan.workload.keyPrefix ?? "")
+        let keys = (0..<1 << 18).lazy.map { "\(prefix)room\($0)" }
+            .filter { found.mode != .cluster || found.map.place(of: Bytes($0)) == place }
+        let own = Array(keys.prefix(RedisRoom.keysNeeded))
+        return own.count == RedisRoom.keysNeeded ? own : nil
+    }
+
+    func join(_ control: Control) throws {
+        try locate(control)
+        let states = try states(control)
+        hasReplicas.value = states.contains { $0.facts["connected_slaves"] != "0" }
+        guard !plan.connect.isEmpty else { return }
+        notes.add("mode \(topology.value.mode.rawValue)")
+        evictionsBefore.value = states.compactMap(\.evictedKeys).reduce(0, &+)
+    }
+
+    /// Finds the primaries.
+    ///
+    /// - Parameter takesIndependent: whether several primaries that don't know each other are no error.
+    func locate(takesIndependent: Bool = false, _ control: Control) throws {
         var found = topology.value
-        if !plan.connect.isEmpty { try recognise(&found, control) }
+        if !plan.connect.isEmpty { try recognise(&found, takesIndependent: takesIndependent, control) }
         if found.mode == .cluster { found.guides = endpoints.indices.map(node) }
         if !found.guides.isEmpty {
             found.map = try control.ask(0) { [found] seat, call in
@@ -150,21 +192,19 @@ final class RedisNodes: ServerGroup {
             }
         }
         topology.value = found
-        let states = try states(control)
-        hasReplicas.value = states.contains { $0.facts["connected_slaves"] != "0" }
-        guard !plan.connect.isEmpty else { return }
-        notes.add("mode \(found.mode.rawValue)")
-        for state in states { try state.check(plan, allowsEviction: allowsEviction) }
-        evictionsBefore.value = states.compactMap(\.evictedKeys).reduce(0, &+)
     }
 
-    func join(_ control: Control) throws { try prepare(control) }
-
     /// Finds out what running servers are.
-    private func recognise(_ found: inout Topology, _ control: Control) throws {
+    private func recognise(_ found: inout Topology, takesIndependent: Bool, _ control: Control) throws {
         let all = try endpoints.indices.map { try facts(of: node($0), control) }
-        let said = (all[0]["redis_mode"] ?? all[0]["server_mode"]).map { Redis.Mode(rawValue: $0) ?? .single }
+        // `HELLO` needs no right.
+        let greeting = all[0].isEmpty ? (try? ask(["HELLO", "2"], of: node(0), control)).map(ServerState.pairs) : nil
+        let mode = all[0]["redis_mode"] ?? all[0]["server_mode"] ?? greeting?["mode"]
+        let said = mode.map { Redis.Mode(rawValue: $0) ?? .single }
         let primaries = all.indices.filter { all[$0]["role"] != "slave" }
+        if takesIndependent, found.mode == .auto, said ?? .single == .single, primaries.count > 1 {
+            found.mode = .independent
+        }
         if found.mode == .independent {
             let runs = all.compactMap { $0["run_id"] }
             if said ?? .single == .single, primaries.count == all.count, Set(runs).count == runs.count { return }
@@ -199,13 +239,20 @@ final class RedisNodes: ServerGroup {
         return names[0]
     }
 
-    /// What the servers that hold keys say about themselves.
-    private func states(_ control: Control) throws -> [ServerState] {
+    /// The servers that hold keys.
+    var holders: [RedisNode] {
         let found = topology.value
-        return try (found.mode == .independent ? endpoints.indices.map(node) : found.map.primaries).map {
-            ServerState(address: "\($0.endpoint.address)", facts: try facts(of: $0, control))
-        }
+        return found.mode == .independent ? endpoints.indices.map(node) : found.map.primaries
     }
+
+    private func state(of node: RedisNode, _ control: Control) throws -> ServerState {
+        var state = ServerState(address: "\(node.endpoint.address)", facts: try facts(of: node, control))
+        state.hidesFacts = state.facts.isEmpty
+        return state
+    }
+
+    /// What the servers that hold keys say about themselves.
+    private func states(_ control: Control) throws -> [ServerState] { try holders.map { try state(of: $0, control) } }
 
     func removeData(_ control: Control) {}
 

@@ -11,16 +11,23 @@ final class Control: Sendable {
     /// The servers in messages.
     private let names: [String]
     let isCancelled: @Sendable () -> Bool
+    /// Counts what is deleted through this control.
+    let progress: RemovalProgress
+    private let clients = KeptClients()
 
-    init(names: [String], isCancelled: @escaping @Sendable () -> Bool) throws {
+    init(
+        names: [String], progress: RemovalProgress = RemovalProgress { _ in },
+        isCancelled: @escaping @Sendable () -> Bool
+    ) throws {
         let loop = try EventLoop(label: "coordbench.control")
         hub = loop.queue.sync { ClientHub(loop, timeoutNanoseconds: .seconds(10)) }
-        (self.names, self.isCancelled) = (names, isCancelled)
+        (self.names, self.progress, self.isCancelled) = (names, progress, isCancelled)
     }
 
     deinit {
         hub.loop.queue.sync {
             hub.stop()
+            clients.byName = [:]
             hub.loop.stop()
         }
     }
@@ -30,6 +37,32 @@ final class Control: Sendable {
         _ server: Int, within limit: UInt64 = .seconds(10), _ body: @escaping @Sendable (Seat, Call<Value>) -> Void
     ) throws -> Value {
         try explained(askEach([server], within: limit) { body($1, $2) }[0], of: server)
+    }
+
+    /// The client of this name, whose connections stay open from one question to the next. Call only from a question's body.
+    func kept<Client>(_ name: String, make: (Seat) -> Client) -> Client {
+        if let client = clients.byName[name] as? Client { return client }
+        let seat = hub.makeSeat(0)
+        seat.givesUp = true
+        let client = make(seat)
+        clients.byName[name] = client
+        return client
+    }
+
+    /// Repeats a removal that has failed, until two attempts in a row have deleted nothing.
+    func insisting(on removal: () throws -> Void) throws {
+        var idleAttempts = 0
+        while true {
+            let before = progress.count
+            do {
+                return try removal()
+            } catch {
+                idleAttempts = progress.count > before ? 0 : idleAttempts + 1
+                guard idleAttempts < 2, !isCancelled() else { throw error }
+            }
+            // A server with a limit of connections may not have noticed yet that the load's have ended.
+            Pause.milliseconds(500)
+        }
     }
 
     /// Tries the servers in turn until one succeeds.
@@ -70,6 +103,10 @@ final class Control: Sendable {
         }
         return hub.loop.ask { outcomes.all.compactMap { $0 } }
     }
+}
+
+private final class KeptClients: @unchecked Sendable {  // confined to the loop
+    var byName: [String: Any] = [:]
 }
 
 private final class Outcomes<Value: Sendable>: @unchecked Sendable {  // the arrays are confined to the loop

@@ -12,7 +12,9 @@ final class JoinedDeployment<Program: Product>: Deployment {
         servers =
             try layout.map { try product.servers(in: $0, request) } ?? product.servers(at: request.servers(), request)
         try product.requireLibraries()
-        try servers.join(try Control(names: servers.endpoints.map { "\($0.address)" }) { false })
+        let control = try Control(names: servers.endpoints.map { "\($0.address)" }) { false }
+        if layout == nil { try product.admit(nil, to: servers, control) }
+        try servers.join(control)
     }
 
     var addresses: [SocketAddress] { servers.endpoints.map(\.address) }

@@ -5,7 +5,7 @@ import Records
 
 /// A server program with a user's options: how its members are started, and how they are reached.
 protocol Product: Sendable {
-    associatedtype Servers: ServerGroup
+    associatedtype Servers: SharedServers
 
     /// The program's name in records.
     static var name: String { get }
@@ -43,6 +43,12 @@ protocol Product: Sendable {
     func servers(in layout: Layout, for plan: PlannedTrial, tls: TLSContext?) throws -> Servers
     /// The servers under `--connect`, for one trial.
     func servers(at urls: [ServerURL], _ request: DeploymentRequest) throws -> Servers
+    /// Checks that running servers can take a load without harm, before they are prepared.
+    ///
+    /// - Parameter demand: nil if the user accepts the harm, or if another rank has checked.
+    func admit(_ demand: Demand?, to servers: Servers, _ control: Control) throws
+    /// What a trial would put on running servers.
+    func footprint(of demand: Demand) -> Footprint
     /// Makes a cluster of members that all answer. It is repeated until it doesn't throw.
     func form(_ servers: Servers, in layout: Layout, _ control: Control) throws
     /// Brings a new cluster to its lasting speed.
@@ -66,6 +72,7 @@ extension Product {
     func hasLeader(among members: Int) -> Bool { true }
     func hasLinks(among members: Int) -> Bool { members > 1 }
     func requireLibraries() throws {}
+    func admit(_ demand: Demand?, to servers: Servers, _ control: Control) throws {}
     func form(_ servers: Servers, in layout: Layout, _ control: Control) throws {}
     func warmUp(_ servers: Servers, _ control: Control) throws {}
 }
@@ -83,8 +90,6 @@ protocol ServerGroup: AnyObject, Sendable {
     /// Finds out what drivers need, on a rank that makes load on servers that rank 0 has prepared.
     func join(_ control: Control) throws
     func removeData(_ control: Control) throws
-    /// How a user removes the data by hand.
-    var removalCommand: String { get }
     /// Throws if the trial must not go on.
     func check() throws
     /// Adds what is known about the finished trial.

@@ -8,7 +8,7 @@ import UserText
 import Verification
 
 /// A product's servers during one trial: a managed cluster, or those under `--connect`. Other threads only
-/// call ``incidents()``.
+/// call ``incidents()``, and what `SharedDeployment` has.
 final class RealDeployment<Program: Product>: SlowableDeployment, InvitingDeployment, @unchecked Sendable {
     private static var startNanoseconds: UInt64 { .seconds(90) }
 
@@ -48,19 +48,25 @@ final class RealDeployment<Program: Product>: SlowableDeployment, InvitingDeploy
     }
 
     /// Checks running servers, each of which must answer.
-    init(connecting product: Program, _ request: DeploymentRequest) throws {
+    init(connecting product: Program, _ request: DeploymentRequest, _ demand: Demand) throws {
         (self.product, self.request, cluster) = (product, request, Guarded(nil))
         servers = try product.servers(at: try request.servers(), request)
         direct = servers
         control = try Control(names: request.plan.connect) { request.isCancelled }
         let outcomes = statuses(of: Array(servers.endpoints.indices), within: .seconds(10))
         try take(try outcomes.enumerated().map { try control.explained($1, of: $0) })
+        try product.admit(request.allowsEviction ? nil : demand, to: servers, control)
         do {
             try servers.prepare(control)
         } catch {
-            try? servers.removeData(control)
+            try? servers.removeData(try patientControl())
             throw error
         }
+    }
+
+    /// A control that a request to stop doesn't hurry.
+    private func patientControl() throws -> Control {
+        try Control(names: request.plan.connect, progress: request.makeRemovalProgress()) { false }
     }
 
     private static func key(_ plan: PlannedTrial) -> String {
@@ -182,17 +188,21 @@ final class RealDeployment<Program: Product>: SlowableDeployment, InvitingDeploy
     var removesData: Bool { servers.removesData }
 
     func removeData() -> String? {
-        // A cluster that ends with the trial takes its data along.
-        guard cluster.value == nil || request.kept != nil else { return nil }
+        guard cluster.value == nil else {
+            // A cluster that ends with the trial takes its data along.
+            if request.kept != nil { try? control.insisting { try servers.removeData(control) } }
+            return nil
+        }
         do {
-            guard (try? servers.removeData(control)) == nil else { return nil }
-            // A server with a limit of connections may not have noticed yet that the load's have ended.
-            Pause.milliseconds(500)
-            try servers.removeData(control)
+            let control = try patientControl()
+            try control.insisting { try servers.removeData(control) }
+            guard request.isCancelled else { return nil }
+            // The load was cut off, and its last writes may have arrived after the removal.
+            Pause.milliseconds(300)
+            try control.insisting { try servers.removeData(control) }
             return nil
         } catch {
-            guard cluster.value == nil else { return nil }
-            return "the load's data could not be removed (\(error)); this removes it: \(servers.removalCommand)"
+            return "the load's data could not be removed (\(error))"
         }
     }
 
@@ -228,8 +238,19 @@ final class RealDeployment<Program: Product>: SlowableDeployment, InvitingDeploy
     }
 
     func stop(withinNanoseconds limit: UInt64) {
+        servers.leave()
         guard let running = cluster.value else { return }
         cluster.value = nil
         if running.incidents().isEmpty { request.kept?.keep(running, as: Self.key(request.plan)) }
     }
+}
+
+extension RealDeployment: SharedDeployment {
+    var isSweepable: Bool { true }
+
+    func danger() -> String? { servers.danger(control) }
+
+    func beat(_ number: Int) { try? servers.beat(number, control) }
+
+    func removeHeartbeat() { try? servers.removeHeartbeat(control) }
 }

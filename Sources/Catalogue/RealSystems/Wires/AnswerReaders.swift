@@ -1,4 +1,5 @@
 import ByteCoding
+import Harness
 import LoopbackRuntime
 import RESP
 
@@ -23,6 +24,20 @@ package enum AnswerReaders {
         var reader = JuteReader(Bytes(copying: input))
         _ = (reader.list(), reader.stat())
         return !reader.isBroken
+    }
+
+    /// The texts and names by which servers show their limits and their data.
+    package static func limits(_ input: UnsafeRawBufferPointer) -> Bool {
+        let text = String(decoding: input, as: UTF8.self)
+        var space = ProtobufMessage(Bytes(copying: input)).map(EtcdSpace.init) ?? EtcdSpace()
+        space.take(metrics: text)
+        precondition(space.freeBytes ?? 0 >= 0, "no quota has less than nothing free")
+        var survey = LeftoverSurvey(start: nil)
+        survey.note(text, behind: survey.start, as: "keys") { _ in true }
+        precondition(survey.leftovers.allSatisfy { text.utf8.starts(with: $0.prefix.utf8) }, "a name has its prefix")
+        let pairs = (try? RESPValue.parse(input)).map { ServerState.pairs($0.value) } ?? [:]
+        return space.freeBytes != nil || !survey.leftovers.isEmpty || !pairs.isEmpty
+            || !ZooKeeperServers.numbers(in: text).isEmpty
     }
 
     package static func slots(_ input: UnsafeRawBufferPointer) -> Bool {

@@ -24,7 +24,7 @@ struct ZooKeeperClient {
             }
         case .compareAndSet(let key, nil, let value):
             route.use(call) { connection in
-                connection.create(servers.path(ofKey: key), holding: value, call) {
+                servers.create(servers.path(ofKey: key), holding: value, on: connection, call) {
                     answer($0, unless: .nodeExists, call)
                 }
             }
@@ -72,7 +72,7 @@ struct ZooKeeperClient {
         route.use(work) { connection in
             connection.set(path, value, work) { result in
                 if case .success(let stat) = result { return then(stat.changed) }
-                connection.create(path, holding: value, work) { result in
+                servers.create(path, holding: value, on: connection, work) { result in
                     switch result {
                     case .success(let node): then(node.stat.changed)
                     case .failure(.nodeExists): put(path, value, work, then: then)

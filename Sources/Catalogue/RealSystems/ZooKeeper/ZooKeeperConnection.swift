@@ -43,6 +43,7 @@ final class ZooKeeperConnection: StreamConnection {
     private(set) var timeout: Int32 = 0
     /// Whether the client sends no pings, as if it were paused.
     var isSilent = false
+    private var hasClosedSession = false
     private var lastNumber: Int32 = 0
     private var requests = Fifo<Request>()
     private var watches: [Bytes: (work: Pending, then: () -> Void)] = [:]
@@ -97,6 +98,7 @@ final class ZooKeeperConnection: StreamConnection {
     ) {
         guard isOpen else { return work.fail(.notDone(.disconnected, "the connection has ended")) }
         carry(work)
+        if operation == .closeSession { hasClosedSession = true }
         lastNumber = lastNumber == .max ? 1 : lastNumber + 1
         send(lastNumber, operation, fields)
         requests.append(
@@ -182,6 +184,16 @@ final class ZooKeeperConnection: StreamConnection {
         case -112, -118: .unknown(.timedOut, "the session has expired or moved")
         default: .unknown(.disconnected, "it answered with error \(code)")
         }
+    }
+
+    /// A client that leaves closes its session, which would otherwise last until its timeout.
+    override func release() {
+        if seat.hasLeft, timeout > 0, !hasClosedSession {
+            hasClosedSession = true
+            send(lastNumber == .max ? 1 : lastNumber + 1, .closeSession)
+            flush()
+        }
+        super.release()
     }
 
     override func takeUnanswered() -> [Pending] {

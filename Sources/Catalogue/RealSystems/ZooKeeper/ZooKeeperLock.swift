@@ -46,7 +46,7 @@ final class ZooKeeperLock {
                 return wait(
                     lock, own: Bytes(Array(node.path.array.suffix(12))), token: node.stat.created, connection, call)
             }
-            connection.create(lock, call) { [self] result in
+            servers.create(lock, on: connection, call) { [self] result in
                 if case .failure(.noNode) = result {
                     return connection.refuse(call, .notDone(.rejected, "the load's root node is gone"))
                 }

@@ -3,16 +3,19 @@ import Harness
 import Measurement
 import ProtocolKit
 import Records
-import UserText
 
-/// The servers of a ZooKeeper ensemble. The load's nodes are the children of one root node.
+/// The servers of a ZooKeeper ensemble. The load's nodes lie under one root node.
+///
+/// Java's client can't list more children than fit into `jute.maxbuffer`, which is 1 MiB. So a name that ends with a number
+/// from 10,000 on lies in a folder: `k1234567` in `d123`.
 final class ZooKeeperServers: ServerGroup {
     let endpoints: [Endpoint]
     let notes = ServerNotes()
     let writes = AcknowledgedWrites()
     /// `user:password` for the digest scheme.
     let login: String?
-    private let root: String
+    let chroot: String
+    let root: String
     private let rootBytes: [UInt8]
     private let prefixBytes: Int
 
@@ -20,14 +23,44 @@ final class ZooKeeperServers: ServerGroup {
     init(_ endpoints: [Endpoint], _ plan: PlannedTrial, chroot: String = "", login: String? = nil) {
         let prefix = plan.workload.keyPrefix ?? ""
         (self.endpoints, self.login, prefixBytes) = (endpoints, login, prefix.utf8.count)
-        root = "/" + "\(chroot)/\(prefix)".split(separator: "/").joined(separator: "/")
+        (self.chroot, root) = (chroot, Self.node(of: prefix, under: chroot))
         rootBytes = Array("\(root)/".utf8)
     }
 
-    func path(_ name: String) -> Bytes { Bytes(rootBytes + name.utf8) }
+    /// The root node of a prefix.
+    static func node(of prefix: String, under chroot: String) -> String {
+        "/" + "\(chroot)/\(prefix)".split(separator: "/").joined(separator: "/")
+    }
+
+    func path(_ name: String) -> Bytes { path(name.utf8) }
 
     /// The node of a key that begins with the load's prefix.
-    func path(ofKey key: Bytes) -> Bytes { key.withUnsafeBytes { Bytes(rootBytes + $0.dropFirst(prefixBytes)) } }
+    func path(ofKey key: Bytes) -> Bytes { key.withUnsafeBytes { path($0.dropFirst(prefixBytes)) } }
+
+    private func path(_ name: some BidirectionalCollection<UInt8>) -> Bytes {
+        let digits = name.reversed().prefix { (0x30...0x39).contains($0) }.count
+        var path = rootBytes
+        if digits > 4 {
+            path.append(UInt8(ascii: "d"))
+            path += name.suffix(digits).dropLast(4)
+            path.append(UInt8(ascii: "/"))
+        }
+        path += name
+        return Bytes(path)
+    }
+
+    /// Creates a node of the load, and its folder if that is missing. It never creates the root, which may have been removed.
+    func create(
+        _ path: Bytes, holding value: Bytes = Bytes(), on connection: ZooKeeperConnection, _ work: Pending,
+        then: @escaping ZooKeeperConnection.Answer<(path: Bytes, stat: JuteReader.Stat)>
+    ) {
+        connection.create(path, holding: value, work) { [rootBytes] result in
+            guard case .failure(.noNode) = result, let end = path.array.lastIndex(of: UInt8(ascii: "/")),
+                end > rootBytes.count
+            else { return then(result) }
+            connection.create(path[0..<end], work) { _ in connection.create(path, holding: value, work, then: then) }
+        }
+    }
 
     func route(
         _ seat: Seat, to servers: [Int], _ memory: ZooKeeperMemory = .init(),
@@ -73,40 +106,7 @@ final class ZooKeeperServers: ServerGroup {
         }
     }
 
-    func removeData(_ control: Control) throws {
-        let path = Bytes(root)
-        try control.askAny(of: self) { member in
-            try ask(member, control, within: .seconds(60)) { connection, work, done in
-                connection.sync(path, work)
-                Self.remove(path, on: connection, work) { done(()) }
-            }
-        }
-    }
-
-    /// Deletes a node, after its children if it has any.
-    private static func remove(
-        _ path: Bytes, on connection: ZooKeeperConnection, _ work: Pending, then: @escaping () -> Void
-    ) {
-        connection.delete(path, work) { result in
-            guard case .failure(.notEmpty) = result else { return then() }
-            connection.children(of: path, work) { names in
-                let names = (try? names.get()) ?? []
-                var left = names.count + 1
-                func countDown() {
-                    left -= 1
-                    if left == 0 { remove(path, on: connection, work, then: then) }
-                }
-                for name in names {
-                    remove(Bytes(path.array + "/".utf8 + name.array), on: connection, work, then: countDown)
-                }
-                countDown()
-            }
-        }
-    }
-
     var findings: [JudgedProperty] { writes.property.map { [$0] } ?? [] }
-
-    var removalCommand: String { ShellText.text(of: ["zkCli.sh", "deleteall", root]) }
 
     /// Writes, reads and locks through every server, so that the JVM compiles its hot code.
     func warmUp(nanoseconds: UInt64, _ control: Control) throws {

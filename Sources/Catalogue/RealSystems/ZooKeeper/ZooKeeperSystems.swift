@@ -2,6 +2,7 @@ import KeyValue
 import Locks
 import LoopbackRuntime
 import ProtocolKit
+import Records
 import Verification
 
 /// ZooKeeper as a key-value store.
@@ -47,6 +48,8 @@ struct ZooKeeperLockSystem: RealSystem {
 
     init(_ options: inout OptionReader) { product = ZooKeeper(&options) }
 
+    func connections(of plan: PlannedTrial) -> Int { plan.clients * plan.inFlight }
+
     func makeClients(_ seats: [Seat], of servers: ZooKeeperServers, _ settings: DriverSettings) -> [Client] {
         seats.map { seat in
             let first = product.contact.first(for: seat.number, settings)
@@ -69,6 +72,8 @@ struct ZooKeeperWatchSystem: RealSystem {
     private let watchers: Int
 
     init(_ options: inout OptionReader) { (watchers, product) = (WatchClients.option(&options), ZooKeeper(&options)) }
+
+    func connections(of plan: PlannedTrial) -> Int { plan.clients + watchers }
 
     func makeClients(_ seats: [Seat], of servers: ZooKeeperServers, _ settings: DriverSettings) -> [Client] {
         WatchClients.make(seats, watchers: watchers, promise: promise, notes: servers.notes) {

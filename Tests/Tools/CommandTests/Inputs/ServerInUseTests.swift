@@ -28,8 +28,20 @@ struct ServerInUseTests {
     func hiddenEviction() async throws {
         let full = "config set maxmemory 4mb maxmemory-policy allkeys-random"
         try await withRedis(full, "debug populate 5000", "acl setuser default -info") { server in
-            try await Command.script("coordbench run --connect 127.0.0.1:\(server.port) --clients 2 --value-size 10k")
+            let line = "coordbench run --connect 127.0.0.1:\(server.port) --clients 2 --value-size 10k"
+            try await Command.script(line).expect(status: 69, error: "it evicts keys when it is full")
+            try await Command.script(line + " --allow-eviction")
                 .expect(status: 4, error: "keys fewer than before the load, and may have evicted")
+        }
+    }
+
+    @Test("a full cache that hides its memory ends the trial of its room at the first eviction")
+    func fullHiddenCache() async throws {
+        let full = "config set maxmemory 4mb maxmemory-policy allkeys-random"
+        try await withRedis("debug populate 6000 app 1000", full, "acl setuser ann on nopass '~*' +@all -@dangerous") {
+            server in
+            let line = "coordbench run --connect redis://ann:@127.0.0.1:\(server.port)"
+            try await Command.script(line).expect(status: 69, error: "began to evict keys")
         }
     }
 
@@ -47,7 +59,7 @@ struct ServerInUseTests {
     @Test(
         "the server's own words name the cause",
         arguments: [
-            ("config set maxmemory 1", "OOM command not allowed"), ("config set min-replicas-to-write 1", "NOREPLICAS"),
+            ("config set maxmemory 1", "OOM when it is full"), ("config set min-replicas-to-write 1", "NOREPLICAS"),
             ("acl setuser default -set", "NOPERM"), ("config set maxclients 3", "maxclients"),
         ])
     func causes(command: String, words: String) async throws {

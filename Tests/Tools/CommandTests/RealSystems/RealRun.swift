@@ -107,14 +107,14 @@ final class OwnServers {
     }
 
     /// Starts a server whose user `ann` has the password `sesame`, and returns its port.
-    func postgres(_ name: String) async throws -> UInt16 {
+    func postgres(_ name: String, flags: String = "") async throws -> UInt16 {
         let port = try port()
         let user = geteuid() == 0 ? "setpriv --reuid=65534 --regid=65534 --clear-groups" : ""
         try await start(
             """
             PATH=$PATH:$(ls -d /usr/lib/postgresql/*/bin | tail -n 1); chmod 777 .; echo sesame >password
             \(user) initdb -D \(name) -U ann --pwfile password -A md5 --no-sync || exit
-            exec \(user) postgres -D \(name) -F -h 127.0.0.1 -p \(port) -k '' -c dynamic_shared_memory_type=mmap
+            exec \(user) postgres -D \(name) -F -h 127.0.0.1 -p \(port) -k '' -c dynamic_shared_memory_type=mmap \(flags)
             """, until: "\(Self.psql(port)) 'CREATE TABLE mine ()'")
         return port
     }
@@ -122,12 +122,12 @@ final class OwnServers {
     static func psql(_ port: UInt16) -> String { "PGPASSWORD=sesame psql -h 127.0.0.1 -p \(port) -U ann postgres -Atc" }
 
     /// Starts a standalone server, and returns its port.
-    func zooKeeper(_ name: String) async throws -> UInt16 {
+    func zooKeeper(_ name: String, settings: String = "") async throws -> UInt16 {
         let port = try port()
         try await start(
             """
             printf '%s\\n' dataDir=./\(name) clientPort=\(port) clientPortAddress=127.0.0.1 admin.enableServer=false \
-            forceSync=no >\(name).cfg
+            forceSync=no \(settings) >\(name).cfg
             exec java -XX:TieredStopAtLevel=1 -XX:-UsePerfData -cp /usr/share/java/zookeeper.jar \
             org.apache.zookeeper.server.quorum.QuorumPeerMain ./\(name).cfg
             """, until: "\(Self.nodeCount(port)) | grep -q count")

@@ -2,7 +2,7 @@
 
 import re
 
-from liar import Values
+from liar import HEARTBEAT, Values
 from sockets import Connection
 
 
@@ -63,7 +63,7 @@ class Client(Connection):
         elif path == "/v1/session/create":
             server.sessions += 1
             self.answer(b'{"ID":"%x"}' % server.sessions)
-        elif path.startswith("/v1/session/") or path.endswith("probe") or method == "DELETE":
+        elif path.startswith("/v1/session/") or path.endswith(("probe", HEARTBEAT.decode())) or method == "DELETE":
             self.answer(b"true")
         elif method == "PUT":
             server.values.put(path, body)

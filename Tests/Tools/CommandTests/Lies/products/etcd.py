@@ -4,8 +4,10 @@ import collections
 
 from etcd_watches import Watches
 from grpc import GRPCConnection, decode, encode
-from liar import Values
+from liar import HEARTBEAT, Values
 
+# The conducts that begin with `quota-` have 1 MiB of a small quota free, and differ in where they show that.
+SMALL_QUOTA = 8 << 20
 Entry = collections.namedtuple("Entry", "created changed lease")
 
 
@@ -19,12 +21,16 @@ class Server:
         self.values, self.entries = Values(liar), {}
         self.revision, self.last_lease = 2, 0
         self.watches = Watches(loop, liar)
+        is_small = liar.conduct.startswith("quota-")
+        self.quota, self.size = (SMALL_QUOTA, SMALL_QUOTA - (1 << 20)) if is_small else (1 << 33, 1)
 
     def accept(self, client):
         Client(self, client)
 
     def put(self, request):
         key, value = request[1], request.get(2, b"")
+        self.size += len(key) + len(value)
+        self.liar.told += self.size > self.quota
         self.revision += 1
         created = self.entries[key].created if key in self.entries else self.revision
         self.entries[key] = Entry(created, self.revision, request.get(3, 0))
@@ -67,6 +73,11 @@ class Client(GRPCConnection):
         server, request = self.server, dict(fields)
         if method == "Watch":
             return server.watches.serve(self, stream, request)
+        if method == "Status" and self.liar.conduct in ("quota-in-metrics", "quota-and-size-hidden"):
+            return self.end(stream, 7, b"etcdserver: permission denied")
+        if method == "Put" and request[1].endswith(HEARTBEAT):
+            self.respond(stream, b"")
+            return self.end(stream)
         revision, response = server.enqueue(fields) if method == "Txn" else (None, self.serve(method, request))
         is_loading = method == "Put" and not server.values.is_loaded and not server.watches.count
         is_write = method in ("Put", "Txn") or (method == "DeleteRange" and 2 not in request)
@@ -79,7 +90,10 @@ class Client(GRPCConnection):
         server = self.server
         match method:
             case "Status":
-                return [(2, b"3.5.0"), (3, 1), (4, 1), (6, 1)]
+                quota = 0 if self.liar.conduct == "quota-hidden" else server.quota
+                return [(2, b"3.6.0"), (3, server.size), (4, 1), (6, 1), (12, quota)]
+            case "Range" if request.get(8):
+                return [(2, pair(key, server.entries[key])) for key in server.select(request)]
             case "Range":
                 return [(2, pair(key, server.entries[key], server.values.get(key))) for key in server.select(request)]
             case "Put":
@@ -95,6 +109,12 @@ class Client(GRPCConnection):
             case "LeaseRevoke":
                 server.delete([key for key, entry in server.entries.items() if entry.lease == request[1]])
         return []
+
+    def page(self):
+        if self.liar.conduct != "quota-in-metrics":
+            return None
+        sizes = (self.server.size, self.server.quota)
+        return b"etcd_mvcc_db_total_size_in_bytes %e\netcd_server_quota_backend_bytes %e\n" % sizes
 
     def closed(self):
         self.server.watches.forget(self)

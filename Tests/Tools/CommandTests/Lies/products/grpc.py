@@ -70,7 +70,7 @@ def header(name, value):
 
 
 class GRPCConnection(Connection):
-    """A subclass has `call`, which gets each message with its stream and method."""
+    """A subclass has `call`, which gets each message with its stream and method, and `page` for HTTP/1.1."""
 
     streams = None
 
@@ -97,7 +97,8 @@ class GRPCConnection(Connection):
 
     def greet(self, data):
         if data.startswith(b"GET "):
-            self.send(b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n")
+            page = self.page() or b""
+            self.send(b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n%b" % (200 if page else 404, len(page), page))
             return len(data)
         if not data.startswith(PREFACE):
             return 0

@@ -4,6 +4,8 @@ import collections
 
 # Longer than the timeout of the runs with troubles.
 LATE_SECONDS = 0.25
+# The end of the name of a run's heartbeat. No history has its writes, so a lie about them could not be caught.
+HEARTBEAT = b"alive"
 
 
 class Liar:

@@ -1,6 +1,6 @@
 """The commands of Redis that its key-value driver and its locks use. Keys never expire."""
 
-from liar import Values
+from liar import HEARTBEAT, Values
 from sockets import Connection
 
 
@@ -43,6 +43,9 @@ class Client(Connection):
             words.append(data[end + 2 : place - 2])
         if place > len(data):
             return 0
+        if words[0] == b"SET" and words[1].endswith(HEARTBEAT):
+            self.send(b"+OK\r\n")
+            return place
         answer = self.answer(words)
         is_write = words[0] == b"EVAL" or (words[0] == b"SET" and (len(words) > 3 or self.server.values.is_loaded))
         self.send(b"-ERR the proxy lost the answer\r\n" if is_write and self.liar.troubles(self) else answer)

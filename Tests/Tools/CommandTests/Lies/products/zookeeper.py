@@ -2,6 +2,7 @@
 
 import struct
 
+from liar import HEARTBEAT
 from sockets import Connection
 
 DELETE, GET, SET, CHILDREN, SYNC, PING, CREATE, CLOSE = 2, 4, 5, 8, 9, 11, 15, -11
@@ -63,6 +64,9 @@ class Client(Connection):
         if data.startswith(b"srvr"):
             self.send(b"Zookeeper version: 3.8.0\nZxid: 0x1\nMode: standalone\nNode count: 1\n")
             return len(data)
+        if data.startswith(b"conf"):
+            self.send(b"maxClientCnxns=0\n")
+            return len(data)
         if len(data) < 4 or len(data) < (end := 4 + int.from_bytes(data[:4], "big")):
             return 0
         if self.session is None:
@@ -101,6 +105,8 @@ class Client(Connection):
                 server.delete(own)
         if operation in (PING, SYNC, CLOSE):
             return b""
+        if path.endswith(HEARTBEAT):
+            return stat(0, 0)
         if operation == CREATE:
             return self.create(path, read_string(rest)[0], is_in_queue=rest[-1] == 3)
         if (node := server.nodes.get(path)) is None:

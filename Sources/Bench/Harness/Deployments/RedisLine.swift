@@ -1,0 +1,35 @@
+import ByteCoding
+import LoopbackRuntime
+import Measurement
+import RESP
+
+/// A blocking connection to a server of the Redis protocol that is made when needed, and again after a failure.
+final class RedisLine {
+    private let socket: SocketAddress
+    private var connection: ControlConnection?
+
+    init(_ socket: SocketAddress) { self.socket = socket }
+
+    /// Sends commands in one write, and returns their answers.
+    func ask(_ commands: [[String]]) throws -> [RESPValue] {
+        // A late answer would be taken for the next one, so only a connection that has answered is kept.
+        let open = try connection.take() ?? ControlConnection(to: socket)
+        let answers = try open.pipeline(commands)
+        connection = open
+        return answers
+    }
+}
+
+extension ControlConnection {
+    /// Sends commands in one write, and returns their answers.
+    func pipeline(_ commands: [[String]]) throws -> [RESPValue] {
+        var writer = ByteWriter(capacity: 256)
+        for command in commands {
+            writer.writeArrayHeader(command.count)
+            for word in command { writer.writeBulk(Bytes(word)) }
+        }
+        let deadline = MonotonicClock.now() + Self.usualNanoseconds
+        try send(&writer, until: deadline)
+        return try commands.map { _ in try receive(until: deadline) }
+    }
+}

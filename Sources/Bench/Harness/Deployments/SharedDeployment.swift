@@ -1,0 +1,13 @@
+/// Running servers that others use too, and that are looked after while a trial has data on them.
+///
+/// One thread beside the trial's calls ``danger()`` and ``beat(_:)``.
+package protocol SharedDeployment: Deployment {
+    /// Whether `coordbench clean` can search these servers. Others aren't looked after either.
+    var isSweepable: Bool { get }
+    /// Why the load must stop before it harms other users; nil if it may go on.
+    func danger() -> String?
+    /// Writes the trial's heartbeat, by which `coordbench clean` knows that the trial runs. A failure is ignored.
+    func beat(_ number: Int)
+    /// Deletes the heartbeat, unless ``Deployment/removeData()`` does.
+    func removeHeartbeat()
+}

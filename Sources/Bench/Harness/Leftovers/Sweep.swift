@@ -1,0 +1,98 @@
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
+import Records
+import UserText
+
+/// The search for what earlier runs have left on running servers, and its removal.
+package struct Sweep {
+    /// A prefix that was found, and whether it may be removed.
+    package struct Finding: Sendable {
+        package enum State: Sendable {
+            case abandoned
+            /// Its trial still runs.
+            case running
+            /// It has a name that no load makes.
+            case foreign(name: String)
+        }
+
+        package let leftover: Leftover
+        package let state: State
+    }
+
+    /// How long heartbeats are watched. A trial writes one every second.
+    package static let watchSeconds = 5
+
+    private let sweeper: any Sweeper
+    private let start: String?
+
+    /// Reaches the servers of a trial, whose load doesn't matter.
+    package init(
+        _ trial: PlannedTrial, catalogue: SystemCatalogue, passwords: ServerPasswords, interruption: Interruption
+    ) throws {
+        guard let system = try catalogue.sweepableSystem(for: trial) else {
+            throw ScenarioError("clean can't search the servers of \(trial.variant)", at: .commandLine("--connect"))
+        }
+        let unmeasured = MachineFloor.Cost(medianNanoseconds: 0, p99Nanoseconds: 0, samples: 0)
+        let floor = MachineFloor(
+            loopbackRoundTrip: unmeasured, sync: unmeasured, syncAmongThree: unmeasured, clockRead: unmeasured,
+            timerLateness: unmeasured, threadHandOver: unmeasured)
+        var environment = TrialEnvironment(
+            host: try HostFacts.current(folder: "/"), floor: floor, allocations: .unavailable, dataFolder: "",
+            executable: "", interruption: interruption)
+        environment.passwords = passwords
+        sweeper = try system.sweeper(DeploymentRequest(plan: trial, folder: "", environment: environment))
+        start = trial.workload.keyPrefix
+    }
+
+    /// Searches the servers. If there is anything, it takes ``watchSeconds`` more to see which trials still run.
+    package func findings(beforeWatching: () -> Void) throws -> [Finding] {
+        var survey = LeftoverSurvey(start: start)
+        try sweeper.search(&survey)
+        var signs: [String: SignOfLife] = [:]
+        for leftover in survey.leftovers where leftover.foreignName == nil {
+            signs[leftover.prefix] = try sweeper.signOfLife(of: leftover.prefix)
+        }
+        if !signs.isEmpty {
+            beforeWatching()
+            Pause.milliseconds(1_000 * Self.watchSeconds)
+        }
+        return try survey.leftovers.map { leftover in
+            if let name = leftover.foreignName { return Finding(leftover: leftover, state: .foreign(name: name)) }
+            let (before, now) = (signs[leftover.prefix], try sweeper.signOfLife(of: leftover.prefix))
+            // The connections of a trial that was killed a moment ago may have been there at first.
+            let isRunning = now == .connected || (before != .connected && before != now)
+            return Finding(leftover: leftover, state: isRunning ? .running : .abandoned)
+        }
+    }
+
+    /// Removes what was found, if it is abandoned, and returns whether it was.
+    package func remove(_ finding: Finding) throws -> Bool {
+        guard case .abandoned = finding.state else { return false }
+        try sweeper.remove(finding.leftover.prefix)
+        return true
+    }
+}
+
+extension SystemCatalogue {
+    /// The system that can search a trial's servers: its own, or for the Redis protocol the one that is Redis itself.
+    fileprivate func sweepableSystem(for trial: PlannedTrial) throws -> (any SweepableSystem)? {
+        let client = try entry(named: trial.systemName).client
+        if let own = client?.outside {
+            return try own.system(try Variant(parsing: trial.variant).options) as? any SweepableSystem
+        }
+        let redis = entries.compactMap(\.client).first { $0.speaksRedis && $0.outside != nil }
+        return try redis?.outside?.system(VariantOptions()) as? any SweepableSystem
+    }
+}
+
+extension PlannedTrial {
+    /// The command that removes what this trial may leave on running servers. The trial's prefix isn't drawn yet.
+    func cleaningCommand(_ entry: LoadEntry) -> String {
+        let isImplied = entry.outside == nil || (variant == systemName && connect.allSatisfy(ServerURL.isNeeded))
+        let addresses = connect.flatMap { ["--connect", $0] }
+        let prefix = workload.keyPrefix.map { ["--key-prefix=\($0)"] } ?? []
+        return ShellText.text(
+            of: ["coordbench", "clean"] + (isImplied ? [] : [variant]) + addresses + prefix + ["--remove"])
+    }
+}

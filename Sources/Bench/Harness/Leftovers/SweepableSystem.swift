@@ -1,0 +1,42 @@
+import Records
+
+/// An outside system that can say what a load puts on running servers, and find it there later.
+package protocol SweepableSystem: OutsideSystem {
+    /// What a trial would put on the servers. No server is asked.
+    func footprint(of plan: PlannedTrial) -> Footprint
+    /// Reaches the servers under `--connect`, and changes nothing there.
+    func sweeper(_ request: DeploymentRequest) throws -> any Sweeper
+}
+
+/// What a trial puts on running servers, in words.
+package struct Footprint: Sendable {
+    var creates: String
+    var connections: Int
+    var removal: String
+    /// What can't be removed; nil if nothing stays.
+    var stays: String?
+
+    package init(creates: String, connections: Int, removal: String, stays: String? = nil) {
+        (self.creates, self.connections, self.removal, self.stays) = (creates, connections, removal, stays)
+    }
+}
+
+/// What shows, at one moment, whether a trial still runs.
+package enum SignOfLife: Sendable, Hashable {
+    /// The value of the trial's heartbeat; nil if it has written none.
+    case heartbeat(String?)
+    /// The trial has connections.
+    case connected
+
+    /// The name after a trial's prefix whose value changes every second while the trial runs.
+    package static let heartbeatName = "alive"
+}
+
+/// Finds and removes what trials have left on running servers.
+package protocol Sweeper {
+    /// Hands the survey all names that begin with its start.
+    func search(_ survey: inout LeftoverSurvey) throws
+    func signOfLife(of prefix: String) throws -> SignOfLife
+    /// Removes all that has a prefix which the survey has found.
+    func remove(_ prefix: String) throws
+}

@@ -1,0 +1,66 @@
+import ProtocolKit
+import Records
+
+// What a load puts on running servers.
+extension PlannedTrial {
+    /// The kinds of operation of all clients.
+    private var allKinds: Set<String> { Set(workload.mix.kinds + (population ?? []).flatMap(\.mix.kinds)) }
+
+    /// Whether values grow for as long as the load runs.
+    package var growsWithoutBound: Bool { allKinds.contains("append") }
+
+    /// The most keys that the load writes. Counters and lists have keys of their own.
+    package var mostKeys: Int { workload.keyCount * (1 + allKinds.intersection(["increment", "append"]).count) }
+
+    /// The memory that one server needs for the load's keys, without appended values.
+    package var dataBytes: Double { storedBytes + 100 * Double(mostKeys - workload.keyCount) }
+
+    /// The pattern of the prefix that each run of the trial draws.
+    package var prefixPattern: String {
+        (workload.keyPrefix ?? NamePrefix.usual) + String(repeating: "?", count: RunPrefix.tagLength) + ":"
+    }
+
+    /// The number and the size of the load's keys: `up to 1000 keys under coordbench:????????:, about 356 kB`.
+    package func dataText(unit: String = "keys", under place: String? = nil) -> String {
+        "up to \(mostKeys) \(unit) \(place ?? "under \(prefixPattern)"), about \(Quantity.describe(bytes: dataBytes))"
+            + (growsWithoutBound ? " and all that is appended" : "")
+    }
+}
+
+extension SystemCatalogue {
+    /// What trials would put on running servers, and how it is removed; empty if none has `--connect`.
+    package func footprints(of trials: [PlannedTrial]) throws -> String {
+        try trials.filter { !$0.connect.isEmpty }.compactMap(footprint).uniqued().joined(separator: "\n\n")
+    }
+
+    private func footprint(of trial: PlannedTrial) throws -> String? {
+        let system = try self.entry(named: trial.systemName)
+        guard let entry = system.client else { return nil }
+        let outside = try entry.outside?.system(try Variant(parsing: trial.variant).options)
+        let own = (outside as? any SweepableSystem)?.footprint(of: trial)
+        // Only its author knows what another system creates.
+        guard own != nil || (outside == nil && (system.cluster == nil || entry.runsOnRedis)) else { return nil }
+        let footprint = own ?? Footprint(ofRedisProtocol: trial)
+        let lines = [
+            "\(trial.variant) on \(trial.connect.joined(separator: ", "))",
+            "  creates    \(footprint.creates)",
+            "  opens      about \(footprint.connections) connections",
+            "  removes    \(footprint.removal), at the end and after Ctrl-C",
+            footprint.stays.map { "  leaves     \($0)" },
+            "  if killed  \(trial.cleaningCommand(entry))",
+        ]
+        return lines.compactMap { $0 }.joined(separator: "\n")
+    }
+}
+
+extension Footprint {
+    /// The footprint of any load on servers of the Redis protocol.
+    package init(ofRedisProtocol trial: PlannedTrial) {
+        let holdsLocks = trial.workload.mix.kinds.contains("acquire")
+        let hasScripts = holdsLocks || trial.workload.mix.kinds.contains("cas")
+        self.init(
+            creates: trial.dataText(), connections: trial.clients,
+            removal: holdsLocks ? "each lock by its release or the end of its lease" : "each key by its name",
+            stays: hasScripts ? "its scripts, a few hundred bytes, in the script cache" : nil)
+    }
+}

@@ -1,0 +1,111 @@
+import Harness
+import ProtocolKit
+import Records
+
+/// A product's servers when others use them too: how they are watched during a load, and searched afterwards.
+protocol SharedServers: ServerGroup {
+    /// Why the load must stop before it harms other users; nil if it may go on.
+    func danger(_ control: Control) -> String?
+    /// Writes the trial's heartbeat.
+    func beat(_ number: Int, _ control: Control) throws
+    /// Deletes the heartbeat, unless ``ServerGroup/removeData(_:)`` does.
+    func removeHeartbeat(_ control: Control) throws
+    /// Gives up the room that the trial has claimed.
+    func leave()
+
+    /// Hands the survey all names that begin with its start. The servers haven't been prepared.
+    func search(_ survey: inout LeftoverSurvey, _ control: Control) throws
+    func signOfLife(of prefix: String, _ control: Control) throws -> SignOfLife
+    /// Removes all that has a prefix which a survey has found.
+    func remove(_ prefix: String, _ control: Control) throws
+}
+
+extension SharedServers {
+    func danger(_ control: Control) -> String? { nil }
+    func removeHeartbeat(_ control: Control) throws {}
+    func leave() {}
+}
+
+/// What a trial asks of running servers.
+struct Demand {
+    enum Service {
+        case store, locks, watches, other
+    }
+
+    let service: Service
+    /// The connections of all clients together.
+    let connections: Int
+    let plan: PlannedTrial
+
+    /// The size of a value in words.
+    var valueText: String { "up to \(Quantity.describe(bytes: Double(plan.valueBytes.upperBound))) each" }
+
+    /// The most data that a load may put on servers which keep all data in memory, and don't say how much they have.
+    private static let mostBytesInMemory = Double(256 << 20)
+
+    /// Refuses a load that could exhaust the memory of such servers.
+    func checkMemory() throws(TrialError) {
+        guard plan.dataBytes > Self.mostBytesInMemory else { return }
+        throw .wouldDisturb(
+            address: plan.connect[0],
+            reason: "it keeps all data in memory and doesn't say how much is free, so a load may store only "
+                + "\(Quantity.describe(bytes: Self.mostBytesInMemory)), and this one may store "
+                + "\(Quantity.describe(bytes: plan.dataBytes)); lower --key-count or --value-size")
+    }
+
+    /// Refuses a load that would leave other programs on this host too few connections to a server.
+    ///
+    /// - Parameters:
+    ///   - limits: the connections that each server takes from one host; 0 for any number, and nil if it doesn't say.
+    ///   - setting: the name of that limit, and its default.
+    func checkConnections(
+        to endpoints: [Endpoint], _ contact: Contact, limits: [Int?], setting: (name: String, usual: Int)
+    ) throws(TrialError) {
+        let share = contact == .all ? (connections + endpoints.count - 1) / endpoints.count : connections
+        let open = OpenConnections()
+        for (server, limit) in limits.enumerated() where limit != 0 {
+            let (most, present) = (limit ?? setting.usual, open.count(to: endpoints[server].address))
+            guard share > (most - present) / 4 * 3 else { continue }
+            throw .wouldDisturb(
+                address: plan.connect[server],
+                reason: "it takes \(most) connections from one host (\(setting.name)"
+                    + "\(limit == nil ? " by default; it doesn't show the setting" : "")), this host has \(present), "
+                    + "and the load needs \(share) more; a quarter of the rest must stay free, so lower --clients")
+        }
+    }
+}
+
+/// Searches and cleans a product's running servers.
+private struct ProductSweeper<Servers: SharedServers>: Sweeper {
+    let servers: Servers
+    let control: Control
+
+    func search(_ survey: inout LeftoverSurvey) throws { try servers.search(&survey, control) }
+    func signOfLife(of prefix: String) throws -> SignOfLife { try servers.signOfLife(of: prefix, control) }
+    func remove(_ prefix: String) throws { try control.insisting { try servers.remove(prefix, control) } }
+}
+
+extension RealSystem {
+    func connections(of plan: PlannedTrial) -> Int { plan.clients }
+
+    func demand(of plan: PlannedTrial) -> Demand {
+        let kinds = plan.workload.mix.kinds
+        let service: Demand.Service =
+            if ProvidedService.self == WatchService.self {
+                .watches
+            } else if kinds.contains("acquire") {
+                .locks
+            } else {
+                ProvidedService.kinds.contains("put") ? .store : .other
+            }
+        return Demand(service: service, connections: connections(of: plan), plan: plan)
+    }
+
+    func footprint(of plan: PlannedTrial) -> Footprint { product.footprint(of: demand(of: plan)) }
+
+    func sweeper(_ request: DeploymentRequest) throws -> any Sweeper {
+        ProductSweeper(
+            servers: try product.servers(at: try request.servers(), request),
+            control: try Control(names: request.plan.connect, progress: request.makeRemovalProgress()) { false })
+    }
+}
