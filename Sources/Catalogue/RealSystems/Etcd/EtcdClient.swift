@@ -78,7 +78,8 @@ extension EtcdClient: WatchRequests {
     func watch(_ key: Int, after revision: UInt64, _ work: Pending, deliver: @escaping (WatchDelivery) -> Void) {
         route.use(work) { connection in
             let watch = EtcdWatch(name(key), from: revision + 1, work) {
-                deliver(WatchDelivery(source: .event, revision: $0.revision, value: $0.value))
+                let other = $0.isDeletion ? "a deletion" : $0.key != name(key) ? "a change of another key" : nil
+                deliver(WatchDelivery(source: .event, revision: $0.revision, value: $0.value, otherChange: other))
             }
             watch.onCompaction = { readAndWatch(key, at: $0, work, deliver: deliver) }
             connection.begin(watch)
@@ -93,8 +94,11 @@ extension EtcdClient: WatchRequests {
             $0.write(1, name(key))
             $0.write(4, oldest)
         } then: { response in
-            let state = response.message(2).map {
-                WatchDelivery(source: .read, revision: min($0.number(3), 1 << 62), value: $0.bytes(5))
+            let state = response.message(2).map { pair in
+                let revision = min(pair.number(3), 1 << 62)
+                // The compaction excuses no change after it, so a later state counts as the next event.
+                return WatchDelivery(
+                    source: revision > oldest ? .event : .read, revision: revision, value: pair.bytes(5))
             }
             watch(key, after: max(oldest, state?.revision ?? 0), work, deliver: deliver)
             if let state { deliver(state) }

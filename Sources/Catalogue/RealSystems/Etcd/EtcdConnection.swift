@@ -178,7 +178,9 @@ final class EtcdConnection: GRPCConnection {
             guard !watch.isCancelled, !watch.work.isOver, let pair = event.message(2) else { return }
             let revision = min(pair.number(3), 1 << 62)
             watch.revision = max(watch.revision, revision + 1)
-            watch.onEvent(EtcdWatch.Event(isDeletion: event.number(1) == 1, revision: revision, value: pair.bytes(5)))
+            watch.onEvent(
+                EtcdWatch.Event(
+                    isDeletion: event.number(1) == 1, key: pair.bytes(1), revision: revision, value: pair.bytes(5)))
         }
     }
 

@@ -5,6 +5,7 @@ final class EtcdWatch {
     /// A change of the key.
     struct Event {
         let isDeletion: Bool
+        let key: Bytes
         let revision: UInt64
         let value: Bytes
     }

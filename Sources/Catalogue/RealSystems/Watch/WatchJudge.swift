@@ -77,6 +77,9 @@ struct WatchJudge: Sendable {
         guard var key = keys.removeValue(forKey: name) else { return }
         defer { keys[name] = key }
         deliveries += 1
+        if let other = delivery.otherChange {
+            order.add(number, name, "was told of \(other) at revision \(delivery.revision)")
+        }
         judgeRevision(of: delivery, to: number, in: key, named: name)
         if let value = WatchedValue(delivery.value), let write = writes[value.number], write.key == name,
             write.value == value

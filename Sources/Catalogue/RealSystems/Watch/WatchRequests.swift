@@ -15,6 +15,8 @@ struct WatchDelivery {
     let source: Source
     let revision: UInt64
     let value: Bytes
+    /// What the server has reported in place of a write of the key, such as `a deletion`; nil for a write.
+    var otherChange: String?
 }
 
 /// The requests of a client that writes or watches keys, on one connection.

@@ -27,6 +27,8 @@ enum LyingProduct {
             Lie("gap-after-reconnect", breaks: "complete"), Lie("wrong-event", breaks: "ordered"),
             Lie("replayed-event", breaks: "ordered"), Lie("swapped-events", breaks: "ordered"),
             Lie("reversed-history", breaks: "ordered"), Lie("false-compaction", breaks: "complete"),
+            Lie("short-compaction", breaks: "complete"), Lie("event-as-deletion", breaks: "ordered"),
+            Lie("event-of-other-key", breaks: "ordered"),
         ],
         "zookeeper-watch": [
             Lie("dropped-event", breaks: "ordered"), Lie("stale-read", breaks: "ordered"),

@@ -94,6 +94,9 @@ class Client(GRPCConnection):
                 return [(2, b"3.6.0"), (3, server.size), (4, 1), (6, 1), (12, quota)]
             case "Range" if request.get(8):
                 return [(2, pair(key, server.entries[key])) for key in server.select(request)]
+            case "Range" if request.get(4) and self.liar.conduct != "short-compaction":
+                states = server.watches.state(request[1], request[4])
+                return [(2, pair(request[1], Entry(0, changed, 0), value)) for changed, value in states]
             case "Range":
                 return [(2, pair(key, server.entries[key], server.values.get(key))) for key in server.select(request)]
             case "Put":

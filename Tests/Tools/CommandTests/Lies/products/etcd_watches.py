@@ -8,9 +8,10 @@ from grpc import decode, encode
 
 
 @functools.lru_cache(maxsize=64)
-def event(revision, value):
+def event(key, revision, value, is_deletion=False):
     """A field of a response. A value of None is a deletion."""
-    return encode((11, encode((1, int(value is None)), (2, encode((3, revision), (5, value or b""))))))
+    pair = encode((1, key), (3, revision), (5, value or b""))
+    return encode((11, encode((1, int(is_deletion or value is None)), (2, pair))))
 
 
 class Watch:
@@ -20,8 +21,8 @@ class Watch:
         # The last change that was sent, and one that is held back until the next.
         self.last = self.held = None
 
-    def respond(self, *fields, changes=()):
-        events = b"".join(event(*change) for change in changes)
+    def respond(self, *fields, changes=(), key=None):
+        events = b"".join(event(key or self.key, *change) for change in changes)
         self.client.respond(self.stream, encode((2, self.id), *fields) + events)
 
 
@@ -56,6 +57,9 @@ class Watches:
             self.interrupted[watch.key] -= 1
             if self.liar.conduct == "compaction" and missed and missed[-1][0] > watch.start:
                 return watch.respond((4, 1), (5, missed[-1][0]))
+            if self.liar.conduct == "short-compaction" and len(missed) > 2:
+                # The server reads the latest state in place of the oldest, which skips a change that is left.
+                return watch.respond((4, 1), (5, watch.start + 1))
             if self.liar.conduct == "gap-after-reconnect":
                 missed = missed[-1:]
         if self.liar.conduct == "reversed-history" and len(missed) > 1:
@@ -70,6 +74,11 @@ class Watches:
             own = [watch for watch in watches if watch.client is client and watch_id in (None, watch.id)]
             self.watches[key] = [watch for watch in watches if watch not in own]
             self.interrupted[key] += len(own) * client.is_reset
+
+    def state(self, key, revision):
+        """The last change of a key up to a revision, in a list that is empty if there is none."""
+        history = self.history[key]
+        return history[: bisect.bisect_left(history, (revision + 1,))][-1:]
 
     def publish(self, key, revision, value):
         self.history[key].append((revision, value))
@@ -95,11 +104,15 @@ class Watches:
             return watch.respond((4, 1), (5, 1))
         elif lies("wrong-event"):
             changes = [(change[0], change[1][:-1] + b"?")]
+        elif lies("event-as-deletion"):
+            changes = [(*change, True)]
+        elif lies("event-of-other-key"):
+            return watch.respond(changes=changes, key=b"other")
         elif lies("replayed-event", watch.last):
             changes.append(watch.last)
         elif lies("late-event", self.liar.told == 0):
             watch.client.delay(1.1)
-        elif lies("gap-after-reconnect", is_early) or lies("compaction", is_early):
+        elif any(lies(name, is_early) for name in ("gap-after-reconnect", "compaction", "short-compaction")):
             # A watcher needs time to come back.
             self.liar.occasions = min(self.liar.occasions, -500)
             watch.client.reset()
