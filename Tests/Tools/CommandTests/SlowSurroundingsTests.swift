@@ -94,6 +94,22 @@ struct SlowSurroundingsTests {
         #expect(run.records.first?.verdict.isUnknown == true)
     }
 
+    @Test(
+        "a trial names the timeout that its user has set too short, also with faults",
+        arguments: [
+            ("raft --rtt 600ms --timeout 1s --duration 10s --fault '3s kill follower'", "--timeout 1s"),
+            ("'raft[election-ms=100]' --rtt 400ms --duration 20s --fault '5s kill leader'", "election-ms=100"),
+            ("'mvcc[round-trip-ms=0]' --rtt 600ms --duration 20s", "round-trip-ms=0"),
+            ("raft-lock --rtt 600ms --lease 1s", "--lease 1s"),
+            ("3pc --rtt 100ms --timeout 150ms --duration 10s --rate 5", "--timeout 150ms"),
+        ])
+    func namedInTrial(line: String, choice: String) async throws {
+        let run = try await RealRun("\(line) --runtime simulator --seed 1")
+        let warnings = try #require(run.records.first, "\(run.result.testDescription)").warnings
+        #expect(warnings.contains { $0.hasPrefix("\(choice) is too short") }, "\(warnings)")
+        #expect(!warnings.contains { $0.contains("fault model") }, "\(warnings)")
+    }
+
     @Test("a node without a log that the user has left dead isn't started for the final reads")
     func leftDead() async throws {
         let run = try await RealRun("unreplicated --runtime simulator --rate 100 --duration 2s --fault '1s kill 0'")

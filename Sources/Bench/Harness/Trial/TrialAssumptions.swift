@@ -9,36 +9,61 @@ struct TrialAssumptions {
 
     private let model: FaultModel
     private let usesDisk: Bool
+    /// Says which timeouts are too short, the clients' among them; nil if none is.
     private let shortTimeouts: String?
+    /// The same for the timeouts and leases that the algorithm's safety may rest on.
+    private let shortBounds: String?
 
     init(_ model: FaultModel, _ entry: ClusterEntry, of plan: PlannedTrial) throws {
         (self.model, usesDisk) = (model, entry.usesDisk)
-        shortTimeouts = Self.objection(
-            to: ChosenTimeout.all(in: try plan.pacedVariant().options, of: entry.descriptor), andThoseOf: plan)
+        let own = ChosenTimeout.all(in: try plan.pacedVariant().options, of: entry.descriptor)
+        shortTimeouts = Self.objection(to: own, and: [.timeout, .lease], of: plan)
+        shortBounds = Self.objection(to: own, and: [.lease], of: plan)
     }
 
-    private static func objection(to own: [ChosenTimeout], andThoseOf plan: PlannedTrial) -> String? {
-        var chosen = own
-        let settings = [
-            (TrialSetting.timeout, plan.timeoutNanoseconds, TrialDefaults.timeoutNanoseconds),
-            (.lease, plan.workload.leaseNanoseconds, TrialDefaults.leaseNanoseconds),
+    private static func objection(to own: [ChosenTimeout], and settings: [TrialSetting], of plan: PlannedTrial)
+        -> String?
+    {
+        let times = [
+            TrialSetting.timeout: (plan.timeoutNanoseconds, plan.usualTimeoutNanoseconds),
+            .lease: (plan.workload.leaseNanoseconds, plan.usualLeaseNanoseconds),
         ]
-        for (setting, time, usual) in settings where setting.matters(to: plan) {
-            chosen.append(ChosenTimeout("--\(setting.flag) \(DurationText.write(time))", chosen: time, usual: usual))
+        let chosen = settings.filter { $0.matters(to: plan) }.compactMap { setting in
+            times[setting].map { time, paced in
+                // A time that follows the pace was chosen with it.
+                ChosenTimeout(
+                    time == paced
+                        ? "\(Pace.option)=\(plan.pace.milliseconds)" : "--\(setting.flag) \(DurationText.write(time))",
+                    chosen: time,
+                    usual: setting == .lease ? TrialDefaults.leaseNanoseconds : TrialDefaults.timeoutNanoseconds)
+            }
         }
-        return ChosenTimeout.objection(to: chosen, at: plan.paceOfSurroundings, enough: enoughRoundTrips)
+        return ChosenTimeout.objection(to: own + chosen, at: plan.paceOfSurroundings, enough: enoughRoundTrips)
     }
 
-    /// Planned faults make operations fail under any timeout.
-    private static func hasFailedWithoutFaults(_ record: TrialRecord) -> Bool {
-        record.plan.faults.isEmpty && (record.arrivals.completed == 0 || record.allOperations.servedShare < 0.99)
+    /// Whether the trial went as short timeouts make it go.
+    ///
+    /// Planned faults make operations fail under any timeout. So with faults, operations must have failed before the
+    /// first, or service must not have come back.
+    private static func hasSuffered(_ record: TrialRecord) -> Bool {
+        if record.arrivals.completed == 0 { return true }
+        if record.plan.faults.isEmpty {
+            return record.allOperations.servedShare < 0.99 || (record.verdict.isUnknown && !record.verdicts.isEmpty)
+        }
+        let before = record.availability.filter(\.since.isEmpty).flatMap(\.kinds)
+        let (attempted, answered) = (before.map(\.attempted).reduce(0, &+), before.map(\.answered).reduce(0, &+))
+        let last = record.sides.first?.last?.outages ?? []
+        return Double(answered) < 0.99 * Double(attempted)
+            || last.contains {
+                $0.end == .window && $0.nanoseconds(from: 0, to: .max) > record.usualOutageNanoseconds
+            }
     }
 
     /// Names the clients' timeouts if they are too short for emulated links or disks. A system that isn't ours declares
     /// nothing else.
     static func reviewTimeouts(of record: inout TrialRecord) {
-        guard record.plan.paceOfSurroundings != .loopback, hasFailedWithoutFaults(record),
-            let objection = objection(to: [], andThoseOf: record.plan)
+        guard record.plan.paceOfSurroundings != .loopback, hasSuffered(record),
+            let objection = objection(to: [], and: [.timeout, .lease], of: record.plan)
         else { return }
         record.warnings.insert(objection, at: 0)
     }
@@ -61,7 +86,7 @@ struct TrialAssumptions {
             warnings.append("the trial is outside the fault model of \(name): \(losses)")
         }
         // A study that holds the timeouts fixed means operations to fail.
-        if breach != shortTimeouts, Self.hasFailedWithoutFaults(record), plan.variantToRepeat == name {
+        if breach != shortTimeouts, Self.hasSuffered(record), plan.variantToRepeat == name {
             warnings.append(shortTimeouts)
         }
         record.warnings.insert(contentsOf: warnings.compactMap(\.self), at: 0)
@@ -76,7 +101,7 @@ struct TrialAssumptions {
             (.syncLatency, all.disk.latency.slowShare > 0), (.bandwidth, all.linkBytesPerSecond > 0),
             (.diskBandwidth, all.disk.bytesPerSecond > 0), (.capacity, all.capacity != nil),
         ]
-        return shortTimeouts
+        return shortBounds
             ?? unbounded.first(where: \.isGiven).map {
                 "it assumes that delays are bounded by its timeouts, which --\($0.0.flag) may exceed"
             }
