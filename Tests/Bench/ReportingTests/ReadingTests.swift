@@ -93,6 +93,14 @@ struct ReadingTests {
         #expect(text.contains("no service for at least 4.00 s"), "\(text)")
     }
 
+    @Test("the sides of a later partition aren't named for the first fault")
+    func laterPartition() throws {
+        var record = Fixtures.partitioned
+        record.faults[0].fault = "kill 0"
+        let fault = try #require(FirstFault(record))
+        #expect(fault.minorityOutage == nil && fault.outage?.nanoseconds == 12_000_000)
+    }
+
     @Test("the report describes a fault's impact on clients")
     func faults() throws {
         #expect(

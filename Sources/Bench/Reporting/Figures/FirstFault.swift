@@ -50,13 +50,18 @@ struct FirstFault {
     /// The availability on each side in the period that the fault began.
     private var period: [AvailabilityRecord] { sides.map { $0[0] } }
 
-    /// The longest outage, on the side with most nodes that has clients.
+    /// Whether the fault has separated the clients. Before a later partition, its sides are only groups of clients.
+    private var hasSides: Bool { ([fault] + together).contains { $0.fault.hasPrefix("partition") } }
+
+    /// The longest outage; after a partition, on the side with most nodes that has clients.
     ///
     /// A bad server behind a balancer has none, since the other servers go on.
     var outage: Outage? {
         if case .order(let order)? = try? Fault(parsing: fault.fault), !order.changesMembers { return nil }
-        guard let main = sides.first else { return nil }
-        return record.listsOutages ? main.longestOutage(isCutOff: false) : outage(fromSilenceOf: main[0])
+        // Without sides, there is service as soon as any group has it.
+        return sides.prefix(hasSides ? 1 : 2)
+            .compactMap { record.listsOutages ? $0.longestOutage(isCutOff: false) : outage(fromSilenceOf: $0[0]) }
+            .min { $0.nanoseconds < $1.nanoseconds }
     }
 
     /// The longest outage before the fault, if ``outage`` is no more than the load explains by itself; otherwise nil.
@@ -83,13 +88,18 @@ struct FirstFault {
 
     /// The longest outage on the minority side of a partition, if both sides have clients.
     var minorityOutage: Outage? {
-        guard let minority = sides.dropFirst().first else { return nil }
+        guard hasSides, let minority = sides.dropFirst().first else { return nil }
         guard !record.listsOutages else { return minority.longestOutage(isCutOff: false) }
         return Outage(nanoseconds: minority[0].longestSilenceNanoseconds, isUnended: false)
     }
 
     /// The share of the demand in the period that was met in time, on the same side as ``outage``.
-    var servedShare: Double? { period.first?.timelyShare }
+    var servedShare: Double? {
+        let groups = period.compactMap { group in group.timelyShare.map { (share: $0, clients: Double(group.clients)) }
+        }
+        guard !hasSides, groups.count > 1 else { return period.first?.timelyShare }
+        return groups.reduce(0) { $0 + $1.share * $1.clients } / groups.reduce(0) { $0 + $1.clients }
+    }
 
     /// The operations that began in the period and got no answer; nil if a later fault may have caused that.
     var failedOperations: Double? {

@@ -51,9 +51,10 @@ enum FaultSection {
                         + ["\(record.verdict.word) (\(promise))", earned(record), staleness(record)])
             }
         }
-        // A narrow terminal keeps the period after the first fault longest. The trial's own row has the verdict too.
-        let priorities =
-            [0, 0] + (0..<periods).map { $0 == 0 ? periods + 2 : $0 } + [periods + 1, periods + 3, periods + 4]
+        // A narrow terminal keeps the periods after the first fault and after a partition longest. The trial's own row
+        // has the verdict too.
+        let afterFaults = names.indices.dropFirst().map { names[$0].hasPrefix("after partition") ? 1 : $0 }
+        let priorities = [0, 0, periods + 2] + afterFaults + [periods + 1, periods + 3, periods + 4]
         return Table(
             columns: zip(titles, priorities).map { Table.Column(title: $0, priority: $1) },
             rows: rows.map { $0.map { Table.Cell(text: $0) } })
