@@ -69,7 +69,7 @@ struct Command {
                     continuation.resume(returning: code)
                 }
                 do {
-                    try process.run()
+                    if shell == nil { try process.run() } else { try process.runWithSignals() }
                     whileRunning?(process)
                 } catch {
                     process.terminationHandler = nil
@@ -80,6 +80,16 @@ struct Command {
                 status: status, output: try String(contentsOf: output, encoding: .utf8),
                 errors: try String(contentsOf: errors, encoding: .utf8))
         }
+    }
+}
+
+extension Process {
+    /// Starts the process with no signal blocked. A thread of Dispatch blocks SIGCHLD, and a shell's `wait` would hang.
+    func runWithSignals() throws {
+        var (none, before) = (sigset_t(), sigset_t())
+        pthread_sigmask(SIG_SETMASK, &none, &before)
+        defer { pthread_sigmask(SIG_SETMASK, &before, nil) }
+        try run()
     }
 }
 
