@@ -188,7 +188,7 @@ struct ForeignDataTests {
             let line = try #require(
                 result.errors.split(separator: "\n").first { $0.contains("this removes them: ") },
                 "\(result.testDescription)")
-            #expect(line.contains("coordbench clean --connect 127.0.0.1:\(redis.port) --remove"))
+            #expect(line.contains("coordbench clean redis --connect 127.0.0.1:\(redis.port) --remove"))
             let command = try #require(line.components(separatedBy: "this removes them: ").last)
             #expect(try await redis.digest() != before)
             _ = try await RedisServer.shell(command)
