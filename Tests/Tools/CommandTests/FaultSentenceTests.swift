@@ -121,4 +121,34 @@ struct FaultSentenceTests {
         let (record, text) = try await run("raft --rtt 300ms --timeout 200ms")
         #expect(record.arrivals.completed == 0 && record.verdict.isUnknown, "\(text)")
     }
+
+    @Test("a wait behind a lock's holder is in time, and isn't a failure to recover")
+    func longHold() async throws {
+        let run = try await RealRun(
+            "raft-lock --runtime simulator --clients 4 --key-count 1 --hold 1s --fault '500ms kill follower'")
+        let record = try #require(run.records.first)
+        #expect(!record.validity.has(.errors) && record.availability.last?.timelyShare == 1, "\(run.result.output)")
+        #expect(run.result.output.contains(#/others\s+wait\s+anyway/#), "\(run.result.output)")
+    }
+
+    @Test("the summary has the outage of a later fault if it is longer")
+    func laterFault() async throws {
+        let (_, text) = try await run("raft --rate 200 --fault '1s kill follower; 2s kill leader'")
+        #expect(text.contains("after a later fault, the longest time without service was at least 3"), "\(text)")
+    }
+
+    @Test("latencies are lower bounds if only the window's end has ended a pause")
+    func endlessPause() async throws {
+        let (record, _) = try await run("unreplicated --rate 100 --fault '3s pause 0'")
+        let bounds = ["p50", "p99", "max"].map { Metric.named($0)?.isLowerBound(in: .whole(record)) }
+        #expect(bounds == [false, true, true])
+        #expect(try !Threshold(parsing: "p99 > 4.5s").judge(record, as: .failIf).hasPassed)
+    }
+
+    @Test("a window that is too short for long links names --duration, and doesn't blame the system")
+    func shortWindow() async throws {
+        let (_, text) = try await run("raft --rtt 600ms --fault '3s kill leader'")
+        #expect(text.contains("20 times as long, so use a longer --duration"), "\(text)")
+        #expect(try await !run("raft --rtt 600ms").record.validity.has(.notSteady))
+    }
 }

@@ -56,9 +56,11 @@ struct AvailabilityLedger {
         sideOfUser = (0..<sides.count * plan.inFlight).map { sides[$0 % sides.count] }
         isShared = share?.isWhole == false
         silencesBySide = (0..<sideCount).map { _ in Silences() }
+        // Most users of an open loop are idle.
+        let rivals = plan.isClosedLoop ? (plan.clients * plan.inFlight - 1) / max(1, plan.workload.keyCount) + 1 : 1
         demand = DemandLedger(
             isClosed: plan.isClosedLoop, sideOfUser: sideOfUser, sideCount: sideCount,
-            roundTrip: plan.paceOfSurroundings.nanoseconds)
+            roundTrip: plan.paceOfSurroundings.nanoseconds, holds: UInt64(rivals) &* plan.longestHoldNanoseconds)
     }
 
     func side(ofClient client: Int) -> Int { sideOfClient[client] }

@@ -13,7 +13,8 @@ import Measurement
 /// The patience is four times the 99th percentile of the waits before the first fault. On long links all waits are
 /// alike, and a whole election would fit into that. So it is at most the longest of these waits and two median ones. It is
 /// at least 50 ms, and ten round trips if the first fault comes before there are waits to go by. The waits of the warm-up
-/// include the search for a leader, so they count only if the window has too few.
+/// include the search for a leader, so they count only if the window has too few. A wait for the holds of a lock's
+/// other users is always within the patience.
 struct DemandLedger {
     private struct Cell {
         var demand: UInt64 = 0
@@ -32,6 +33,8 @@ struct DemandLedger {
 
     private let isClosed: Bool
     private let roundTrip: UInt64
+    /// The time in which all users of a lock hold it once.
+    private let holds: UInt64
     /// The side of each user.
     private let sides: [Int]
     private let sideCount: Int
@@ -45,8 +48,8 @@ struct DemandLedger {
     /// By period, then by side.
     private var cells: [Cell] = []
 
-    init(isClosed: Bool, sideOfUser sides: [Int], sideCount: Int, roundTrip: UInt64) {
-        (self.isClosed, self.roundTrip) = (isClosed, roundTrip)
+    init(isClosed: Bool, sideOfUser sides: [Int], sideCount: Int, roundTrip: UInt64, holds: UInt64 = 0) {
+        (self.isClosed, self.roundTrip, self.holds) = (isClosed, roundTrip, holds)
         self.sides = sides
         self.sideCount = sideCount
         waits = Array(repeating: Wait(), count: isClosed ? sides.count : sideCount)
@@ -54,7 +57,7 @@ struct DemandLedger {
 
     /// Begins a period: the first one with the window, each later one with a fault.
     mutating func beginPeriod(at time: UInt64) {
-        if starts.count == 1 { patience = max(Self.leastPatience, usualPatience) }
+        if starts.count == 1 { patience = max(Self.leastPatience, usualPatience, holds) }
         starts.append(time)
         cells += Array(repeating: Cell(), count: sideCount)
     }

@@ -62,7 +62,7 @@ extension Metric {
 
     /// Whether the value in a row is a lower bound, as when operations were never served.
     package func isLowerBound(in row: MetricRow) -> Bool {
-        if hidesStall(in: row) { return true }
+        if hidesStall(in: row) || isCutShort(in: row) { return true }
         if let latencyQuantile { return row.operation.latency(atQuantile: latencyQuantile)?.isLowerBound == true }
         switch name {
         case "latency_max_ns", "latency_mean_ns": return row.operation.longestLatency?.isLowerBound == true

@@ -32,7 +32,23 @@ extension [AvailabilityRecord] {
     }
 }
 
+extension PlannedTrial {
+    /// The longest time for which a user holds a lock; 0 in a load without locks.
+    package var longestHoldNanoseconds: UInt64 {
+        guard family == .locks else { return 0 }
+        return population?.map { $0.holdNanoseconds ?? workload.holdNanoseconds }.max() ?? workload.holdNanoseconds
+    }
+}
+
 extension TrialRecord {
+    /// The length of the outage that lasted until the window's end, if operations failed in it or waited for unusually
+    /// long; otherwise nil.
+    var finalOutageNanoseconds: UInt64? {
+        let long = max(windowNanoseconds / 10, usualOutageNanoseconds)
+        return availability.flatMap { $0.outages ?? [] }
+            .filter { $0.end == .window && ($0.hasFailures || $0.nanoseconds > long) }.map(\.nanoseconds).max()
+    }
+
     /// Whether the record lists its outages. One without faults doesn't, nor one of an earlier revision.
     package var listsOutages: Bool { availability.first?.outages != nil }
 
@@ -48,12 +64,12 @@ extension TrialRecord {
     package var isHalved: Bool { availability.contains { $0.side == "named half" } }
 
     /// The longest outage that the load explains by itself, as a long round trip or the hold of a lock does: twice the
-    /// longest before the first fault, or twice the shortest latency.
+    /// longest before the first fault, the shortest latency, or the hold.
     package var usualOutageNanoseconds: UInt64 {
         let before = availability.filter(\.since.isEmpty).flatMap { period in
             (period.outages ?? []).map { $0.nanoseconds(from: 0, to: period.toNanoseconds) }
         }
-        return 2 &* max(before.max() ?? 0, operations.compactMap(\.latency.min).min() ?? 0)
+        return 2 &* max(before.max() ?? 0, operations.compactMap(\.latency.min).min() ?? 0, plan.longestHoldNanoseconds)
     }
 
     /// The time without service after each occurrence of a repeated fault, on the first of ``sides``.

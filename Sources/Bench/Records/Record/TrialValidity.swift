@@ -143,10 +143,8 @@ package enum TrialValidity {
     private static func withdrawVerdicts(_ record: inout TrialRecord) {
         // The users of a closed loop offer nothing while they wait for operations of the warm-up.
         let hasAsked = record.arrivals.offered > 0 || record.plan.isClosedLoop
-        guard record.plan.subject.hasConnections, hasAsked, record.verdict.isCorrect else { return }
-        for place in record.verdicts.indices {
-            record.verdicts[place].verdict = .unknown(reason: "no operation of the window was answered")
-        }
+        guard record.plan.subject.hasConnections, hasAsked else { return }
+        record.withdrawProof("no operation of the window was answered")
     }
 
     private static func judgeOutcome(_ record: inout TrialRecord) {
@@ -166,13 +164,27 @@ package enum TrialValidity {
                     .errors, "\(record.arrivals.sentence); users waited for the others \(share) % of the time")
             }
         } else if let silence = finalSilence(record) {
-            record.validity.refuse(
-                .errors,
-                "the system never recovered; nothing was answered in the last \(silence / 1_000_000) ms: "
-                    + record.arrivals.sentence)
+            record.validity.refuse(.errors, words(forSilence: silence, of: record))
         }
         let rejected = record.operations.reduce(UInt64(0)) { $0 &+ $1.latency.rejectedCount }
         if rejected > 0 { record.validity.refuse(.rejectedSamples, "\(rejected) latencies out of range") }
+    }
+
+    private static func words(forSilence silence: UInt64, of record: TrialRecord) -> String {
+        let fact = "nothing was answered in the last \(silence / 1_000_000) ms"
+        let factor = record.plan.pace.timeout(1)
+        // On one machine, the default timeouts find a new leader within a second.
+        if factor > 1, silence < record.plan.pace.timeout(1_000_000_000) {
+            return "the window ended before a recovery; \(fact). In these surroundings, default timeouts are "
+                + "\(factor) times as long, so use a longer --duration"
+        }
+        let (plan, lost) = (record.plan, record.arrivals.offered &- record.arrivals.completed)
+        if plan.isClosedLoop, silence < plan.timeoutNanoseconds, lost <= plan.clients * plan.inFlight {
+            return "the users still waited at the end; \(fact). Either the system never recovered, or it lost their "
+                + "requests; a shorter --timeout tells which"
+        }
+        return "the system never recovered; \(fact)"
+            + (record.allOperations.unservedCount > 0 ? ": \(record.arrivals.sentence)" : "")
     }
 
     /// The share of the window that a system may spend without an answer at the window's end, after planned faults.
@@ -196,11 +208,7 @@ package enum TrialValidity {
     ///
     /// Pauses and cuts end with the window, so operations that wait may still be served in the drain.
     private static func endsInOutage(_ record: TrialRecord) -> Bool {
-        guard record.listsOutages else { return record.allOperations.unservedCount > 0 }
-        let long = max(silenceBound * Double(record.windowNanoseconds), Double(record.usualOutageNanoseconds))
-        return record.availability.contains { period in
-            (period.outages ?? []).contains { $0.end == .window && ($0.hasFailures || Double($0.nanoseconds) > long) }
-        }
+        record.listsOutages ? record.finalOutageNanoseconds != nil : record.allOperations.unservedCount > 0
     }
 
     /// Adds a caveat if there are too few samples for p99, without invalidating the trial.
@@ -214,8 +222,18 @@ package enum TrialValidity {
                 + (worth.map { ", worth \($0)" } ?? ""))
     }
 
+    /// On long links, users finish in waves, one for each round trip or more. Fewer waves than this show no trend.
+    private static let leastRoundTrips: UInt64 = 40
+
     private static func judgeSteadiness(_ record: inout TrialRecord) {
         guard let timeline = record.timeline else { return }
+        let needed = leastRoundTrips * record.plan.paceOfSurroundings.nanoseconds
+        guard record.windowNanoseconds >= needed else {
+            return record.validity.note(
+                .tooFewSamples,
+                "steadiness needs a --duration of \(leastRoundTrips) round trips, \(Quantity.describe(nanoseconds: needed))"
+            )
+        }
         let whole = Int(record.windowNanoseconds / timeline.intervalNanoseconds)
         let intervals = timeline.completedPerInterval.prefix(whole).map { Double($0) }
         let steadiness = Steadiness.judge(Array(intervals), tolerance: 0.15)
@@ -225,6 +243,14 @@ package enum TrialValidity {
         case .drifting: record.validity.refuse(.notSteady, steadiness.reason)
         default: record.validity.note(.tooFewSamples, steadiness.reason)
         }
+    }
+}
+
+extension TrialRecord {
+    /// Turns the verdict `correct` into `unknown`.
+    package mutating func withdrawProof(_ reason: String) {
+        guard verdict.isCorrect else { return }
+        for place in verdicts.indices { verdicts[place].verdict = .unknown(reason: reason) }
     }
 }
 

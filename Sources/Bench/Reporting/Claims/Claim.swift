@@ -155,14 +155,17 @@ enum Claim {
             contest.rows[0].plan.beginsWithOrder
             ? Topic.sorting(contest.rows[0].records).first?.topic.faultFigures : nil
         let usual: [Figure] =
-            [.outage, .usualOutage] + (contest.rows.allSatisfy { $0.plan.retryText != nil } ? [] : [.servedAfterFault])
+            [.outage, .usualOutage, .hold]
+            + (contest.rows.allSatisfy { $0.plan.retryText != nil } ? [] : [.servedAfterFault])
             + [.minorityOutage, .blockedTime]
             + (contest.rows.count == 1 ? [.failedOperations] : [])
         let figures = own?.contains { $0.isShown(for: contest.rows) } == true ? own ?? [] : usual
         let isHalved = contest.rows.contains { $0.records.contains(where: \.isHalved) }
         let main = isHalved ? "on the side of the rest, " : "on the side with most nodes, "
         let side = Figure.minorityOutage.isShown(for: contest.rows) ? main : ""
-        let effects = listing(figures, of: contest.rows, in: contest).map { "after \(event), \(side)\($0)" }
+        let effects = listing(figures + [.laterOutage], of: contest.rows, in: contest).map {
+            "after \(event), \(side)\($0)"
+        }
         return contest.sentence(effects ?? "with \(contest.names(of: contest.rows)), \(event)")
             + " \(verdicts(of: contest.rows))"
     }

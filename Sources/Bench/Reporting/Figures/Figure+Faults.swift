@@ -6,7 +6,8 @@ extension Figure {
     /// The columns of the table of faults.
     static let ofFaults =
         [
-            outage, usualOutage, minorityOutage, servedAfterFault, failedOperations, absence, blockedParts, blockedTime,
+            outage, usualOutage, hold, laterOutage, minorityOutage, servedAfterFault, failedOperations, absence,
+            blockedParts, blockedTime,
             blockedAfterReturn,
             blockedAccounts, blockedLocksMet,
         ] + ofRoutingFaults + ofFileFaults
@@ -15,6 +16,15 @@ extension Figure {
 
     static let usualOutage = outages("before the fault", "the longest such time before the fault") {
         FirstFault($0)?.usualOutage
+    }
+
+    static let hold = Figure(
+        "lock held for", "the hold of a lock, during which others wait anyway,", priority: 1,
+        format: HumanUnits.duration
+    ) { FirstFault($0.record)?.explainingHold.map { Double($0) } }
+
+    static let laterOutage = outages("after a later fault", "after a later fault, the longest time without service") {
+        FirstFault($0)?.laterOutage
     }
 
     /// The figures of all occurrences of repeated faults.

@@ -64,9 +64,26 @@ struct FirstFault {
             .min { $0.nanoseconds < $1.nanoseconds }
     }
 
+    /// The longest outage after later faults, if it is longer than ``outage`` and than the load explains; otherwise nil.
+    var laterOutage: Outage? {
+        guard let end = sides.first?.last?.toNanoseconds,
+            let later = record.sides.first?.filter({ $0.fromNanoseconds >= end }).longestOutage(isCutOff: false)
+        else { return nil }
+        let least = max(outage?.nanoseconds ?? 0, record.usualOutageNanoseconds, OutageRecord.noteworthyNanoseconds)
+        return later.nanoseconds > least ? later : nil
+    }
+
+    /// The hold of a lock, if it makes up most of ``outage``; otherwise nil.
+    var explainingHold: UInt64? {
+        let hold = record.plan.longestHoldNanoseconds
+        guard let length = outage?.nanoseconds, length > OutageRecord.noteworthyNanoseconds else { return nil }
+        return (length / 2...length).contains(hold) ? hold : nil
+    }
+
     /// The longest outage before the fault, if ``outage`` is no more than the load explains by itself; otherwise nil.
     var usualOutage: Outage? {
-        guard let outage, !outage.isUnended, outage.nanoseconds > OutageRecord.noteworthyNanoseconds,
+        guard explainingHold == nil, let outage, !outage.isUnended,
+            outage.nanoseconds > OutageRecord.noteworthyNanoseconds,
             outage.nanoseconds <= record.usualOutageNanoseconds
         else { return nil }
         return record.sides.first?.filter(\.since.isEmpty).longestOutage(isCutOff: false)

@@ -119,6 +119,7 @@ enum PercentileText {
         if row.hidesStall(atQuantile: quantile) {
             return Table.Cell(text: "≥ \(point)", detail: "hides a stall", footnote: hiddenStall)
         }
+        if row.isCutShort(atQuantile: quantile) { return Table.Cell(text: "≥ \(point)") }
         switch row.operation.interval(ofQuantile: quantile) {
         case .interval(let interval):
             let upper = interval.upper.isFinite ? "– \(HumanUnits.duration(interval.upper))" : "or more"
