@@ -16,8 +16,8 @@ struct CleanCommand: ParsableCommand {
               coordbench clean --connect postgresql://ann@db/shop --remove
               coordbench clean --connect 10.0.0.5:6379 --key-prefix bench: --remove
 
-            The data of a run that is still going is never removed, nor a prefix with any name that a load doesn't \
-            make. Watching for running loads takes \(Sweep.watchSeconds) s.
+            The data of a run that shows a sign of life within \(Sweep.watchSeconds) s is kept. So is a prefix with \
+            any name that a load doesn't make.
 
             Exit codes: 0 done; 64 invalid usage; 69 a server can't be reached or refuses.
             """)
@@ -54,7 +54,11 @@ struct CleanCommand: ParsableCommand {
         let findings = try sweep.findings {
             Terminal.note("watching for \(Sweep.watchSeconds) s whether these runs are still going")
         }
-        guard !findings.isEmpty else { return try Terminal.write("nothing was left") }
+        guard !findings.isEmpty else {
+            try sweep.checkComplete()
+            let place = keyPrefix.map { "'\($0)'" } ?? "the default prefix; if the run had a --key-prefix, give it too"
+            return try Terminal.write("nothing was left under \(place)")
+        }
         var failure: (any Error)?
         let rows = findings.map { finding -> [String] in
             do {
@@ -69,6 +73,7 @@ struct CleanCommand: ParsableCommand {
         if !remove, findings.contains(where: { if case .abandoned = $0.state { true } else { false } }) {
             Terminal.note("nothing was changed; add --remove to remove what was left")
         }
+        try sweep.checkComplete()
     }
 
     private static func row(_ finding: Sweep.Finding, isRemoved: Bool) -> [String] {

@@ -68,7 +68,14 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
 
     private var heartbeat: String { (request.plan.workload.keyPrefix ?? "") + SignOfLife.heartbeatName }
 
-    func beat(_ number: Int) { for line in lines { _ = try? line.ask([["SET", heartbeat, "\(number)"]]) } }
+    func beat(_ number: Int) throws {
+        let answers = lines.map { try? $0.ask([["SET", heartbeat, "\(number)"]]) }
+        guard answers.contains([.simple("OK")]) else { throw DeploymentError("no server has taken the heartbeat") }
+    }
+
+    func lacksHeartbeat() throws -> Bool { try lines.allSatisfy { try $0.ask([["GET", heartbeat]]) == [.null] } }
+
+    func finishRemoval() {}
 
     func removeHeartbeat() { for line in lines { _ = try? line.ask([["DEL", heartbeat]]) } }
 

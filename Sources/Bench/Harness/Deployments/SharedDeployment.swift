@@ -6,8 +6,12 @@ package protocol SharedDeployment: Deployment {
     var isSweepable: Bool { get }
     /// Why the load must stop before it harms other users; nil if it may go on.
     func danger() -> String?
-    /// Writes the trial's heartbeat, by which `coordbench clean` knows that the trial runs. A failure is ignored.
-    func beat(_ number: Int)
+    /// Writes the trial's heartbeat, by which `coordbench clean` knows that the trial runs.
+    func beat(_ number: Int) throws
+    /// Whether the trial's heartbeat is gone from the servers.
+    func lacksHeartbeat() throws -> Bool
     /// Deletes the heartbeat, unless ``Deployment/removeData()`` does.
     func removeHeartbeat()
+    /// Removes what the load's clients have missed, after they have deleted key by key.
+    func finishRemoval() throws
 }

@@ -66,6 +66,11 @@ package struct Sweep {
         }
     }
 
+    /// Throws if some servers were left out.
+    package func checkComplete() throws {
+        if let omission = sweeper.omission { throw DeploymentError("not all servers were searched: \(omission)") }
+    }
+
     /// Removes what was found, if it is abandoned, and returns whether it was.
     package func remove(_ finding: Finding) throws -> Bool {
         guard case .abandoned = finding.state else { return false }

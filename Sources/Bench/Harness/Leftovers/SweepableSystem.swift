@@ -37,6 +37,8 @@ package protocol Sweeper {
     /// Hands the survey all names that begin with its start.
     func search(_ survey: inout LeftoverSurvey) throws
     func signOfLife(of prefix: String) throws -> SignOfLife
+    /// Why some servers were left out of the search or the removal; nil if none was.
+    var omission: String? { get }
     /// Removes all that has a prefix which the survey has found.
     func remove(_ prefix: String) throws
 }

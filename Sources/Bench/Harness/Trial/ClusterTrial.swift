@@ -123,9 +123,19 @@ final class ClusterTrial {
         hasRemovedWrites = true
         shared?.watch.stop()
         defer { environment.interruption.setLastWords(nil, about: prefix) }
-        guard deployment.removesData else { return deleteKeys() }
+        guard deployment.removesData else { return deleteKeys() ?? finishRemoval() }
         load.ask(.stopClients)
         return deployment.removeData().map { $0 + (shared.map { "; this removes it: \($0.cleaningCommand)" } ?? "") }
+    }
+
+    private func finishRemoval() -> String? {
+        guard let shared, let servers = deployment as? any SharedDeployment else { return nil }
+        do {
+            try servers.finishRemoval()
+            return nil
+        } catch {
+            return "the load's data may be left (\(error)); this removes it: \(shared.cleaningCommand)"
+        }
     }
 
     /// Lets the load's clients delete key by key.
@@ -261,6 +271,11 @@ extension ClusterTrial {
         record.isInterrupted = environment.interruption.isRequested
         if !record.isInterrupted { record.warnings += status.unmetSettings(of: plan) }
         judge()
+        // Servers that have lost all data, such as a table, may answer with nothing but errors.
+        if status.lacksFinalState, plan.subject.sharesServers, record.allOperations.servedShare < 1 {
+            record.withdrawProof("no read after the load was answered, so acknowledged writes may be lost")
+        }
+        shared?.watch.review(&record)
         deployment.review(&record)
         if isForeign { TrialAssumptions.reviewTimeouts(of: &record) }
         record.subjectVersion = record.subjectVersion.map(KnownSecrets.masked)

@@ -1,28 +1,30 @@
 import Dispatch
 import Measurement
+import Records
 import Synchronization
 
 /// Looks after running servers from a trial's start until its data is removed. It stops the load at the first sign of
 /// harm, and writes the trial's heartbeat.
 final class HarmWatch: Sendable {
     private static let lookMilliseconds = 250
-    private static let beatNanoseconds: UInt64 = 1_000_000_000
 
     private let queue = DispatchQueue(label: "coordbench.harm")
     private let isStopped = DispatchSemaphore(value: 0)
     private let state = Mutex<(danger: String?, mayStop: Bool)>((nil, true))
+    private let isSwept = Atomic(false)
 
     /// - Parameter stopLoad: runs once, on the watch's thread.
     init(_ servers: any SharedDeployment, stopLoad: @escaping @Sendable () -> Void) {
         queue.async { [self] in
-            var (beats, lastBeat) = (0, MonotonicClock.now())
+            // Only the wall clock goes on while a machine sleeps.
+            var heartbeat = Heartbeat()
             while isStopped.wait(timeout: .now() + .milliseconds(Self.lookMilliseconds)) == .timedOut {
                 if state.withLock({ $0.mayStop }), let danger = servers.danger(), note(danger) { stopLoad() }
-                guard MonotonicClock.now() - lastBeat >= Self.beatNanoseconds else { continue }
-                (beats, lastBeat) = (beats + 1, MonotonicClock.now())
-                servers.beat(beats)
+                heartbeat.beat(on: servers, at: MonotonicClock.wall())
             }
-            if beats > 0 { servers.removeHeartbeat() }
+            heartbeat.look(at: servers, at: MonotonicClock.wall())
+            isSwept.store(heartbeat.wasRemoved, ordering: .releasing)
+            if heartbeat.count > 0 { servers.removeHeartbeat() }
         }
     }
 
@@ -40,6 +42,22 @@ final class HarmWatch: Sendable {
 
     /// Goes on with the heartbeat alone, since the load writes no more.
     func endLooking() { state.withLock { $0.mayStop = false } }
+
+    /// Withdraws the violations that a removal of the trial's data explains. The watch must have stopped.
+    func review(_ record: inout TrialRecord) {
+        // A server that has restarted has lost the data by itself.
+        guard isSwept.load(ordering: .acquiring), record.incidents?.contains(where: { $0.end != nil }) != true else {
+            return
+        }
+        let reason =
+            "the load's data vanished while this run was suspended or couldn't reach the servers; either "
+            + "'coordbench clean' removed it, or the servers lost it"
+        record.warnings.append(reason)
+        record.consistency = nil
+        for place in record.verdicts.indices where record.verdicts[place].verdict.isViolated {
+            record.verdicts[place].verdict = .unknown(reason: reason)
+        }
+    }
 
     /// Ends the watch, and waits for its last request.
     func stop() {

@@ -16,7 +16,7 @@ extension Consul {
 
     func footprint(of demand: Demand) -> Footprint {
         let (plan, isLock) = (demand.plan, demand.service == .locks)
-        let keys = plan.dataText(under: "under \(plan.prefixPattern)")
+        let keys = plan.dataText(under: "under \(Self.keyPrefix(for: plan.prefixPattern))")
         return Footprint(
             creates: keys + (isLock ? ", and a session for each of \(plan.clients * plan.inFlight) users" : ""),
             connections: demand.connections, removal: "the keys by their prefix" + (isLock ? ", and the sessions" : ""))
@@ -49,6 +49,8 @@ extension ConsulServers: SharedServers {
         }
     }
 
+    var ownPrefix: String { Self.cleaned(prefix) }
+
     func beat(_ number: Int, _ control: Control) throws {
         try request("PUT", root.text + SignOfLife.heartbeatName, body: Bytes("\(number)"), within: .seconds(2), control)
     }
@@ -59,7 +61,11 @@ extension ConsulServers: SharedServers {
         let spellings = starts.map { String(Self.cleaned($0 + "x").dropLast()) }
         let common = spellings.count > 1 ? String(spellings[0].dropLast()) : spellings[0]
         let answer = try request("GET", Self.path(ofPrefix: common) + "?keys", within: .seconds(60), control)
-        guard answer.status == 200 else { return }
+        guard answer.status == 200 else {
+            // A listing leaves out the keys that the token may not read. Only the read of one key is refused.
+            try request("GET", Self.path(ofPrefix: spellings[spellings.count - 1]) + "probe", control)
+            return
+        }
         guard let keys = try? JSONDecoder().decode([String].self, from: Data(answer.body.array)) else {
             throw DeploymentError("\(endpoints[0].address) speaks HTTP, but doesn't serve Consul's API")
         }

@@ -41,7 +41,7 @@ final class ConsulServers: ServerGroup {
     let connectionLimits = Guarded<[Int: Int]>([:])
     /// The header field with the token; empty without one.
     let fields: Bytes
-    private let prefix: String
+    let prefix: String
     /// The path of the load's prefix.
     let root: Bytes
     private let isShared: Bool

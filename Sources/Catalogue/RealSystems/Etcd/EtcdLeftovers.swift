@@ -55,6 +55,8 @@ extension EtcdServers: SharedServers {
         return (keys, response.number(3) != 0 && keys.last.map { first <= $0 && $0 < end } == true)
     }
 
+    var ownPrefix: String { prefix }
+
     func beat(_ number: Int, _ control: Control) throws {
         let key = Bytes(prefix + SignOfLife.heartbeatName)
         guard spend(key.count) else { return }

@@ -46,19 +46,39 @@ extension PostgreSQLServers: SharedServers {
         "FROM pg_prepared_xacts WHERE database = current_database() AND \(begins("gid", with: prefix))"
     }
 
-    /// A standby has what its primary has.
+    var omission: String? {
+        unreached.value.isEmpty ? nil : unreached.value.values.sorted().joined(separator: "; ")
+    }
+
+    /// The servers that take writes and can be reached. A standby has what its primary has.
     private func primaries(_ control: Control) throws -> [Int] {
         var seen: Set<[String]> = []
         let query = "SELECT pg_is_in_recovery(); SELECT pg_postmaster_start_time(); SELECT current_database()"
-        let servers = try endpoints.indices.filter { server in
-            let answers = try run(query, on: server, control)
-            return answers.first == "f" && seen.insert(answers).inserted
+        let servers = endpoints.indices.filter { server in
+            guard unreached.value[server] == nil else { return false }
+            do {
+                let answers = try run(query, on: server, control)
+                return answers.first == "f" && seen.insert(answers).inserted
+            } catch {
+                unreached.value[server] = "\(error)"
+                return false
+            }
         }
-        guard !servers.isEmpty else { throw DeploymentError("all servers are standbys; give the primary's address") }
+        guard !servers.isEmpty else {
+            defer { unreached.value = [:] }
+            throw DeploymentError(omission ?? "all servers are standbys; give the primary's address")
+        }
         return servers
     }
 
-    func beat(_ number: Int, _ control: Control) {}
+    var ownPrefix: String { tag }
+
+    /// Reads the table, so that its statistics change however slow the load is.
+    func beat(_ number: Int, _ control: Control) {
+        for server in schema == .locks || !hasPooler ? [] : writers {
+            _ = look("SELECT 1 FROM \(table(on: server)) LIMIT 1", on: server, control)
+        }
+    }
 
     func search(_ survey: inout LeftoverSurvey, _ control: Control) throws {
         // A table's name has only the last 40 characters of the prefix.

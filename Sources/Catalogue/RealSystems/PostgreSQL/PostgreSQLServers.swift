@@ -52,6 +52,8 @@ final class PostgreSQLServers: ServerGroup {
     let schema: Schema
     let plan: PlannedTrial
     let allowance: PostgreSQLAllowance
+    /// The errors of the servers that a search for leftovers hasn't reached.
+    let unreached = Guarded<[Int: String]>([:])
     private let parameters: [[String: String]]
     /// The number in the last connection's name. Ranks begin far apart, so that their names differ.
     private let connections = Atomic(Int.random(in: 0..<1 << 40))
@@ -74,6 +76,11 @@ final class PostgreSQLServers: ServerGroup {
     private var canFailOver: Bool { schema != .accounts && endpoints.count > 1 }
 
     private var holders: [Int] { state.withLock { $0.holders } }
+
+    /// The servers that take the load's writes now.
+    var writers: [Int] { state.withLock { state in state.primaries.last.map { [$0.server] } ?? state.holders } }
+
+    var hasPooler: Bool { state.withLock { $0.hasPooler } }
 
     /// The quoted name of the load's table on a server. Two addresses may lead to one database.
     func table(on server: Int) -> String {
@@ -264,20 +271,22 @@ final class PostgreSQLServers: ServerGroup {
 
     // MARK: During the load
 
+    /// Runs a query on the connection that watches a server; nil if it fails.
+    func look(_ query: String, on server: Int, _ control: Control) -> [String]? {
+        try? control.ask(server, within: .seconds(2)) { [self] _, call in
+            control.kept("\(server)") { controlRoute($0, to: server) }.use(call) {
+                $0.run(query, call) { call.answer($0.texts) }
+            }
+        }
+    }
+
     /// Measures the growth of the servers that take writes, once a second.
     func danger(_ control: Control) -> String? {
         let now = MonotonicClock.now()
-        let servers: [Int] = state.withLock { state in
-            guard schema != .locks, now >= state.nextLook else { return [] }
-            state.nextLook = now + .seconds(1)
-            return state.primaries.last.map { [$0.server] } ?? state.holders
-        }
-        for server in servers {
-            let answers: [String]? = try? control.ask(server, within: .seconds(2)) { [self] _, call in
-                control.kept("\(server)") { controlRoute($0, to: server) }.use(call) {
-                    $0.run(PostgreSQLGrowth.query(table: self.table(on: server)), call) { call.answer($0.texts) }
-                }
-            }
+        guard schema != .locks, now >= state.withLock({ $0.nextLook }) else { return nil }
+        state.withLock { $0.nextLook = now + .seconds(1) }
+        for server in writers {
+            let answers = look(PostgreSQLGrowth.query(table: table(on: server)), on: server, control)
             if let reason = answers.flatMap(PostgreSQLGrowth.init)?.objection(limitBytes: allowance.growthBytes) {
                 return "the load on \(plan.connect[server]) was stopped: \(reason)"
             }
@@ -307,7 +316,9 @@ final class PostgreSQLServers: ServerGroup {
     func removeData(_ control: Control) throws {
         guard !holders.isEmpty else { return }
         guard !isManaged, schema != .accounts else {
-            for server in holders { try removeData(on: server, control) }
+            // A server that is down must not keep the others from being cleaned.
+            let outcomes = holders.map { server in Result { try removeData(on: server, control) } }
+            for outcome in outcomes { try outcome.get() }
             return
         }
         // A failover may be under way.
@@ -330,7 +341,7 @@ final class PostgreSQLServers: ServerGroup {
 
     private func removeData(on server: Int, _ control: Control) throws {
         // A pooler's sessions serve other clients too, so they must end their work by themselves.
-        for _ in 0..<100 where !state.withLock({ $0.hasPooler }) {
+        for _ in 0..<100 where !hasPooler {
             let ending = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE \(isOwn("application_name"))"
             if try run(ending, on: server, control).isEmpty { break }
             Pause.milliseconds(10)

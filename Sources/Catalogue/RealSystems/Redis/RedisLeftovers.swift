@@ -1,6 +1,8 @@
 import ByteCoding
 import Harness
 import KeyValue
+import LoopbackRuntime
+import Measurement
 import ProtocolKit
 import RESP
 import UserText
@@ -41,13 +43,38 @@ extension RedisNodes: SharedServers {
 
     func leave() { rooms.value = [] }
 
-    private var heartbeat: Bytes { Bytes((plan.workload.keyPrefix ?? "") + SignOfLife.heartbeatName) }
+    var ownPrefix: String { plan.workload.keyPrefix ?? "" }
 
-    func beat(_ number: Int, _ control: Control) {
-        _ = perform(.put(key: heartbeat, value: Bytes("\(number)")), control)
+    private var heartbeat: Bytes { Bytes(ownPrefix + SignOfLife.heartbeatName) }
+
+    func beat(_ number: Int, _ control: Control) throws {
+        let outcomes = perform(.put(key: heartbeat, value: Bytes("\(number)")), control)
+        if outcomes.allSatisfy({ (try? $0.get()) == nil }) { _ = try outcomes[0].get() }
     }
 
     func removeHeartbeat(_ control: Control) { _ = perform(.delete(key: heartbeat), control) }
+
+    /// After a failover by Sentinel, the former primary takes writes for some seconds, and then discards them. The load's
+    /// deletions may have been among those.
+    func finishRemoval(_ control: Control) throws {
+        let (found, former) = (topology.value, Set(holders.map(\.endpoint.address)))
+        guard !found.guides.isEmpty else { return }
+        let patience = Patience(nanoseconds: .seconds(10), isCancelled: control.isCancelled)
+        while found.mode == .sentinel, isFailingOver(control) {
+            guard !patience.isOver else { throw DeploymentError("a failover is under way") }
+            Pause.milliseconds(200)
+        }
+        try askForPrimaries(control)
+        hasFailedOver.value = !former.isSubset(of: holders.map(\.endpoint.address))
+        if hasFailedOver.value, found.mode == .sentinel { try remove(ownPrefix, control) }
+    }
+
+    private func isFailingOver(_ control: Control) -> Bool {
+        topology.value.guides.contains { sentinel in
+            let answer = try? ask(["SENTINEL", "MASTER", topology.value.name ?? ""], of: sentinel, control)
+            return answer.flatMap { ServerState.pairs($0)["flags"] }?.contains("failover_in_progress") == true
+        }
+    }
 
     private static func isOwn(_ shape: String) -> Bool {
         ["k#", "c#", "l#", "lock:#", "room#", SignOfLife.heartbeatName].contains(shape)

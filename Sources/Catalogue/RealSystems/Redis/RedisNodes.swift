@@ -34,6 +34,8 @@ final class RedisNodes: ServerGroup {
     private let allowsEviction: Bool
     /// The watches over the memory of running primaries.
     let rooms = Guarded<[WatchedRoom]>([])
+    /// Whether a running primary was replaced during the trial.
+    let hasFailedOver = Guarded(false)
     private let hasReplicas = Guarded(false)
     private let evictionsBefore = Guarded<UInt64?>(nil)
     /// The nodes that servers have named, since looking a name up blocks.
@@ -186,12 +188,19 @@ final class RedisNodes: ServerGroup {
         var found = topology.value
         if !plan.connect.isEmpty { try recognise(&found, takesIndependent: takesIndependent, control) }
         if found.mode == .cluster { found.guides = endpoints.indices.map(node) }
-        if !found.guides.isEmpty {
-            found.map = try control.ask(0) { [found] seat, call in
-                self.askForMap(found, self.route(seat, toGuides: found.guides), call, then: call.answer)
+        topology.value = found
+        if !found.guides.isEmpty { try askForPrimaries(control) }
+    }
+
+    /// Takes the primaries from the first guide that answers.
+    func askForPrimaries(_ control: Control) throws {
+        let found = topology.value
+        let map: RedisMap = try control.askAny(of: self) { place in
+            try control.ask(place) { seat, call in
+                self.askForMap(found, self.route(seat, toGuides: [found.guides[place]]), call, then: call.answer)
             }
         }
-        topology.value = found
+        topology.value.map = map
     }
 
     /// Finds out what running servers are.
@@ -266,7 +275,8 @@ final class RedisNodes: ServerGroup {
         {
             record.warnings.append("Redis was full and evicted \(after - before) keys, which loses written values")
         }
-        guard record.verdict.isViolated, !plan.faults.isEmpty else { return }
+        if hasFailedOver.value { record.warnings.append("a primary was replaced during the trial") }
+        guard record.verdict.isViolated, !plan.faults.isEmpty || hasFailedOver.value else { return }
         let isReplicated = [.sentinel, .cluster].contains(topology.value.mode) && hasReplicas.value
         guard isReplicated || plan.durability == .memory else { return }
         let caveat =

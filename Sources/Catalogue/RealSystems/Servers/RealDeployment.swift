@@ -250,7 +250,11 @@ extension RealDeployment: SharedDeployment {
 
     func danger() -> String? { servers.danger(control) }
 
-    func beat(_ number: Int) { try? servers.beat(number, control) }
+    func beat(_ number: Int) throws { try servers.beat(number, control) }
+
+    func lacksHeartbeat() throws -> Bool { try servers.signOfLife(of: servers.ownPrefix, control) == .heartbeat(nil) }
+
+    func finishRemoval() throws { try servers.finishRemoval(try patientControl()) }
 
     func removeHeartbeat() { try? servers.removeHeartbeat(control) }
 }

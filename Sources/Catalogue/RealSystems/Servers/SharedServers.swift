@@ -4,18 +4,24 @@ import Records
 
 /// A product's servers when others use them too: how they are watched during a load, and searched afterwards.
 protocol SharedServers: ServerGroup {
+    /// The trial's prefix, as a survey finds it.
+    var ownPrefix: String { get }
     /// Why the load must stop before it harms other users; nil if it may go on.
     func danger(_ control: Control) -> String?
     /// Writes the trial's heartbeat.
     func beat(_ number: Int, _ control: Control) throws
     /// Deletes the heartbeat, unless ``ServerGroup/removeData(_:)`` does.
     func removeHeartbeat(_ control: Control) throws
+    /// Removes what the load's clients have missed, after they have deleted key by key.
+    func finishRemoval(_ control: Control) throws
     /// Gives up the room that the trial has claimed.
     func leave()
 
     /// Hands the survey all names that begin with its start. The servers haven't been prepared.
     func search(_ survey: inout LeftoverSurvey, _ control: Control) throws
     func signOfLife(of prefix: String, _ control: Control) throws -> SignOfLife
+    /// Why some servers were left out of the search or the removal; nil if none was.
+    var omission: String? { get }
     /// Removes all that has a prefix which a survey has found.
     func remove(_ prefix: String, _ control: Control) throws
 }
@@ -23,7 +29,9 @@ protocol SharedServers: ServerGroup {
 extension SharedServers {
     func danger(_ control: Control) -> String? { nil }
     func removeHeartbeat(_ control: Control) throws {}
+    func finishRemoval(_ control: Control) throws {}
     func leave() {}
+    var omission: String? { nil }
 }
 
 /// What a trial asks of running servers.
@@ -80,6 +88,7 @@ private struct ProductSweeper<Servers: SharedServers>: Sweeper {
     let servers: Servers
     let control: Control
 
+    var omission: String? { servers.omission }
     func search(_ survey: inout LeftoverSurvey) throws { try servers.search(&survey, control) }
     func signOfLife(of prefix: String) throws -> SignOfLife { try servers.signOfLife(of: prefix, control) }
     func remove(_ prefix: String) throws { try control.insisting { try servers.remove(prefix, control) } }

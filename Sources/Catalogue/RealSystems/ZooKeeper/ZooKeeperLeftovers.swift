@@ -50,6 +50,8 @@ extension ZooKeeperServers: SharedServers {
         }
     }
 
+    var ownPrefix: String { root }
+
     func beat(_ number: Int, _ control: Control) throws {
         let (path, value) = (path(SignOfLife.heartbeatName), Bytes("\(number)"))
         try control.askAny(of: self) { member in

@@ -122,6 +122,9 @@ struct BystanderServerTests {
             try await own.start(
                 "exec \(client) psubscribe '__keyevent@*'", until: "[ \"$(\(client) pubsub numpat)\" = 1 ]")
             for client in Self.redisClients { try await scene.expectRefusal(client, "keyspace notifications") }
+            try await own.shell("\(client) config set notify-keyspace-events Egx")
+            try await scene.load("redis")
+            try await scene.expectRefusal("redis-server-lock", "for each del or expire")
         }
     }
 
@@ -162,6 +165,8 @@ struct BystanderServerTests {
             let scene = Scene(own: own, product: "consul", port: port, address: "consul://sesame@127.0.0.1:\(port)")
             try await scene.load("consul", "consul-lock")
             try await scene.expectRefusal("--clients 50 --in-flight 4", "http_max_conns_per_client")
+            try await Command.run(["clean", "--connect", "consul://127.0.0.1:\(port)"])
+                .expect(status: 69, error: "CONSUL_HTTP_TOKEN")
             try await scene.clean()
         }
     }
@@ -187,10 +192,57 @@ struct BystanderServerTests {
             let listing = try await Command.run(clean)
             #expect(listing.output.contains("1 prepared transaction, 1 table"), "\(listing.testDescription)")
             #expect(try await own.shell(names) == before)
-            let removal = try await Command.run(clean + ["--remove"])
-            #expect(removal.status == 0, "\(removal.testDescription)")
+            #expect(listing.status == 0)
+            // One of the hosts is down.
+            let both = clean[2].replacing("@", with: "@127.0.0.1:\(try own.port()),")
+            try await Command.run(["clean", "--connect", both, "--remove"])
+                .expect(status: 69, error: "not all servers were searched")
             let kept = before.split(separator: "\n").filter { !$0.hasPrefix(left) }
             #expect(try await own.shell(names) == kept.joined(separator: "\n"))
+        }
+    }
+
+    @Test("a suspended run whose data clean has removed has no verdict", arguments: redisClients)
+    func suspended(client: String) async throws {
+        try await OwnServers.with { own in
+            let scene = try await redis(own)
+            let keys = "redis-cli -p \(scene.port) keys"
+            let beating = "until \(keys) '*:alive' | grep -q .; do kill -0 $load || exit; sleep 0.1; done"
+            let result = try await scene.beside(
+                """
+                "$0" $load \(client) --duration 10m --rate 1000 --key-count 20 & load=$!
+                until [ "$(redis-cli -p \(scene.port) get "$(\(keys) '*:alive')")" -ge 2 ]; do kill -0 $load || exit; sleep 0.1; done
+                kill -STOP $load; coordbench clean --connect \(scene.address) --remove; kill -CONT $load
+                \(beating); kill -INT $load; wait $load
+                """, status: 130, compares: "data")
+            result.expect(status: 130, error: "the load's data vanished")
+        }
+    }
+
+    @Test("the keys are removed from the primary that Sentinel has chosen during the run")
+    func switchover() async throws {
+        try await OwnServers.with { own in
+            let old = try await redis(own, "--repl-diskless-sync-delay 0").port
+            let (new, sentinel) = (try await redis(own, "--replicaof 127.0.0.1 \(old)").port, try own.port())
+            try await own.shell("until redis-cli -p \(old) info | grep -q state=online; do sleep 0.1; done")
+            try await own.start(
+                """
+                printf '%s\\n' 'port \(sentinel)' 'bind 127.0.0.1' 'sentinel monitor shop 127.0.0.1 \(old) 1' >sentinel.conf
+                exec redis-server ./sentinel.conf --sentinel
+                """, until: "redis-cli -p \(sentinel) sentinel replicas shop | grep -qx ok")
+            let result = try await Command.run(
+                [], in: own.folder,
+                shell: """
+                    "$0" run --connect redis://127.0.0.1:\(sentinel) --rate 100 --key-count 20 --duration 10m \
+                    --warm-up 0s --allow-debug & load=$!
+                    await() { until eval "$1"; do kill -0 $load || exit; sleep 0.1; done; }
+                    await "redis-cli -p \(new) keys '*:alive' | grep -q ."
+                    await 'redis-cli -p \(sentinel) sentinel failover shop | grep -qx OK'
+                    await 'redis-cli -p \(new) role | grep -qx master'
+                    kill -INT $load; wait $load
+                    """)
+            #expect(result.errors.contains("a primary was replaced"), "\(result.testDescription)")
+            #expect(try await own.shell("redis-cli -p \(new) dbsize") == "0")
         }
     }
 }
