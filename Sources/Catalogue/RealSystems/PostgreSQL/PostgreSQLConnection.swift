@@ -59,8 +59,9 @@ final class PostgreSQLConnection: Connection {
 
     override func open() throws(Failure) {
         if let failure = objection(nil) { throw failure }
-        // Each connection is to one host, and its greeting tells whether that is the primary.
-        let pairs = parameters.merging(["target_session_attrs": "any"]) { $1 }
+        // The greeting tells whether a host is the primary. Only libpq knows the hosts of a service or of `PGHOST`.
+        let hasHost = parameters["host"] != nil || parameters["hostaddr"] != nil
+        let pairs = parameters.merging(["target_session_attrs": hasHost ? "any" : "read-write"]) { $1 }
         let (keys, values) = (pairs.keys.map { strdup($0) } + [nil], pairs.values.map { strdup($0) } + [nil])
         defer { for text in keys + values { free(text) } }
         handle = pq.PQconnectStartParams(keys.map { UnsafePointer($0) }, values.map { UnsafePointer($0) }, 0)
@@ -252,7 +253,7 @@ final class PostgreSQLConnection: Connection {
         let text = refusal.code.isEmpty ? refusal.text : "\(refusal.text) (\(refusal.code))"
         switch refusal.code {
         case "40001", "40P01": return .notDone(.overloaded, text)
-        case "42501":
+        case "42501" where !text.contains("must be owner"):
             return .notDone(.rejected, "\(text); ?options=-csearch_path%3DNAME chooses a schema in which it may create")
         case "57014", "55P03": return .notDone(.timedOut, text)
         case _ where ["0A", "22", "23", "25", "26", "42", "54", "55"].contains(refusal.code.prefix(2)):

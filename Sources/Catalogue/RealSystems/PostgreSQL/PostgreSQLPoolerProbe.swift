@@ -1,3 +1,4 @@
+import Measurement
 import ProtocolKit
 
 /// How long a pooler leaves a server's session with one client.
@@ -9,15 +10,21 @@ enum PostgreSQLPooling: String, Sendable {
 
 /// Finds out whether a pooler has room for a load, and how it pools. It asks only for process IDs, so it works with any
 /// pooler and changes no session.
+///
+/// In session mode the probe may use the pool up, and other clients then wait with it. So it opens one connection at a
+/// time, and gives up as soon as one takes much longer than the others.
 final class PostgreSQLPoolerProbe {
-    /// The connections that are being opened at a time.
+    /// The connections that are being opened at a time, once they are known to share sessions.
     private static let window = 8
+    private static let leastPatience = UInt64.milliseconds(500)
     private static let rounds = 16
 
     private let count: Int
     private let call: Call<PostgreSQLPooling>
     private let makeRoute: () -> Route<PostgreSQLConnection>
     private var begun = 0
+    private var slowestNanoseconds: UInt64 = 0
+    private var sessions: Set<String?> = []
     private var connections: [PostgreSQLConnection] = []
 
     /// - Parameter count: the connections that the pooler must serve at once, at least 2.
@@ -26,15 +33,26 @@ final class PostgreSQLPoolerProbe {
         (self.count, self.call, self.makeRoute) = (count, call, makeRoute)
     }
 
-    func start() { for _ in 0..<Self.window { openNext() } }
+    private var isShared: Bool { sessions.count < connections.count }
+
+    func start() {
+        while !call.isOver, begun < min(count, connections.count + (isShared ? Self.window : 1)) { openNext() }
+    }
 
     private func openNext() {
-        guard begun < count else { return }
+        let (before, since) = (begun, MonotonicClock.now())
         begun += 1
+        if before > 0, !isShared {
+            call.hub.after(max(Self.leastPatience, 5 * slowestNanoseconds)) { [self] in
+                guard connections.count == before else { return }
+                call.fail(.notDone(.rejected, "it has no session for client \(before + 1)"))
+            }
+        }
         makeRoute().use(call) { [self] connection in
             connections.append(connection)
-            guard connections.count == count else { return openNext() }
-            let isShared = Set(connections.map { $0.greeting?.process }).count < count
+            sessions.insert(connection.greeting?.process)
+            slowestNanoseconds = max(slowestNanoseconds, MonotonicClock.now() - since)
+            guard connections.count == count else { return start() }
             if isShared { call.answer(.transaction) } else { compare(round: 0) }
         }
     }

@@ -19,16 +19,31 @@ extension PostgreSQLServers {
     /// - Parameter shares: how many of the load's addresses lead to this server.
     func admitLoad(on server: Int, shares: Int, isPooled: Bool, namespace: Int, _ control: Control) throws {
         if schema != .locks { try checkSideEffects(on: server, namespace: namespace, control) }
-        // A pooler has its own limit for the server's connections.
+        try checkConnections(on: server, shares: shares, isPooled: isPooled, control)
         if isPooled { try checkPooler(of: server, control) }
-        for quota in isPooled ? [] : try connectionQuotas(on: server, control) {
-            if let reason = quota.objection(toUsers: shares * users, extra: shares * watchers) {
-                throw refusal(by: server, reason)
-            }
-        }
         guard schema == .accounts else { return }
         for quota in try quotas([PostgreSQLQuota.preparedTransactions], on: server, control) {
             if let reason = quota.objection(toUsers: shares * users, extra: 0) { throw refusal(by: server, reason) }
+        }
+    }
+
+    /// A pooler doesn't tell the size of its pool, and may open a session for each client. It keeps them after the load.
+    private func checkConnections(on server: Int, shares: Int, isPooled: Bool, _ control: Control) throws {
+        let pool = isPooled ? allowance.poolSize.flatMap { $0 <= users ? $0 : nil } : nil
+        let inPool =
+            "usename = session_user AND datname = current_database() "
+            + "AND client_addr IS NOT DISTINCT FROM inet_client_addr()"
+        let limits =
+            try pool == nil
+            ? connectionQuotas(on: server, control)
+            : quotas(PostgreSQLQuota.connections(isOwn: inPool), on: server, control)
+        for quota in limits {
+            guard
+                let reason = quota.objection(
+                    toUsers: shares * (pool ?? users), extra: pool == nil ? shares * watchers : 0)
+            else { continue }
+            let advice = "; if the pooler opens fewer sessions, say so: '\(plan.systemName)[pool-size=N]'"
+            throw refusal(by: server, reason + (isPooled && pool == nil && schema != .locks ? advice : ""))
         }
     }
 

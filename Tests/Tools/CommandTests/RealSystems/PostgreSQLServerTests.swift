@@ -193,6 +193,13 @@ struct PostgreSQLServerTests {
             try await primary.stallWrites()
             let standby = try await OwnPostgreSQL(own, following: primary)
             try await primary.wait(until: "count(*) = 1 FROM pg_stat_replication WHERE state = 'streaming'")
+            try primary.write(
+                "[shop]\nhost=127.0.0.1,127.0.0.1\nport=\(standby.port),\(primary.port)\nuser=ann\ndbname=postgres\n",
+                to: "services")
+            let named = try await RealRun(
+                "postgresql-lock --connect service=shop \(Self.load)",
+                environment: ["PGSERVICEFILE": "\(own.folder.path)/services"])
+            #expect(named.records.first?.verdict == .correct, "\(named.result.testDescription)")
             try await own.start(
                 """
                 until \(primary.psql()) -c 'SELECT wait_event FROM pg_stat_activity' | grep -q PgSleep; do sleep 0.1; done
@@ -209,6 +216,39 @@ struct PostgreSQLServerTests {
 
             let later = try await expectCorrect("postgresql-lock", at: both)
             #expect(later.warnings.contains { $0.contains("began without") && $0.contains("\(primary.port)") })
+        }
+    }
+
+    @Test("through a pooler, a load fills neither the server nor the pool, and clean keeps the table of a slow one")
+    func poolers() async throws {
+        try await OwnServers.with { own in
+            let server = try await OwnPostgreSQL(own, settings: ["max_connections=18"])
+            let sessions = try await OwnPostgreSQL(pooling: server, mode: "session", settings: ["default_pool_size=2"])
+            try await expectRefusal("postgresql", at: sessions.address(), "no session for client 3")
+            let pooler = try await OwnPostgreSQL(
+                pooling: server, mode: "transaction", settings: ["default_pool_size=2"])
+            try await run("postgresql", at: pooler.address(), "").result.expect(status: 69, error: "max_connections")
+            let result = try await Command.run(
+                [], in: own.folder,
+                shell: """
+                    "$0" run 'postgresql[pool-size=2]' --connect \(pooler.address()) --rate 1/min --key-count 4 \
+                    --duration 10m --allow-debug --live json 2>progress & load=$!
+                    until grep -q measuring progress; do kill -0 $load || exit; sleep 0.1; done
+                    "$0" clean --connect \(pooler.address()) --remove; kill -INT $load; wait $load
+                    """)
+            #expect(result.output.contains("its run is still going"), "\(result.testDescription)")
+        }
+    }
+
+    @Test("a server that loses the load's whole table isn't correct")
+    func lostTable() async throws {
+        try await OwnServers.with { own in
+            let server = try await OwnPostgreSQL(own)
+            let drop = "SELECT format('DROP TABLE %I', relname) FROM pg_stat_user_tables WHERE n_tup_upd > 0 \\gexec"
+            try server.write(drop, to: "drop.sql")
+            try await own.start("while :; do \(server.psql()) -f drop.sql; sleep 0.2; done", until: "true")
+            let run = try await run("postgresql", at: server.address(), "--clients 2 --key-count 4 --rate 50")
+            #expect(run.records.first?.verdict.isUnknown == true, "\(run.result.testDescription)")
         }
     }
 }
