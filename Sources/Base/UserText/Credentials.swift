@@ -4,13 +4,15 @@ package enum Credentials {
     package static let mask = "***"
 
     private static let introductions = [
-        "password=", "pass=", "auth=", "--requirepass ", "--masterauth ", "--password ",
+        "password=", "pass=", "auth=", "token=", "--requirepass ", "--masterauth ", "--password ",
     ]
 
     /// Whether a word is an address with a login: `scheme://secret@host`, `user:secret@host:1` or `host?password=secret`.
     package static func areIn(address word: String) -> Bool {
         let lower = word.lowercased()
-        if ["?", "&", ","].contains(where: { lower.contains($0 + "password=") }) { return true }
+        if ["?", "&", ","].contains(where: { lower.contains($0 + "password=") || lower.contains($0 + "token=") }) {
+            return true
+        }
         guard let at = word.lastIndex(of: "@"), !word[..<at].hasSuffix(":") else { return false }
         let port = word[at...].split(separator: ":").dropFirst().last
         return word[..<at].contains("://") || (word[..<at].contains(":") && port?.first?.isNumber == true)

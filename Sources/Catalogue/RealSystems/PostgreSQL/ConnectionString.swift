@@ -145,6 +145,12 @@ enum ConnectionString {
         (shared.scheme, shared.user, shared.password) = (scheme, take("user"), take("password"))
         shared.path = take("dbname") ?? ""
         shared.options = rest
+        // All but the passwords is shown and stored.
+        let shown = found.filter { !$0.key.hasSuffix("password") }.values
+        guard !shown.contains(where: { $0.lowercased().contains("password=") || Credentials.areIn(address: $0) }) else {
+            throw AddressRefusal(
+                "a password has become part of another value; look for an empty value or a wrong separator before it")
+        }
         return try (0..<count).map { place in
             let own = lists.map { $0.isEmpty ? "" : $0[min(place, $0.count - 1)] }
             guard count == 1 || !own[0].isEmpty || !own[1].isEmpty else { throw AddressRefusal.noHost }

@@ -46,7 +46,7 @@ final class ZooKeeperConnection: StreamConnection {
     private var hasClosedSession = false
     private var lastNumber: Int32 = 0
     private var requests = Fifo<Request>()
-    private var watches: [Bytes: (work: Pending, then: () -> Void)] = [:]
+    private var watches: [Bytes: (work: Pending, then: (_ isWrite: Bool) -> Void)] = [:]
 
     /// - Parameter session: the session to resume; by default a new one.
     init(_ seat: Seat, server: Int, of servers: ZooKeeperServers, _ memory: ZooKeeperMemory, session: Session = .init())
@@ -109,7 +109,7 @@ final class ZooKeeperConnection: StreamConnection {
     }
 
     /// Waits for the notification of a watch that an answered request has just set.
-    func awaitChange(of path: Bytes, _ work: Pending, then: @escaping () -> Void) {
+    func awaitChange(of path: Bytes, _ work: Pending, then: @escaping (_ isWrite: Bool) -> Void) {
         guard isOpen else { return work.fail(.notDone(.disconnected, "the connection has ended")) }
         watches[path] = (work, then)
     }
@@ -158,8 +158,9 @@ final class ZooKeeperConnection: StreamConnection {
             guard code == 0 else { throw .notDone(.rejected, "it refuses the login") }
             return becomeReady()
         case Self.notification:
-            let (_, path) = (reader.read(UInt64.self), reader.bytes())
-            if let (work, then) = watches.removeValue(forKey: path), !work.isOver { then() }
+            let (type, _, path) = (reader.read(Int32.self), reader.read(Int32.self), reader.bytes())
+            let nodeDataChanged: Int32 = 3
+            if let (work, then) = watches.removeValue(forKey: path), !work.isOver { then(type == nodeDataChanged) }
         default:
             guard let request = requests.first, request.number == number else {
                 throw .malformed("an answer to nothing")
@@ -177,7 +178,10 @@ final class ZooKeeperConnection: StreamConnection {
     /// Classes an error by `KeeperException.Code`.
     static func failure(_ code: Int32) -> Failure {
         switch code {
-        case -102: .notDone(.rejected, "no permission (NoAuth); put a digest login in the address: user:password@host")
+        case -102:
+            .notDone(
+                .rejected,
+                "no permission (NoAuth); the digest login is missing or wrong, or lacks the right: user:password@host")
         case -8, -108, -114, -119, -124, -125, -127: .notDone(.rejected, "it refuses the request with error \(code)")
         // A server closes the connection of a session that it lets expire. If it answers instead, an overlap of holds is
         // in doubt, and a timeout says that to the judge.

@@ -81,6 +81,10 @@ struct AddressCommandTests {
             ("coordbench run --connect host=127.0.0.1 password=S3CRET", 64, "password=***"),
             ("coordbench run etcd --connect a:S3CRET@127.0.0.1:1 --connect a:S3CRET@127.0.0.1:1", 64, "twice"),
             ("ETCDCTL_USER=root coordbench run --connect etcd://S3CRET@127.0.0.1:1", 64, "put a colon"),
+            ("coordbench run --connect 'host=127.0.0.1 user= password=S3CRET'", 64, "part of another value"),
+            ("coordbench run --connect 'postgresql://127.0.0.1/db&password=S3CRET'", 64, "part of another value"),
+            ("coordbench run consul://127.0.0.1:1?token=S3CRET", 64, "--connect"),
+            ("coordbench run --connect consul://127.0.0.1:1", 0, "under coordbench-????????-"),
         ] as [(String, Int32, String)])
     func plans(_ line: String, _ status: Int32, _ expected: String) async throws {
         let result = try await Command.script(
