@@ -52,6 +52,6 @@ struct LeftoverTests {
             ("$K", "news", true, true), ("A", "news", true, false),
         ])
     func notifications(flags: String, channel: String, hasPatterns: Bool, notifies: Bool) {
-        #expect(ServerState.notifies(flags: flags, channels: [channel], hasPatterns: hasPatterns) == notifies)
+        #expect(ServerState.notified(flags: flags, channels: [channel], hasPatterns: hasPatterns).isEmpty != notifies)
     }
 }

@@ -15,8 +15,8 @@ package struct ServerState: Sendable {
     var speaksForItself = true
     /// Whether the server has taken the connection, and answered nothing.
     var isSilent = false
-    /// Whether clients may get a message for each of the load's writes.
-    var notifiesSubscribers = false
+    /// The events of a load for which clients may get a message.
+    var notifiedEvents: Set<String> = []
     /// Whether it is a node of a Redis Cluster that spreads keys over several nodes.
     var isSharded = false
 
@@ -75,11 +75,12 @@ package struct ServerState: Sendable {
     package func check(_ trial: PlannedTrial, allowsEviction: Bool) throws(TrialError) {
         try checkFit(trial, leavesSpare: !allowsEviction)
         try checkRoom(for: trial, needing: Self.neededBytes(trial), allowsEviction: allowsEviction)
-        guard notifiesSubscribers, !allowsEviction else { return }
+        guard floodsSubscribers(trial), !allowsEviction else { return }
         throw .wouldDisturb(
             address: address,
             reason: "it has subscribers to keyspace notifications (notify-keyspace-events), which would get a message "
-                + "for each write, and be disconnected if they fall behind")
+                + "for each \(notifiedEvents.sorted().joined(separator: " or ")), and be disconnected if they fall behind"
+        )
     }
 
     /// The checks that also a server without other users must pass.
@@ -152,18 +153,29 @@ extension ServerState {
         guard let flags = answers.first.flatMap({ Self.pairs($0)["notify-keyspace-events"] }) else { return }
         var channels: [String] = []
         if case .array(let names)? = answers.last { for case .bulk(let name) in names { channels.append(name.text) } }
-        notifiesSubscribers = Self.notifies(flags: flags, channels: channels, hasPatterns: hasPatterns)
+        notifiedEvents = Self.notified(flags: flags, channels: channels, hasPatterns: hasPatterns)
     }
 
-    /// Whether a load's events may reach a subscriber. Redis doesn't list the patterns, so any of them may match.
-    static func notifies(flags: String, channels: [String], hasPatterns: Bool) -> Bool {
-        let classes: [(flag: Character, events: [Substring])] = [
+    /// The deletions at a trial's end that a subscriber's default buffer of 8 MB takes easily.
+    private static let harmlessDeletions = 10_000
+
+    /// Whether subscribers may get more messages than those for the removal of a few keys.
+    private func floodsSubscribers(_ trial: PlannedTrial) -> Bool {
+        let isRemovalAlone =
+            notifiedEvents.isSubset(of: ["del", "expire"])
+            && trial.allKinds.isSubset(of: ["get", "put", "cas", "increment", "append"])
+        return !notifiedEvents.isEmpty && !(isRemovalAlone && trial.mostKeys <= Self.harmlessDeletions)
+    }
+
+    /// The events of a load that may reach a subscriber. Redis doesn't list the patterns, so any of them may match.
+    static func notified(flags: String, channels: [String], hasPatterns: Bool) -> Set<String> {
+        let classes: [(flag: Character, events: [String])] = [
             ("$", ["set", "incrby", "append"]), ("g", ["del", "expire"]),
         ]
         let events = classes.filter { flags.contains($0.flag) || flags.contains("A") }.flatMap(\.events)
-        guard !events.isEmpty, flags.contains("E") || flags.contains("K") else { return false }
-        let isNamed = channels.contains { events.contains($0.split(separator: ":").last ?? "") }
-        return hasPatterns || (flags.contains("E") && isNamed)
+        guard !events.isEmpty, flags.contains("E") || flags.contains("K") else { return [] }
+        let named = flags.contains("E") ? channels.map { String($0.split(separator: ":").last ?? "") } : []
+        return hasPatterns ? Set(events) : Set(events).intersection(named)
     }
 
     /// Reads the memory in use.

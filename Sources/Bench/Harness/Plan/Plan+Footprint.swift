@@ -4,7 +4,7 @@ import Records
 // What a load puts on running servers.
 extension PlannedTrial {
     /// The kinds of operation of all clients.
-    private var allKinds: Set<String> { Set(workload.mix.kinds + (population ?? []).flatMap(\.mix.kinds)) }
+    var allKinds: Set<String> { Set(workload.mix.kinds + (population ?? []).flatMap(\.mix.kinds)) }
 
     /// Whether values grow for as long as the load runs.
     package var growsWithoutBound: Bool { allKinds.contains("append") }
