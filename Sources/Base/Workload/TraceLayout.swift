@@ -30,7 +30,9 @@ struct TraceLayout {
 
     /// The layout that a row with a time has; nil if the line has no time.
     init?(firstRow row: ArraySlice<UInt8>, header: ArraySlice<UInt8>?) {
-        separator = Self.separator(of: row)
+        // A cell of text may hold another separator than the header has.
+        let headed = header.flatMap { Self.namesTimes($0) ? SeparatedValues.separators.first(where: $0.contains) : nil }
+        separator = headed.flatMap { row.contains($0) ? $0 : nil } ?? Self.separator(of: row)
         guard let cells = SeparatedValues.cells(of: row, separator: separator) else { return nil }
         let names = header.flatMap { [separator] in SeparatedValues.cells(of: $0, separator: separator) } ?? []
         let words = names.prefix(cells.count).map(Self.words)

@@ -58,7 +58,10 @@ struct ArrivalTraceTests {
 
     @Test(
         "a comma before a column of numbers stays a separator",
-        arguments: ["time,size\n0,25\n1,5\n", "0,25,a\n1,5,b\n", "2024-05-01 10:00:00,25\n2024-05-01 10:00:01,1500\n"])
+        arguments: [
+            "time,size\n0,25\n1,5\n", "time,agent\n0,a (b; c)\n1,d\n", "0,25,a\n1,5,b\n",
+            "2024-05-01 10:00:00,25\n2024-05-01 10:00:01,1500\n",
+        ])
     func columns(text: String) throws { #expect(try trace(text).starts == [0, 1_000_000_000]) }
 
     @Test("scaling a trace changes its mean rate and keeps its pattern")
