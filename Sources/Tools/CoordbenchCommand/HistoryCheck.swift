@@ -26,9 +26,10 @@ struct HistoryCheck {
         if !history.areSessionsTold, consistency == .sequential || consistency == .session {
             return .unknown(reason: "more than 65,535 processes, whose sessions can't be told apart")
         }
+        let needsRealTime = consistency == .linearizable || consistency == .regular
         return ConsistencyChecker.judge(
             history: history.operations, model: consistency, budget: .init(time: budget)
-        ).verdict(names: history.names)
+        ).verdict(names: history.names).doubted(forLine: needsRealTime ? history.unsettledLine : nil)
     }
 
     /// Points to `--initial` if a key's value was seen before anything had begun to write it.

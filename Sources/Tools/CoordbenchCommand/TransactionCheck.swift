@@ -28,7 +28,9 @@ struct TransactionCheck {
             findings = try IsolationFindings(
                 of: reader.history, searching: IsolationLevel.allCases.reversed().sorted { $0 == asked && $1 != asked }
             ) { isOver($0 == asked, $1) }
+            let needsRealTime = level.order == .realTime && level.base.map(findings.verdict)?.isViolated != true
             verdict = try LevelCheck(reader.history, findings, until: isOver).verdict(at: level)
+                .doubted(forLine: needsRealTime ? reader.unsettledLine : nil)
         } catch {
             let places =
                 reader.areNamedByLine

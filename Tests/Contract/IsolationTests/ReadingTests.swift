@@ -87,7 +87,7 @@ struct ReadingTests {
         #expect(try findings(alone("[:append 1 1]", "[:r 1 [1 2]]")).verdict(at: .readCommitted).isUnknown)
     }
 
-    @Test("without indices, a transaction precedes another only if the file and the times agree")
+    @Test("without indices, a time that steps back is noted, and joined logs are refused")
     func earlyTimes() throws {
         func history(readFrom start: Int, to end: Int) -> String {
             """
@@ -97,7 +97,11 @@ struct ReadingTests {
             {:process 1 :type :ok :value [[:r 1 []]] :time \(end)}
             """
         }
-        #expect(try findings(history(readFrom: 170, to: 300)).strongestLevel == .strictSerializable)
+        #expect(try read(history(readFrom: 170, to: 300)).unsettledLine == 3)
+        for (first, second) in [("2000", "1000"), ("2.5", "1.5")] {
+            let alone = [first, second].map { "{:process 0 :type :ok :value [[:r 1 []]] :time \($0)}\n" }.joined()
+            #expect(throws: HistoryError.self) { try read(alone) }
+        }
         #expect(try findings(history(readFrom: 230, to: 300)).anomalies == [.realTime])
         #expect(throws: HistoryError.self) { try read(history(readFrom: 10, to: 30)) }
     }

@@ -96,7 +96,7 @@ struct HistoryReaderTests {
         #expect(Self.labels(try Self.read(events, ignoresTimes: true)) == ["write 1"])
     }
 
-    @Test("without indices, an invocation keeps a time that steps back, and joined logs are refused")
+    @Test("without indices, a small step back leaves the order of the file, and joined logs are refused")
     func earlyTimes() throws {
         func read(by process: Int, from start: Int, to end: Int) throws -> KeyValueOperation? {
             try Self.read(
@@ -108,7 +108,7 @@ struct HistoryReaderTests {
                 """
             ).operations.last
         }
-        #expect(try read(by: 1, from: 170, to: 300)?.invokedNanoseconds == 170)
+        #expect(try read(by: 1, from: 170, to: 300)?.invokedNanoseconds == 201)
         #expect(try read(by: 0, from: 170, to: 300)?.invokedNanoseconds == 201)
         #expect(throws: HistoryError.self) { try read(by: 1, from: 10, to: 30) }
     }

@@ -83,7 +83,7 @@ package struct BankCheck {
             operations += 1
             return try open.begin(isRead, by: process, event, scanner)
         }
-        let isAlone = open.endAlone(by: process, event, scanner)
+        let isAlone = try open.endAlone(by: process, event, scanner)
         if isAlone { operations += 1 }
         let operation =
             isAlone

@@ -56,6 +56,8 @@ struct EventStream {
     /// The unit of the events' times, if it isn't nanoseconds.
     var unit: String? { clock.hasTimes ? nil : "events" }
 
+    var unsettledLine: Int? { clock.firstUnsettledLine }
+
     /// What was skipped or assumed.
     var notes: [String] {
         let counted = [
@@ -64,7 +66,7 @@ struct EventStream {
             (early, "events whose time is before an earlier event's", "taken by their indices"),
             (
                 unsettled, "events without an index whose time steps back",
-                "only the order that file and times share counts"
+                "taken in the order of the file"
             ),
         ]
         return (format == .log ? ["events happened in the order of the lines; a log's times aren't read"] : [])
@@ -196,10 +198,14 @@ struct EventStream {
             throw HistoryError(
                 line: line, "an event without '\(fields.type == nil ? "type" : "process")'", remedy: Self.example)
         }
-        let (time, index) = (fields.time.flatMap(scanner.shortInteger), fields.index.flatMap(scanner.shortInteger))
+        let time = fields.time.flatMap(scanner.shortInteger) ?? Self.longInteger(fields.time, scanner)
+        let index = fields.index.flatMap(scanner.shortInteger)
+        if time == nil, index == nil, !ignoresTimes, let text = fields.time, !scanner.isNull(text) {
+            try clock.checkOrder(ofTime: scanner.excerpt(text), line: line)
+        }
         if ignoresTimes {
             clock.tick()
-        } else if try clock.advance(to: (time ?? Self.longInteger(fields.time, scanner), index, line)) {
+        } else if try clock.advance(to: (time, index, line)) {
             if clock.isUnsettled { unsettled += 1 } else { early += 1 }
         }
         guard !scanner.spells(process, "nemesis"), isClient(process, type: word, scanner) else {

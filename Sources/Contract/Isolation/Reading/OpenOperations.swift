@@ -11,7 +11,7 @@ struct OpenOperations<Content> {
 
     private var open: [Int64: Operation] = [:]
     /// The end of each process's last operation.
-    private var lastEnds: [Int64: UInt64] = [:]
+    private var lastEnds: [Int64: HistoryClock.Moment] = [:]
     private var hasInvocations = false
     /// The error about the first event, if that is a completion. It applies as soon as an invocation follows.
     private var firstAlone: HistoryError?
@@ -31,9 +31,7 @@ struct OpenOperations<Content> {
     ) throws(HistoryError) {
         if let firstAlone { throw firstAlone }
         hasInvocations = true
-        let operation = Operation(
-            content: content, time: event.moment.start(after: lastEnds[process]), moment: event.moment, line: event.line
-        )
+        let operation = Operation(content: content, time: event.time, moment: event.moment, line: event.line)
         guard let before = open.updateValue(operation, forKey: process) else { return }
         throw HistoryError(
             line: event.line,
@@ -46,15 +44,17 @@ struct OpenOperations<Content> {
     ) throws(HistoryError) -> Operation {
         guard let operation = open.removeValue(forKey: process) else { throw Self.unpaired(event, scanner) }
         try event.moment.checkCompletion(of: operation.moment)
-        lastEnds[process] = event.time
+        lastEnds[process] = event.moment
         return operation
     }
 
     /// Takes a completion as a whole operation, if the history has had no invocation. Returns whether it did.
-    mutating func endAlone(by process: Int64, _ event: EventStream.Event, _ scanner: ValueScanner) -> Bool {
+    mutating func endAlone(by process: Int64, _ event: EventStream.Event, _ scanner: ValueScanner) throws(HistoryError)
+        -> Bool
+    {
         guard !hasInvocations else { return false }
         firstAlone = firstAlone ?? Self.unpaired(event, scanner)
-        lastEnds[process] = event.time
+        if let last = lastEnds.updateValue(event.moment, forKey: process) { try event.moment.checkOrder(after: last) }
         return true
     }
 

@@ -17,6 +17,8 @@ package struct TransactionReader {
     package private(set) var format = HistoryFormat.edn
     /// What was skipped or assumed, a sentence each.
     package private(set) var notes: [String] = []
+    /// The first line whose time contradicts the order of the file, without an index that settles it.
+    package private(set) var unsettledLine: Int?
     package var processes: Int { open.processes }
 
     /// Whether each invocation has a line of its own, which then is the transaction's name.
@@ -51,7 +53,7 @@ package struct TransactionReader {
         guard !history.transactions.isEmpty else {
             throw HistoryError(line: 0, "no transaction in it", remedy: "a client's event has \(expected)")
         }
-        (format, history.unit) = (stream.format, stream.unit)
+        (format, history.unit, unsettledLine) = (stream.format, stream.unit, stream.unsettledLine)
         history.hasInvocations = !open.areCompletionsAlone
         let event = history.hasInvocations ? "invocation" : "completion"
         if !areNamedByLine { history.numberByInvocation() }
@@ -94,7 +96,7 @@ package struct TransactionReader {
             try readSteps(of: event, isAnswered: false) { writes.append($1) }
             return try open.begin(writes, by: process, event, scanner)
         }
-        if open.endAlone(by: process, event, scanner) { return try add(alone: event, of: process) }
+        if try open.endAlone(by: process, event, scanner) { return try add(alone: event, of: process) }
         let operation = try open.end(by: process, event, scanner)
         guard event.type == .ok else {
             return end(operation, as: event.type == .fail ? .aborted : .unknown, of: process, at: event.time)

@@ -21,8 +21,6 @@ struct HistoryBuilder {
     private var clock = HistoryClock()
     private var operations: [KeyValueOperation] = []
     private var open = ValueMap<Open>()
-    /// The end of each process's last operation.
-    private var lastEnds = ValueMap<UInt64>()
     private var isKeyed = false
     private var events = 0
     private var hasRecords = false
@@ -84,7 +82,7 @@ struct HistoryBuilder {
                     remedy: "give every concurrent process a number of its own, or end the first with :info")
             }
             if case .integer = process {} else { notes.count(.namedProcess, line: event.line) }
-            open.insert(try begun(event, by: process), at: process)
+            open.insert(try begun(event), at: process)
             return
         }
         guard let begun = open.remove(process) else {
@@ -98,11 +96,10 @@ struct HistoryBuilder {
                 remedy: "the events of line \(begun.line) and of this one don't belong together")
         }
         try clock.moment.checkCompletion(of: begun.moment)
-        lastEnds.update(clock.now, at: process)
         try end(begun, by: event, process)
     }
 
-    private mutating func begun(_ event: HistoryEvent, by process: DataValue) throws(HistoryError) -> Open {
+    private mutating func begun(_ event: HistoryEvent) throws(HistoryError) -> Open {
         let verb =
             if let verb = event.verb, verbs.contains(verb) { verb } else {
                 try model.verb(event.function, line: event.line)
@@ -126,7 +123,7 @@ struct HistoryBuilder {
         if key != nil { _ = vocabulary.number(ofKey: key) }
         return Open(
             verb: verb, key: key, isTuple: isTuple, value: value, hasValue: event.hasValue,
-            time: clock.moment.start(after: lastEnds[process]), moment: clock.moment, line: event.line)
+            time: clock.now, moment: clock.moment, line: event.line)
     }
 
     // MARK: Completing
@@ -227,7 +224,7 @@ struct HistoryBuilder {
                 remedy: "a history has lines such as {:process 0, :type :invoke, :f :read, :value nil}")
         }
         var history = ReadHistory()
-        history.format = format
+        (history.format, history.unsettledLine) = (format, clock.firstUnsettledLine)
         if isFull { history.obstacle = "the history has more than \(reader.limit) operations" }
         for (process, begun) in open.all.sorted(by: { $0.value.time < $1.value.time }) {
             try append(begun, answering: .null, .indeterminate, process, line: begun.line)

@@ -1,7 +1,7 @@
 /// Gives events ascending times. Events count in the order of the file, which their times and indices must confirm.
 ///
-/// Without indices, a time that steps back leaves open whether the file or the clock is right. An operation then
-/// precedes another only if both say so: its invocation keeps the early time, and its completion takes the later one.
+/// Without indices, a time that steps back leaves open whether the file or the clock is right. The file still
+/// counts, but it can't prove a violation of real time.
 package struct HistoryClock {
     /// The clock's state at one event.
     package struct Moment {
@@ -11,12 +11,10 @@ package struct HistoryClock {
         fileprivate let early: Stamp?
         fileprivate let latest: Stamp?
 
-        /// The start of the operation that this event invokes.
-        ///
-        /// - Parameter lastEnd: the end of the process's last operation.
-        package func start(after lastEnd: @autoclosure () -> UInt64?) -> UInt64 {
-            guard let early else { return now }
-            return max(UInt64(clamping: early.value), lastEnd().map { $0 + 1 } ?? 0)
+        /// Checks that the event's time isn't before that of its process's last event.
+        package func checkOrder(after last: Moment) throws(HistoryError) {
+            guard let early, let former = last.early ?? last.latest, early.value < former.value else { return }
+            throw HistoryClock.disorder("time", early, after: former)
         }
 
         /// Checks the time of a completion. An operation runs after its invocation was recorded, so it can't end before
@@ -37,6 +35,10 @@ package struct HistoryClock {
     package private(set) var now: UInt64 = 0
     /// Whether any event had a time.
     package private(set) var hasTimes = false
+    /// The line of the first event whose time steps back while no index settles the order.
+    package private(set) var firstUnsettledLine: Int?
+    /// The latest time that is no bare whole number.
+    private var latestText: (text: String, line: Int)?
     private var latestTime: Stamp?
     private var latestIndex: Stamp?
     private var early: Stamp?
@@ -54,6 +56,7 @@ package struct HistoryClock {
 
     /// Advances to the event's time, and by at least one, since times may be equal or missing.
     mutating func advance(to event: HistoryEvent, _ notes: inout HistoryNotes) throws(HistoryError) {
+        if let text = event.timeText, event.index == nil { try checkOrder(ofTime: text, line: event.line) }
         guard try advance(to: (event.time, event.index, event.line)) else { return }
         notes.count(isUnsettled ? .unsettledTime : .earlyTime, line: event.line)
     }
@@ -62,6 +65,9 @@ package struct HistoryClock {
     package mutating func advance(to event: (time: Int64?, index: Int64?, line: Int)) throws(HistoryError) -> Bool {
         var isEarly = false
         early = nil
+        if latestText != nil, event.index == nil, let time = event.time {
+            try checkOrder(ofTime: "\(time)", line: event.line)
+        }
         if let index = event.index, let latestIndex, index <= latestIndex.value {
             throw Self.disorder("index", (index, event.line), after: latestIndex)
         }
@@ -72,7 +78,7 @@ package struct HistoryClock {
                 throw Self.disorder("time", (time, event.line), after: latestTime, hasIndices: hasIndices)
             }
             isEarly = true
-            if !hasIndices { early = (time, event.line) }
+            if !hasIndices { (early, firstUnsettledLine) = ((time, event.line), firstUnsettledLine ?? event.line) }
         } else if let time = event.time {
             latestTime = (time, event.line)
         }
@@ -80,6 +86,21 @@ package struct HistoryClock {
         hasTimes = hasTimes || event.time != nil
         now = max(now + 1, event.time.map { UInt64(max(0, $0)) } ?? 0)
         return isEarly
+    }
+
+    /// Checks that a time in quotes, with a fraction, or as an ISO date confirms the order of the file. Its unit isn't
+    /// known, so no step back is small.
+    package mutating func checkOrder(ofTime quoted: String, line: Int) throws(HistoryError) {
+        let text = quoted.filter { $0 != "\"" }
+        defer { latestText = (text, line) }
+        guard let former = latestText ?? latestTime.map({ ("\($0.value)", $0.line) }) else { return }
+        let areDates = text.dropFirst(4).first == "-" && text.count == former.text.count
+        let isEarly = Double(text).flatMap { time in Double(former.text).map { time < $0 } }
+        guard isEarly ?? (areDates && text < former.text) else { return }
+        throw HistoryError(
+            line: line,
+            "the event's time \(text.prefix(40)) comes after \(former.text.prefix(40)) of line \(former.line)",
+            remedy: "sort the events by :time, or take them as they stand with --ignore-times")
     }
 
     private static func disorder(_ name: String, _ stamp: Stamp, after former: Stamp, hasIndices: Bool = false)
@@ -90,5 +111,15 @@ package struct HistoryClock {
             remedy: hasIndices
                 ? "the indices ascend; if theirs is the true order, as in Jepsen's histories, add --ignore-times"
                 : "sort the events by :\(name), or take them as they stand with --ignore-times")
+    }
+}
+
+extension Verdict {
+    /// This verdict on real time, unless it is a violation and a line's time contradicts the order of the file.
+    package func doubted(forLine line: Int?) -> Verdict {
+        guard isViolated, let line else { return self }
+        return .unknown(
+            reason: "violated in the order of the file, but the time of line \(line) contradicts that order; add "
+                + "--ignore-times if the file is right, as Jepsen's are, or sort the events by :time")
     }
 }

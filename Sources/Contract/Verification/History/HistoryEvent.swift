@@ -27,6 +27,8 @@ struct HistoryEvent {
     var key: DataValue?
     /// Nanoseconds, if the event has a time.
     var time: Int64?
+    /// The time as it was written, if it is no bare whole number.
+    var timeText: String?
     /// The event's index in the history, if given.
     var index: Int64?
     var line: Int
@@ -60,6 +62,7 @@ extension HistoryEvent {
         suspect = hasValue ? nil : fields.suspect
         key = fields["key"] == .null ? nil : fields["key"]
         time = Self.integer(fields["time"], fields.line, &notes)
+        if time == nil, let other = fields["time"], other != .null { timeText = other.word ?? other.description }
         index = Self.integer(fields["index"], fields.line, &notes)
         if client != nil { notes.skip(unknownOf: fields) }
     }

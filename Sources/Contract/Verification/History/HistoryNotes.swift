@@ -19,7 +19,7 @@ struct HistoryNotes {
             case .keptValue: ("writes that ended without their value", "the invocation's value counts")
             case .earlyTime: ("events whose time is before an earlier event's", "taken in the order of their indices")
             case .unsettledTime:
-                ("events without an index whose time steps back", "only the order that file and times share counts")
+                ("events without an index whose time steps back", "taken in the order of the file")
             case .unreadableTime: ("times or indices that are no whole number", "taken in the order of the file")
             case .failedCompareAndSet: ("failed cas", "taken to have had no effect, for any reason (--failed-cas)")
             case .unanswered: ("writes without an answer", "each may have happened at any later time, or never")

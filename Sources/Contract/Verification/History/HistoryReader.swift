@@ -14,6 +14,8 @@ public struct ReadHistory: Sendable {
     public var areSessionsTold = true
     /// What was skipped or assumed while reading, a sentence each.
     package var notes: [String] = []
+    /// The first line whose time contradicts the order of the file, without an index that settles it.
+    package var unsettledLine: Int?
 
     /// A history without operations.
     public init() {}

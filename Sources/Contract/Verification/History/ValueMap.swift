@@ -23,12 +23,6 @@ struct ValueMap<Element> {
         small[place] = element
     }
 
-    /// Adds an element, or replaces the one under its key.
-    mutating func update(_ element: consuming Element, at key: DataValue) {
-        if self[key] != nil { count -= 1 }
-        insert(element, at: key)
-    }
-
     mutating func remove(_ key: DataValue) -> Element? {
         let element =
             if let place = Self.place(of: key) { place < small.count ? small[place].take() : nil } else {

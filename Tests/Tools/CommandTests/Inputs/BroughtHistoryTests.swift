@@ -23,6 +23,12 @@ struct BroughtHistoryTests {
             + edn("1 invoke read nil", "1 ok read 1")
     }
 
+    /// A write, and then a read of this value.
+    private static func stamped(_ times: String..., reading value: String = "nil") -> String {
+        let events = ["0 invoke write 1", "0 ok write 1", "1 invoke read nil", "1 ok read \(value)"]
+        return zip(events, times).map { edn("\($0) :time \($1)") }.joined()
+    }
+
     private static let log = ["0 :invoke :write 1", "0 :ok :write 1", "1 :invoke :read nil", "1 :ok :read nil"]
         .map { "[2024-05-01 10:00:00,123] INFO jepsen.util: \($0)\n" }.joined()
 
@@ -44,6 +50,12 @@ struct BroughtHistoryTests {
         (zero, "--initial 1", 4, "not linearizable"),
         (timed(step: 3000), "", 0, "in the order of their indices"),
         (timed(step: 2_000_000_000), "", 65, "--ignore-times"),
+        (stamped("100", "200", "170", "300", reading: "1"), "", 0, "steps back"),
+        (stamped("100", "200", "170", "300"), "", 5, "the time of line 3 contradicts"),
+        (stamped("100", "200", "170", "300"), "--ignore-times", 4, "not linearizable"),
+        (stamped("1.5", "2", "3.5", "10.5"), "", 4, "not linearizable"),
+        (stamped("3.5", "4.5", "1", "2.5", reading: "1"), "", 65, "sort the events"),
+        (stamped(#""30""#, #""40""#, #""9""#, #""20""#, reading: "1"), "", 65, "sort the events"),
         ("starting\n" + log, "", 4, "lines without an event: 1"),
         (edn("0 invoke write [1 2]", "0 ok write [1 2]", "0 invoke cas [1 2 3]", "0 ok cas [1 2 3]"), "", 0, "correct"),
         (edn("0 invoke write [1 2]", "0 ok write [1 2]", "0 invoke cas [1 5 3]", "0 ok cas [1 5 3]"), "", 4, "key 1"),
