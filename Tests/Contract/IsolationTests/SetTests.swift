@@ -19,14 +19,19 @@ struct SetTests {
     private static let histories: [(String, eventual: String, linearizable: String)] = [
         (add("7") + add(":a") + read("#{:a 7}"), "correct", "correct"),
         (add("7") + add("8") + read("#{8}"), "lost elements: 1 (7)", "lost elements"),
-        (add("7") + add("8", "info") + add("9", "info") + read("[7 9 9]"), "correct", "correct"),
+        (add("7") + add("8", "info") + add("9", "info") + read("[7 9]"), "correct", "correct"),
+        (add("7") + read("[7 7]"), "has 7 twice", "has 7 twice"),
+        (add("7") + add("7") + read("[7 7]"), "correct", "correct"),
+        (add("7") + read("#{7}") + add("8") + "1 :invoke :read nil;1 :fail :read nil", "no answer", "no answer"),
+        (add("7") + "2 :invoke :read nil;" + read("#{7}") + "2 :ok :read #{}", "final reads disagree", "lacks 7"),
         (add("7", "info") + read("#{7}") + read("#{}"), "lost elements", "lost elements"),
         (add("7") + read("#{}") + read("#{7}"), "correct", "lacks 7"),
-        (read("#{7}") + add("7") + read("#{7}"), "correct", "has 7 before its add began"),
+        (read("#{7}") + add("7") + read("#{7}"), "has 7 before its add began", "has 7 before its add began"),
         (add("7") + read("(7 8)"), "never added", "never added"),
         (add("7", "fail") + read("#{7}"), "add failed", "add failed"),
         (add("7", "fail") + add("7") + read("#{7}"), "correct", "correct"),
-        (add("7") + read("nil"), "never read", "never read"),
+        (add("7") + read("nil"), "lost elements", "lost elements"),
+        (add("7"), "never read", "never read"),
         (read("#{}") + add("7"), "unknown", "unknown"),
     ]
 

@@ -46,16 +46,56 @@ package struct SetCheck {
     package func verdict(isLinearizable: Bool) -> Verdict {
         if let obstacle = history.obstacle { return .unknown(reason: obstacle) }
         guard let finalRead else { return .unknown(reason: "the set was never read") }
-        if let example = unexpected() ?? lost(in: finalRead) { return .violated(example) }
+        if let example = unexpected() ?? duplicate() { return .violated(example) }
+        if let example = premature() ?? lost(in: finalRead) {
+            return Verdict.violated(example).doubted(forLine: history.unsettledLine)
+        }
         if isLinearizable, var example = incomparable() ?? disordered() {
             example.notes.append("no element is lost in the end, which is all that --consistency eventual asks")
-            return .violated(example)
+            return Verdict.violated(example).doubted(forLine: history.unsettledLine)
         }
+        if let doubt = doubt(about: finalRead) { return .unknown(reason: doubt) }
         return history.elements.indices.contains { witness(of: $0, before: finalRead) != nil }
             ? .correct : .unknown(reason: "no read began after an element was known to be in the set")
     }
 
+    /// Why the read that began last doesn't show the set's final state; nil if it does, as far as the test has asked.
+    private func doubt(about finalRead: Int) -> String? {
+        let lastAdd = history.elements.compactMap { $0.firstAcknowledged?.returned }.max() ?? 0
+        let start = history.reads[finalRead].span.invoked
+        if start < lastAdd, lastAdd < history.lastAttempt {
+            return "the final read got no answer, so \(lateAdds) acknowledged adds weren't checked"
+        }
+        let rival = history.reads.indices.first {
+            let span = history.reads[$0].span
+            return span.invoked > lastAdd && span.returned ?? .max > start && lost(in: $0) != nil
+        }
+        return rival.map { "the final reads disagree: \(name(of: $0)) lacks elements that \(name(of: finalRead)) has" }
+    }
+
     // MARK: Violations
+
+    private func duplicate() -> Counterexample? {
+        for (place, element) in history.elements.enumerated() where element.adds == 1 {
+            guard let read = element.repeatingRead else { continue }
+            return example(
+                "\(name(of: read)) has \(element.name) twice, which was added once", offender: event(read, about: place)
+            )
+        }
+        return nil
+    }
+
+    private func premature() -> Counterexample? {
+        for (place, element) in history.elements.enumerated() {
+            guard let read = firstRead[place], let add = element.firstBegun,
+                history.reads[read].span.returned ?? .max < add.invoked
+            else { continue }
+            return example(
+                "\(name(of: read)) has \(element.name) before its add began", [event(add, adding: place)],
+                offender: event(read, about: place))
+        }
+        return nil
+    }
 
     private func unexpected() -> Counterexample? {
         for (place, element) in history.elements.enumerated() where element.firstBegun == nil {

@@ -18,6 +18,10 @@ package struct SetHistory {
         /// The add that was acknowledged first.
         var firstAcknowledged: Span?
         var hasFailedAdd = false
+        /// The number of adds that didn't fail.
+        var adds = 0
+        /// The first read that has it more than once.
+        var repeatingRead: Int?
     }
 
     struct Read {
@@ -30,11 +34,15 @@ package struct SetHistory {
     package private(set) var operations = 0
     /// What was skipped or assumed, a sentence each.
     package private(set) var notes: [String] = []
+    /// The first line whose time contradicts the order of the file, without an index that settles it.
+    package private(set) var unsettledLine: Int?
     package var processes: Int { open.processes }
 
     private(set) var elements: [Element] = []
     /// The answered reads, in the order of their answers.
     private(set) var reads: [Read] = []
+    /// When the last read began, with or without an answer.
+    private(set) var lastAttempt: UInt64 = 0
     private(set) var processNames: [String] = []
     private(set) var unit: String?
     /// Why only a part of the history was read.
@@ -70,10 +78,12 @@ package struct SetHistory {
             guard let element = operation.content else { continue }
             take(Span(process: Int(process), line: operation.line, invoked: operation.time), asAddOf: element)
         }
-        (format, unit) = (stream.format, stream.unit)
+        (format, unit, unsettledLine) = (stream.format, stream.unit, stream.unsettledLine)
         notes = ["the set starts empty"] + stream.notes
-        if emptyAnswers > 0 { notes.append("reads that answered nil in place of a set: \(emptyAnswers); skipped") }
-        if repeats > 0 { notes.append("elements that a read has more than once: \(repeats); counted once") }
+        if emptyAnswers > 0 {
+            notes.append("reads that answered nil in place of a set: \(emptyAnswers); taken as empty")
+        }
+        if repeats > 0 { notes.append("elements that a read has more than once: \(repeats)") }
     }
 
     private mutating func add(_ event: EventStream.Event, _ scanner: ValueScanner) throws(HistoryError) {
@@ -92,6 +102,7 @@ package struct SetHistory {
         }
         if event.type == .invoke {
             operations += 1
+            if isRead { lastAttempt = event.time }
             return try open.begin(isRead ? nil : try added(by: event), by: Int64(process), event, scanner)
         }
         let operation = try open.end(by: Int64(process), event, scanner)
@@ -118,6 +129,7 @@ package struct SetHistory {
 
     private mutating func take(_ span: Span, asAddOf place: Int32) {
         let known = elements[Int(place)]
+        elements[Int(place)].adds += 1
         if span.invoked < known.firstBegun?.invoked ?? .max { elements[Int(place)].firstBegun = span }
         if span.returned != nil, known.firstAcknowledged == nil { elements[Int(place)].firstAcknowledged = span }
     }
@@ -130,7 +142,10 @@ package struct SetHistory {
     }
 
     private mutating func addRead(_ span: Span, _ event: EventStream.Event) throws(HistoryError) {
-        guard var scanner = event.value else { return emptyAnswers += 1 }
+        guard var scanner = event.value else {
+            emptyAnswers += 1
+            return reads.append(Read(span: span, members: []))
+        }
         var found: [Int32] = []
         do {
             guard let closing = scanner.enterSet() else { throw ValueScanner.Stuck() }
@@ -142,7 +157,13 @@ package struct SetHistory {
                 ?? HistoryError(line: event.line, "a read whose value is no set or list", remedy: Self.expected)
         }
         var members: [Int32] = []
-        for member in found.sorted() where member != members.last { members.append(member) }
+        for member in found.sorted() {
+            if member != members.last {
+                members.append(member)
+            } else if elements[Int(member)].repeatingRead == nil {
+                elements[Int(member)].repeatingRead = reads.count
+            }
+        }
         (elementsRead, repeats) = (elementsRead + members.count, repeats + found.count - members.count)
         reads.append(Read(span: span, members: members))
     }
