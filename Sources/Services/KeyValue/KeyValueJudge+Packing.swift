@@ -18,7 +18,7 @@ extension KeyValueJudge {
         into writer: inout ByteWriter
     ) -> UInt32 {
         writer.write(note.kind.rawValue, outcome(note.kind, completion).rawValue, note.key != nil)
-        writer.write(note.key ?? 0, note.argument, result(note, completion, pieceBytes(options)))
+        writer.write(note.key ?? 0, note.argument, result(note, completion, options.valueSize))
         return note.key ?? 0
     }
 

@@ -33,17 +33,17 @@ public struct KeyValueJudge: HistoryJudge {
     /// The model that the history is checked against.
     public let promise: ConsistencyModel
 
-    /// Bytes of every piece that the load appends; nil if they differ.
-    private let pieceBytes: Int64?
+    private let sizes: SizeDistribution
 
     /// Creates a judge for one run.
     public init(options: WorkloadOptions, promise: ConsistencyModel = .linearizable) {
         self.promise = promise
-        pieceBytes = Self.pieceBytes(options)
+        sizes = options.valueSize
     }
 
-    static func pieceBytes(_ options: WorkloadOptions) -> Int64? {
-        guard case .fixed(let size) = options.valueSize else { return nil }
+    /// Bytes of every piece that the load appends; nil if they differ.
+    private static func pieceBytes(_ sizes: SizeDistribution) -> Int64? {
+        guard case .fixed(let size) = sizes else { return nil }
         return Int64(max(size, KeyValueNaming.identityBytes))
     }
 
@@ -60,7 +60,7 @@ public struct KeyValueJudge: HistoryJudge {
     ) {
         record(
             client: client, user: user, note, Self.outcome(note.kind, completion),
-            result: Self.result(note, completion, pieceBytes), sent: sent, received: received)
+            result: Self.result(note, completion, sizes), sent: sent, received: received)
     }
 
     @inline(__always)
@@ -112,18 +112,20 @@ public struct KeyValueJudge: HistoryJudge {
     private static let impossibleCount: UInt64 = 2
 
     static func result(
-        _ note: KeyValueNote, _ completion: Completion<KeyValueResponse>, _ pieceBytes: Int64?
+        _ note: KeyValueNote, _ completion: Completion<KeyValueResponse>, _ sizes: SizeDistribution
     ) -> UInt64 {
         if note.kind == .compareAndSet { return note.expected }
         guard case .answered(let response) = completion, let key = note.key else { return 0 }
         switch (note.kind, response) {
         case (.get, .value(let value)):
-            return KeyValueNaming.identity(of: value, isCounter: KeyValueNaming.isCounter(key))
+            return KeyValueNaming.identity(of: value, isCounter: KeyValueNaming.isCounter(key), sizes: sizes)
         case (.get, .absent): return ValueIdentity.absent
         case (.delete, .integer(let count)): return count == 0 || count == 1 ? UInt64(count) : Self.impossibleCount
         case (.increment, .integer(let number)): return KeyValueNaming.identity(ofInteger: number)
         case (.append, .integer(let bytes)):
-            guard let pieceBytes, bytes > 0, bytes % pieceBytes == 0 else { return KeyValueOperation.unreported }
+            guard let pieceBytes = pieceBytes(sizes), bytes > 0, bytes % pieceBytes == 0 else {
+                return KeyValueOperation.unreported
+            }
             return UInt64(bytes / pieceBytes)
         default: return 0
         }

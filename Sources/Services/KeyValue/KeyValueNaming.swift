@@ -1,6 +1,7 @@
 import ProtocolKit
 import ByteCoding
 import Verification
+import Workload
 
 /// How a load names keys and marks values, so that a judge can tell which write a read saw.
 ///
@@ -60,6 +61,11 @@ enum KeyValueNaming {
         number >= 0 && number < Int(perSpace) ? UInt32(number) + base(of: space) : nil
     }
 
+    /// The space of a key's number in histories, and its number in that space.
+    static func place(of number: UInt32) -> (space: Space, number: Int) {
+        (number < perSpace ? .register : isCounter(number) ? .counter : .list, Int(number % perSpace))
+    }
+
     /// Whether a key's number is a counter's.
     static func isCounter(_ number: UInt32) -> Bool { number / perSpace == 1 }
 
@@ -83,6 +89,13 @@ enum KeyValueNaming {
         value(identity: identity, template: template(size: size))
     }
 
+    /// The length of the value with an identity. It follows from the identity, so that a judge knows it too.
+    static func length(of identity: UInt64, _ sizes: SizeDistribution) -> Int {
+        if case .fixed(let size) = sizes { return max(size, identityBytes) }
+        var random = SeededGenerator(seed: identity)
+        return max(sizes.next(&random), identityBytes)
+    }
+
     /// A copy of a template with an identity at its beginning.
     static func value(identity: UInt64, template: [UInt8]) -> Bytes {
         var value = template
@@ -99,7 +112,9 @@ enum KeyValueNaming {
     }
 
     /// The identity of a value that was read; several pieces in a row are a list.
-    static func identity(of value: Bytes, isCounter: Bool) -> UInt64 {
+    ///
+    /// - Parameter sizes: the load's sizes. A piece of another length than it was written with is foreign.
+    static func identity(of value: Bytes, isCounter: Bool, sizes: SizeDistribution? = nil) -> UInt64 {
         value.withUnsafeBytes { region in
             if isCounter {
                 guard let number = Int64(String(decoding: region, as: UTF8.self)), isCountable(number) else {
@@ -116,11 +131,15 @@ enum KeyValueNaming {
                     return ValueIdentity.foreign(digest: stableHash(region))
                 }
                 identity = ValueIdentity.appending(piece, to: identity)
+                let start = offset
                 offset += identityBytes
                 while offset + 8 <= region.count,
                     region.loadUnaligned(fromByteOffset: offset, as: UInt64.self) == eightFillings
                 { offset += 8 }
                 while offset < region.count, region[offset] == filling { offset += 1 }
+                if let sizes, offset - start != length(of: piece, sizes) {
+                    return ValueIdentity.foreign(digest: stableHash(region))
+                }
             }
             return identity
         }

@@ -31,6 +31,8 @@ public struct KeyValueSource: OperationSource {
     private var nextIdentity: UInt64
     /// The identity that the user last saw in each register, for compare-and-set; empty if the mix has none.
     private var lastSeen: [UInt64]
+    /// Those that the epilogue doesn't read.
+    private var written = WrittenKeys()
 
     /// The source of one user.
     public init(user: Int, users: Int, options: WorkloadOptions) {
@@ -117,6 +119,7 @@ public struct KeyValueSource: OperationSource {
     public mutating func followUp(
         _ note: KeyValueNote, _ completion: Completion<KeyValueResponse>
     ) -> (operation: KeyValueCommand, delayNanoseconds: UInt64)? {
+        if options.keyCount > Self.visitedKeys { remember(note, completion) }
         // A number beyond the registers belongs to another space.
         guard !lastSeen.isEmpty, let key = note.key.map(Int.init), key < lastSeen.count else { return nil }
         switch (note.kind, completion) {
@@ -130,6 +133,19 @@ public struct KeyValueSource: OperationSource {
         default: break
         }
         return nil
+    }
+
+    private mutating func remember(_ note: KeyValueNote, _ completion: Completion<KeyValueResponse>) {
+        guard case .answered = completion else { return written.noteFailure() }
+        guard note.kind != .get, let key = note.key, KeyValueNaming.place(of: key).number >= Self.visitedKeys else {
+            return
+        }
+        written.noteWrite(of: key)
+    }
+
+    /// Reads of some keys that the user has written, beyond those that the epilogue reads.
+    public var finalReads: [KeyValueCommand] {
+        written.all.map(KeyValueNaming.place).map { .get(key: name($0.space, $0.number)) }
     }
 
     private func put(_ key: Bytes, _ identity: UInt64) -> KeyValueCommand {
@@ -150,8 +166,7 @@ public struct KeyValueSource: OperationSource {
     /// Returns the value for an identity. The identity also determines the size, so the value can be regenerated.
     private func value(_ identity: UInt64) -> Bytes {
         if let template { return KeyValueNaming.value(identity: identity, template: template) }
-        var sizes = SeededGenerator(seed: identity)
-        return KeyValueNaming.value(identity: identity, size: options.valueSize.next(&sizes))
+        return KeyValueNaming.value(identity: identity, size: KeyValueNaming.length(of: identity, options.valueSize))
     }
 
     /// The maximum number of keys that are loaded before a run, and read after it.

@@ -228,7 +228,7 @@ struct KeyValueJudgeTests {
         return properties.first?.verdict
     }
 
-    private func value(_ identity: UInt64) -> Bytes { KeyValueNaming.value(identity: identity, size: 32) }
+    private func value(_ identity: UInt64) -> Bytes { KeyValueNaming.value(identity: identity, size: 256) }
 
     /// Two writes one after the other, then a read.
     private func history(reading identity: UInt64?, from start: UInt64 = 40) throws -> KeyValueJudge {

@@ -86,6 +86,9 @@ public struct OrderedKeyValueSource: OperationSource {
         source.followUp(note, completion.unordered)
     }
 
+    /// Reads of some keys that the user has written.
+    public var finalReads: [KeyValueCommand] { source.finalReads }
+
     /// Every key that the load may have written is deleted.
     public static func removals(options: WorkloadOptions) -> Removals<KeyValueCommand>? {
         KeyValueSource.removals(options: options)

@@ -1,0 +1,48 @@
+import ByteCoding
+import ProtocolKit
+import Testing
+import Verification
+import Workload
+
+@testable import KeyValue
+
+@Suite("Reading back what a load has written")
+struct ReadBackTests {
+    /// Judges 5,000 writes to a million keys, of which number 3,000 fails, and then the final reads.
+    ///
+    /// - Parameter keep: gives what the store keeps of a write.
+    private func verdict(sizes: String = "256", keep: (_ number: Int, Bytes) -> Bytes?) throws -> Verdict {
+        var options = WorkloadOptions(mix: try OperationMix(parsing: "put"))
+        (options.keyCount, options.valueSize) = (1_000_000, try SizeDistribution(parsing: sizes))
+        var (source, judge) = (KeyValueSource(user: 0, users: 1, options: options), KeyValueJudge(options: options))
+        var (store, now) = ([Bytes: Bytes](), UInt64(0))
+        func record(_ note: KeyValueNote, _ completion: Completion<KeyValueResponse>) {
+            now += 2
+            judge.record(client: 0, user: 0, note: note, completion: completion, sent: now, received: now + 1)
+            _ = source.followUp(note, completion)
+        }
+        for number in 0..<5_000 {
+            guard case (.put(let key, let value), let note) = source.nextNoted() else { continue }
+            if number != 3_000 { store[key] = keep(number, value) }
+            record(note, number == 3_000 ? .failed(.unreachable) : .answered(.done))
+        }
+        #expect(source.finalReads.count <= 80)
+        for case .get(let key) in source.finalReads {
+            record(KeyValueService.note(of: .get(key: key)), .answered(store[key].map { .value($0) } ?? .absent))
+        }
+        return judge.verdicts(budgetNanoseconds: .seconds(600))[0].verdict
+    }
+
+    @Test("a value that has lost some of its padding is a violation", arguments: ["256", "20..300"])
+    func truncated(sizes: String) throws {
+        #expect(try verdict(sizes: sizes) { $1 } == .correct)
+        #expect(try verdict(sizes: sizes) { $1[0..<$1.count - 1] }.isViolated)
+    }
+
+    @Test(
+        "the loss of the last write, of the last before a failure, or of a thirtieth of the run is a violation",
+        arguments: [4_999...4_999, 2_999...2_999, 1_000...1_166])
+    func lost(writes: ClosedRange<Int>) throws {
+        #expect(try verdict { writes.contains($0) ? nil : $1 }.isViolated)
+    }
+}
