@@ -74,6 +74,8 @@ struct LoadStatus: Sendable, Codable {
     /// The servers that no client has turned to; nil without generators.
     var unusedServers: [Int]?
     var pausedHolder: Holder?
+    /// Whether the load has ended with reads of which none was answered.
+    var lacksFinalState = false
 
     mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -83,6 +85,7 @@ struct LoadStatus: Sendable, Codable {
         (isIdle, isBacklogged) = (isIdle && other.isIdle, isBacklogged || other.isBacklogged)
         if let held = other.heldRecords { heldRecords = (heldRecords ?? 0) + held }
         pausedHolder = pausedHolder ?? other.pausedHolder
+        lacksFinalState = lacksFinalState || other.lacksFinalState
         ended += other.ended
         issued += other.issued
         mayHaveWritten = mayHaveWritten || other.mayHaveWritten

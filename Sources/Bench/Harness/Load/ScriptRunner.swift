@@ -47,13 +47,16 @@ final class ScriptRunner {
         (timeout, self.setAlarm, self.send) = (timeoutNanoseconds, setAlarm, send)
     }
 
+    /// Whether the latest script has operations, and none was answered.
+    private(set) var isUnanswered = false
+
     var isBusy: Bool { !underWay.isEmpty }
 
     /// Runs the operations `0..<count`, in place of any earlier script.
     func run(count: Int, mustSucceed: Bool, then done: @escaping (Failure?) -> Void) {
         abandon()
         (self.count, unsent, self.mustSucceed, failures) = (count, 0..<count, mustSucceed, 0)
-        (lastAnswer, onEnd) = (MonotonicClock.now(), done)
+        (lastAnswer, onEnd, isUnanswered) = (MonotonicClock.now(), done, count > 0)
         advance()
     }
 
@@ -88,7 +91,7 @@ final class ScriptRunner {
         guard let (place, sent) = underWay.removeValue(forKey: id.rawValue) else { return }
         record(place, sent)
         switch ending {
-        case .answered, .declined: (lastAnswer, failures) = (received, 0)
+        case .answered, .declined: (lastAnswer, failures, isUnanswered) = (received, 0, false)
         case .failed(let error), .indeterminate(let error):
             let silence = received - min(received, lastAnswer)
             guard mustSucceed else {
