@@ -27,7 +27,9 @@ extension LoadSession {
             self.turn.warmUpNanoseconds = turn.warmUpNanoseconds
             self.turn.windowNanoseconds = turn.windowNanoseconds
             self.turn.seed = turn.seed
-            longHolds.end = turn.longHoldsNanoseconds + (start ?? MonotonicClock.now())
+            longHolds.begin(
+                at: start ?? MonotonicClock.now(), for: turn.longHoldsNanoseconds, of: plan,
+                isFirstGenerator: share.generator == 0)
             if start == nil || isInterrupted { beginLoad(at: MonotonicClock.now()) }
             // If a stop was requested just before, end this turn immediately.
             if isInterrupted { cutShort() }

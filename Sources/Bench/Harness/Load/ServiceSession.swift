@@ -115,7 +115,7 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
             start(user, next, ProvidedService.note(of: next), intended: received, at: received)
         } else {
             work[user].followUp = next
-            let isLong = received < longHolds.end
+            let isLong = received < longHolds.end && !isBacklogged
             let hold = isLong ? longHolds.hold(atLeast: delay, lease: plan.workload.leaseNanoseconds) : delay
             wait(user, isFollowUp: true, until: received + hold)
         }

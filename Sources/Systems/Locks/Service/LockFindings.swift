@@ -77,8 +77,8 @@ struct LockFindings: Sendable {
     private var exclusionLack: String {
         lastingHolds == 0
             ? "no hold had a length, and empty holds never overlap; use --hold 100us or more"
-            : "no contention: no lock was asked for while another user surely held it; use more --clients, "
-                + "--key-count 1 or a longer --hold"
+            : "no contention: no lock was granted to a user that had asked while another surely held it; more "
+                + "--clients, --key-count 1, a longer --hold or a longer --duration make that likelier"
     }
 
     private func verdict(_ found: Verdict, _ evidence: Int, _ lack: String) -> Verdict {

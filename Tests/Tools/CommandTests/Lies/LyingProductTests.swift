@@ -31,9 +31,17 @@ struct LyingProductTests {
         }
     }
 
-    @Test("a wrong grant that comes after a default hold would have ended is caught in the warm-up")
-    func lateGrant() async throws {
-        let (verdicts, told) = try await run("consul-lock", "late-double-grant", warmUp: "1s")
+    @Test(
+        "a wrong grant that comes after a default hold would have ended is caught in the warm-up",
+        arguments: [[], ["1000"]])
+    func lateGrant(rate: [String]) async throws {
+        let (verdicts, told) = try await run("consul-lock", "late-double-grant", flags: [(.rate, rate)], warmUp: "1s")
+        #expect(told > 0 && verdicts.contains(where: \.verdict.isViolated), "told \(told) times: \(verdicts)")
+    }
+
+    @Test("a lease that ends after 100 ms is caught in the warm-up")
+    func shortLease() async throws {
+        let (verdicts, told) = try await run("redis-server-lock", "short-lease", warmUp: "1s")
         #expect(told > 0 && verdicts.contains(where: \.verdict.isViolated), "told \(told) times: \(verdicts)")
     }
 

@@ -1,4 +1,6 @@
-"""The commands of Redis that its key-value driver and its locks use. Keys never expire."""
+"""The commands of Redis that its key-value driver and its locks use. Keys expire only by a lie."""
+
+import time
 
 from liar import HEARTBEAT, Values
 from sockets import Connection
@@ -13,15 +15,19 @@ class Server:
         self.loop, self.liar = loop, liar
         self.values = Values(liar)
         self.holders = {}
+        self.granted = {}
 
     def accept(self, client):
         Client(self, client)
 
     def lock(self, key, owner):
         holders = self.holders.setdefault(key, set())
+        if self.liar.lies("short-lease", bool(holders) and time.monotonic() - self.granted[key] > 0.1):
+            holders.clear()
         if not self.liar.all_lie("double-grant", owner, bool(holders)) and holders:
             return bulk(None)
         holders.add(owner)
+        self.granted[key] = time.monotonic()
         return b"+OK\r\n"
 
     def unlock(self, key, owner):
