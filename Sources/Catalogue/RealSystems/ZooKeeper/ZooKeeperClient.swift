@@ -95,13 +95,17 @@ extension ZooKeeperClient: WatchRequests {
         let path = servers.path("w\(key)")
         route.use(work) { connection in
             // A watch fires once and carries no value, so each change costs a read.
-            func read(_ source: WatchDelivery.Source) {
+            func read(_ source: WatchDelivery.Source, otherChange: String? = nil) {
                 connection.get(path, watching: true, work) { result in
                     guard case .success(let node) = result else {
                         return work.fail(.notDone(.rejected, "the server doesn't have the node yet"))
                     }
-                    connection.awaitChange(of: path, work) { read(.event) }
-                    deliver(WatchDelivery(source: source, revision: node.stat.changed, value: node.value))
+                    connection.awaitChange(of: path, work) {
+                        read(.event, otherChange: $0 ? nil : "another change than a write")
+                    }
+                    deliver(
+                        WatchDelivery(
+                            source: source, revision: node.stat.changed, value: node.value, otherChange: otherChange))
                 }
             }
             read(.read)

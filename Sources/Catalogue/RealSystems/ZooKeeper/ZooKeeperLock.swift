@@ -70,7 +70,7 @@ final class ZooKeeperLock {
             let path = Bytes(lock.array + "/".utf8 + ahead.array)
             let again = { [self] in wait(lock, own: own, token: token, connection, call) }
             connection.get(path, watching: true, call) { result in
-                if case .success = result { connection.awaitChange(of: path, call, then: again) } else { again() }
+                if case .success = result { connection.awaitChange(of: path, call) { _ in again() } } else { again() }
             }
         }
     }

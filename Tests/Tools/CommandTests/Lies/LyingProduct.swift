@@ -33,6 +33,7 @@ enum LyingProduct {
         "zookeeper-watch": [
             Lie("dropped-event", breaks: "ordered"), Lie("stale-read", breaks: "ordered"),
             Lie("invented-value", breaks: "ordered"), Lie("replayed-event", breaks: "ordered"),
+            Lie("event-as-deletion", breaks: "ordered"),
         ],
         "postgresql-2pc": [
             Lie("lost-commit", breaks: "atomic"), Lie("overdraft", breaks: "no-overdraft"),

@@ -94,7 +94,8 @@ class Client(Connection):
         self.send(string(struct.pack(">iiq", 0, timeout, session) + string(bytes(16))))
 
     def notify(self, path):
-        self.send(string(struct.pack(">iqiii", -1, -1, 0, 3, 3) + string(path)))
+        kind = 2 if self.liar.lies("event-as-deletion") else 3
+        self.send(string(struct.pack(">iqiii", -1, -1, 0, kind, 3) + string(path)))
 
     def serve(self, operation, path, rest):
         """Returns the answer's body, or an error's code."""
