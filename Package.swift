@@ -366,13 +366,15 @@ for target in swiftTargets {
 // `Tests/run` optimises as a release does, but keeps assertions and the checks of exclusive access. So one build serves
 // the tests and the gates of `.ci/run`. This isn't the default, because it hinders a debugger.
 if Context.environment["COORDBENCH_TEST_BUILD"] == "1" {
-    let whole = ["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"]
+    let whole = [
+        "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2", "-no-emit-module-separately-wmo",
+    ]
     let checked = ["-O", "-cross-module-optimization", "-assert-config", "Debug"]
     for target in swiftTargets + package.targets.filter(\.isTest) {
-        // Optimising these two takes longer than it saves.
-        let isOptimised = !target.isTest && !untimed.union(["ThreadLocks", "FuzzTargets"]).contains(target.name)
-        let own = compact[target.name] == nil ? checked : ["-Osize", "-assert-config", "Debug"]
-        let flags = SwiftSetting.unsafeFlags(whole + (isOptimised ? own : []), .when(configuration: .debug))
+        // Optimising these takes longer than it saves.
+        let isOptimised =
+            !target.isTest && !untimed.union(["ThreadLocks", "FuzzTargets", "RealSystems"]).contains(target.name)
+        let flags = SwiftSetting.unsafeFlags(whole + (isOptimised ? checked : []), .when(configuration: .debug))
         target.swiftSettings = (target.swiftSettings ?? []) + [flags]
     }
 }

@@ -142,3 +142,10 @@ require_swift() {
         fail "Swift 6.2 or newer is needed, this is $version: https://www.swift.org/install/linux/"
     fi
 }
+
+# Runs `swift build` without debug information. The compiler is a tenth faster with jemalloc and huge pages.
+swift_build() {
+    allocator=$(pkg-config --variable=libdir jemalloc)/libjemalloc.so
+    [ -f "$allocator" ] || allocator=
+    LD_PRELOAD=${LD_PRELOAD:-$allocator} MALLOC_CONF=thp:always swift build -debug-info-format none "$@"
+}

@@ -1,0 +1,159 @@
+"""Runs the built tests, each suite in a process of its own, and lists the failed and the slowest suites.
+
+In one process all tests start at once, and starve those that talk to servers. Here a suite starts only when a processor
+has time for it, so the suites that mostly wait still overlap.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+PROCESSORS = len(os.sched_getaffinity(0))
+MOST_AT_ONCE = 4 * PROCESSORS
+LOOK_SECONDS = 0.25
+LIMIT_SECONDS = 3600
+# These modules have the long suites, which shouldn't start last.
+FIRST_MODULES = ("CommandTests.", "HarnessTests.")
+
+
+@dataclass
+class Suite:
+    name: str
+    command: list[str]
+    log: Path
+    status: int = 0
+    started: float = 0
+    seconds: float = 0
+    processor_seconds: float = 0
+
+    def start(self) -> int:
+        """Returns the ID of its process, which leads a process group."""
+        self.started = time.monotonic()
+        with self.log.open("w") as log, open(os.devnull) as nothing:
+            streams = [(os.POSIX_SPAWN_DUP2, file.fileno(), number) for number, file in enumerate([nothing, log, log])]
+            return os.posix_spawn(
+                self.command[0],
+                self.command,
+                os.environ,
+                file_actions=streams,
+                setpgroup=0,
+                setsigdef=[signal.SIGINT, signal.SIGPIPE, signal.SIGXFSZ],
+            )
+
+    @property
+    def output(self) -> str:
+        return self.log.read_text(errors="replace")
+
+    @property
+    def has_passed(self) -> bool:
+        """A process that ends early, or whose filter matches no test, may exit with 0 too."""
+        return self.status == 0 and re.search(r"Test run with [1-9]\d* tests? .*passed", self.output) is not None
+
+
+def find_suites(program: Path, logs: Path, pattern: str) -> list[Suite]:
+    command = [str(program), "--testing-library", "swift-testing"]
+    tests = subprocess.check_output([*command, "--list-tests"], text=True).splitlines()
+    names = {test.split("/")[0] for test in tests}
+    return [
+        Suite(name, [*command, "--filter", f"^{re.escape(name)}/"], logs / f"{name}.log")
+        for name in sorted(names, key=lambda name: (not name.startswith(FIRST_MODULES), name))
+        if re.search(pattern, name)
+    ]
+
+
+class Idleness:
+    """Tells whether the processors have had time to spare."""
+
+    def __init__(self) -> None:
+        self.since, self.idle = time.monotonic(), self.idle_seconds()
+
+    @staticmethod
+    def idle_seconds() -> float:
+        own = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+        rows = [line.split() for line in Path("/proc/stat").read_text().splitlines()]
+        # Idle, waiting for a disk, and niced work, which gives way unless the tests are niced too.
+        columns = [4, 5] if os.nice(0) > 0 else [4, 5, 2]
+        return sum(int(row[column]) for row in rows if row[0] in own for column in columns) / os.sysconf("SC_CLK_TCK")
+
+    def has_room(self) -> bool:
+        """Whether a third of a processor was idle since the last look. Between two looks the answer is no."""
+        now = time.monotonic()
+        if now - self.since < LOOK_SECONDS:
+            return False
+        idle = self.idle_seconds()
+        share = (idle - self.idle) / (now - self.since)
+        self.since, self.idle = now, idle
+        return share > 1 / 3
+
+
+def run(suites: list[Suite]) -> None:
+    waiting, idleness = suites[::-1], Idleness()
+    running: dict[int, Suite] = {}
+    try:
+        while waiting or running:
+            if waiting and len(running) < (MOST_AT_ONCE if idleness.has_room() else PROCESSORS + 1):
+                suite = waiting.pop()
+                running[suite.start()] = suite
+            time.sleep(0.02)
+            for process, suite in list(running.items()):
+                suite.seconds = time.monotonic() - suite.started
+                if suite.seconds > LIMIT_SECONDS:
+                    os.killpg(process, signal.SIGKILL)
+                ended, status, usage = os.wait4(process, os.WNOHANG)
+                if ended:
+                    del running[process]
+                    suite.status = os.waitstatus_to_exitcode(status)
+                    suite.processor_seconds = usage.ru_utime + usage.ru_stime
+                    print(f"{'passed' if suite.has_passed else 'FAILED'} {times(suite)}", flush=True)
+    finally:
+        for process in running:
+            os.killpg(process, signal.SIGKILL)
+
+
+def times(suite: Suite) -> str:
+    return f"{suite.seconds:6.1f} s, {suite.processor_seconds:5.1f} s busy  {suite.name}"
+
+
+def report(suites: list[Suite]) -> bool:
+    """Prints the summary, and returns whether all suites have passed."""
+    print("\nThe slowest suites:")
+    for suite in sorted(suites, key=lambda suite: -suite.seconds)[:10]:
+        print(times(suite))
+    failed = [suite for suite in suites if not suite.has_passed]
+    for suite in failed:
+        lines = [line for line in suite.output.splitlines() if not line.startswith(("◇", "✔"))]
+        print(f"\n{suite.name} ended with status {suite.status}. All its output is in {suite.log}")
+        print("\n".join(line[:1000] for line in lines[:60]))
+    if failed:
+        print(f"\nTo repeat them: Tests/run --filter {shlex.quote('|'.join(suite.name for suite in failed))}")
+    print(f"suites: {len(suites) - len(failed)} passed, {len(failed)} failed")
+    return bool(suites) and not failed
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=Path, help="the folder of the tests' build, such as .build/debug")
+    parser.add_argument("pattern", nargs="?", default="", help="run only the suites whose names match")
+    arguments = parser.parse_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    logs = arguments.build / "test-logs"
+    logs.mkdir(exist_ok=True)
+    suites = find_suites(arguments.build.absolute() / "coordbenchPackageTests.xctest", logs, arguments.pattern)
+    try:
+        run(suites)
+    except KeyboardInterrupt:
+        return 130
+    return 0 if report(suites) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
