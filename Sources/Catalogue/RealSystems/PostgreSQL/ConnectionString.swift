@@ -23,6 +23,17 @@ enum ConnectionString {
 
     /// One address for each host in a text.
     static func servers(in text: String) throws -> [ServerURL] {
+        // The check comes last, because a refusal of one reading would select another, with other hosts.
+        let all = try onlyReading(of: text)
+        let shown = all.flatMap { parameters(of: $0).filter { !$0.key.hasSuffix("password") }.values }
+        guard !shown.contains(where: { $0.lowercased().contains("password=") || Credentials.areIn(address: $0) }) else {
+            throw AddressRefusal(
+                "a password has become part of another value; look for an empty value or a wrong separator before it")
+        }
+        return all
+    }
+
+    private static func onlyReading(of text: String) throws -> [ServerURL] {
         guard keyword(of: text) == nil else {
             return try servers(with: try parse(text, isQuotable: !text.contains("password")))
         }
@@ -145,12 +156,6 @@ enum ConnectionString {
         (shared.scheme, shared.user, shared.password) = (scheme, take("user"), take("password"))
         shared.path = take("dbname") ?? ""
         shared.options = rest
-        // All but the passwords is shown and stored.
-        let shown = found.filter { !$0.key.hasSuffix("password") }.values
-        guard !shown.contains(where: { $0.lowercased().contains("password=") || Credentials.areIn(address: $0) }) else {
-            throw AddressRefusal(
-                "a password has become part of another value; look for an empty value or a wrong separator before it")
-        }
         return try (0..<count).map { place in
             let own = lists.map { $0.isEmpty ? "" : $0[min(place, $0.count - 1)] }
             guard count == 1 || !own[0].isEmpty || !own[1].isEmpty else { throw AddressRefusal.noHost }
