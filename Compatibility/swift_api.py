@@ -40,10 +40,12 @@ def declarations(program: Program, module: str) -> Iterator[str]:
     maps = [file for file in maps if re.match(r"C[A-Z]", file.parent.name)]
     maps += program.checkout.glob(".build/checkouts/*/Sources/*/include/module.modulemap")
     triple = program.build.resolve().parent.name
+    # The build's own cache breaks if it is reached by a second path, such as the link `.build/debug`.
+    cache = program.build.resolve() / "SymbolGraphCache"
     with tempfile.TemporaryDirectory() as scratch:
         subprocess.run(
             ["swift", "symbolgraph-extract", "-module-name", module, "-target", triple, "-output-dir", scratch]
-            + ["-I", f"{program.build}/Modules", "-module-cache-path", f"{program.build}/ModuleCache"]
+            + ["-I", f"{program.build}/Modules", "-module-cache-path", str(cache)]
             + ["-skip-synthesized-members", "-skip-inherited-docs"]
             + [word for file in maps for word in ("-Xcc", f"-fmodule-map-file={file}")],
             check=True,
