@@ -1,7 +1,7 @@
 """Runs the built tests, each suite in a process of its own, and lists the failed and the slowest suites.
 
-In one process all tests start at once, and starve those that talk to servers. Here a suite starts only when a processor
-has time for it, so the suites that mostly wait still overlap.
+In one process all tests start at once, and starve those that talk to servers. Here a suite runs one test at a time.
+More suites start when a processor has time, so those that mostly wait still overlap.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ def find_suites(program: Path, logs: Path, pattern: str) -> list[Suite]:
     tests = subprocess.check_output([*command, "--list-tests"], text=True).splitlines()
     names = {test.split("/")[0] for test in tests}
     return [
-        Suite(name, [*command, "--filter", f"^{re.escape(name)}/"], logs / f"{name}.log")
+        Suite(name, [*command, "--no-parallel", "--filter", f"^{re.escape(name)}/"], logs / f"{name}.log")
         for name in sorted(names, key=lambda name: (not name.startswith(FIRST_MODULES), name))
         if re.search(pattern, name)
     ]
