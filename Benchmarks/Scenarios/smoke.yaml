@@ -21,7 +21,13 @@ trials:
     arrival: poisson
     clients: 8
 
-  - systems: [lock-server, raft-lock, optimistic-update, 2pc]
+  # The order of grants is tested only if several clients wait for one lock.
+  - systems: [lock-server, raft-lock]
+    durability: synced
+    clients: 8
+    key-count: 2
+
+  - systems: [optimistic-update, 2pc]
     durability: synced
     clients: 8
     key-count: 16
