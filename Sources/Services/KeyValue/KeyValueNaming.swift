@@ -7,7 +7,8 @@ import Workload
 ///
 /// Keys are `k`, `c` or `l` (registers, counters, lists: kinds of operation that would spoil each other's values don't
 /// share keys) and a decimal number. On servers that hold others' data a prefix goes first, which ends in a colon. A
-/// written value begins with its identity in 16 hexadecimal digits, followed by padding.
+/// written value begins with its identity in 16 hexadecimal digits, followed by padding. If there is room, it ends with
+/// a seal of its identity, so that the head of one value with the tail of another is foreign.
 enum KeyValueNaming {
     enum Space: UInt8, CaseIterable, Sendable {
         case register = 0x6B
@@ -16,6 +17,7 @@ enum KeyValueNaming {
     }
 
     static let identityBytes = 16
+    private static let sealBytes = 4
     static let filling: UInt8 = 0x2E
     private static let eightFillings: UInt64 = 0x2E2E_2E2E_2E2E_2E2E
 
@@ -103,12 +105,20 @@ enum KeyValueNaming {
         return Bytes(value)
     }
 
-    /// Writes an identity at the beginning of a value.
+    /// Four capital letters, which are neither digits of an identity nor padding.
+    private static func seal(of identity: UInt64) -> UInt32 {
+        (UInt32((identity &* 0x9E37_79B9_7F4A_7C15) >> 32) & 0x0F0F_0F0F + 0x4141_4141).littleEndian
+    }
+
+    /// Writes an identity at the beginning of a value, and its seal at the end.
     static func write(_ identity: UInt64, into value: UnsafeMutableBufferPointer<UInt8>) {
         for place in 0..<identityBytes {
             let nibble = UInt8(truncatingIfNeeded: identity >> UInt64(4 * (identityBytes - 1 - place))) & 15
             value[place] = nibble < 10 ? 0x30 + nibble : 0x57 + nibble
         }
+        guard value.count >= identityBytes + sealBytes else { return }
+        UnsafeMutableRawBufferPointer(value)
+            .storeBytes(of: seal(of: identity), toByteOffset: value.count - sealBytes, as: UInt32.self)
     }
 
     /// The identity of a value that was read; several pieces in a row are a list.
@@ -137,6 +147,13 @@ enum KeyValueNaming {
                     region.loadUnaligned(fromByteOffset: offset, as: UInt64.self) == eightFillings
                 { offset += 8 }
                 while offset < region.count, region[offset] == filling { offset += 1 }
+                if offset + sealBytes <= region.count,
+                    region.loadUnaligned(fromByteOffset: offset, as: UInt32.self) == seal(of: piece)
+                {
+                    offset += sealBytes
+                } else if offset - start >= identityBytes + sealBytes {
+                    return ValueIdentity.foreign(digest: stableHash(region))
+                }
                 if let sizes, offset - start != length(of: piece, sizes) {
                     return ValueIdentity.foreign(digest: stableHash(region))
                 }

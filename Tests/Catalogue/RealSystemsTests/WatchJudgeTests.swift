@@ -52,6 +52,7 @@ struct WatchJudgeTests {
         "it finds a value that isn't that of its revision",
         arguments: [
             WatchedValue(number: 3, count: 16).bytes, WatchedValue(number: 99, count: 16).bytes,
+            Bytes(WatchedValue(number: 2, count: 15).bytes.array + [WatchedValue(number: 1, count: 16).bytes[15]]),
             WatchedValue(number: 2, count: 15).bytes, Bytes(WatchedValue(number: 2, count: 15).bytes.array + [0]),
             Bytes(),
         ], [true, false])

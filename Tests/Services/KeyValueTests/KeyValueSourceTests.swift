@@ -180,12 +180,21 @@ struct KeyValueNamingTests {
         }
     }
 
-    @Test("a value's identity is recovered at any size", arguments: [0, 16, 17, 300])
+    @Test("a value's identity is recovered at any size", arguments: [0, 16, 17, 19, 20, 21, 300])
     func identity(size: Int) {
         for identity: UInt64 in [1, 0xABCDEF, ValueIdentity.largestWritten] {
             let value = KeyValueNaming.value(identity: identity, size: size)
             #expect(value.count == max(16, size))
             #expect(KeyValueNaming.identity(of: value, isCounter: false) == identity)
+        }
+    }
+
+    @Test("the head of one value with the tail of another is foreign", arguments: [20, 256])
+    func torn(size: Int) {
+        let head = KeyValueNaming.value(identity: 1, size: size).array.prefix(max(16, size / 2))
+        for other: UInt64 in 2...1_000 {
+            let tail = KeyValueNaming.value(identity: other, size: size).array.dropFirst(head.count)
+            #expect(!ValueIdentity.isWritten(KeyValueNaming.identity(of: Bytes(Array(head + tail)), isCounter: false)))
         }
     }
 
