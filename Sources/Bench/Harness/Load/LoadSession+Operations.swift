@@ -63,6 +63,8 @@ extension LoadSession {
             }
         case (.closed, _): endDrainIfDone(now)
         default:
+            // The backlog behind long holds must not reach into the window.
+            if now >= longHolds.end { open.discardArrivals(before: longHolds.end) }
             if let arrival = open.arrival(for: user) {
                 if recorder.isCounted(arrival) { recorder.backPressureWait.record(now &- arrival) }
                 startArrived(user, arrival, at: now)

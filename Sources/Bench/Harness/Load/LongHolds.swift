@@ -20,9 +20,8 @@ struct LongHolds {
     }
 
     mutating func begin(at start: UInt64, for length: UInt64, of plan: PlannedTrial, isFirstGenerator: Bool) {
-        end = start + length
-        // The backlog of an open loop would reach into the window.
-        guard plan.isClosedLoop, isFirstGenerator else { return }
+        end = length > 0 ? start + length : 0
+        guard isFirstGenerator else { return }
         first = min(length / 3, plan.workload.leaseNanoseconds / 2, plan.timeoutNanoseconds / 4)
     }
 }

@@ -39,6 +39,11 @@ struct OpenLoop {
         return nil
     }
 
+    /// Forgets the arrivals before a time that still wait.
+    mutating func discardArrivals(before time: UInt64) {
+        while let first = waiting.first, first < time { _ = waiting.popFirst() }
+    }
+
     /// Ends the schedule, and returns the arrivals that still wait.
     mutating func close() -> ArraySlice<UInt64> {
         defer { (schedule, waiting) = (nil, Fifo()) }

@@ -115,7 +115,7 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
             start(user, next, ProvidedService.note(of: next), intended: received, at: received)
         } else {
             work[user].followUp = next
-            let isLong = received < longHolds.end && !isBacklogged
+            let isLong = received < longHolds.end && (!isBacklogged || longHolds.first != nil)
             let hold = isLong ? longHolds.hold(atLeast: delay, lease: plan.workload.leaseNanoseconds) : delay
             wait(user, isFollowUp: true, until: received + hold)
         }
@@ -132,6 +132,8 @@ where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result =
     }
 
     override var ownClients: (any OwnClients)? { driver as? any OwnClients }
+
+    override var probingDriver: (any ProbingDriver)? { driver as? any ProbingDriver }
 
     /// Handles the completion of a scripted operation or a deletion.
     private func otherEnded(_ id: OperationID, _ completion: Completion<ProvidedService.Result>, at received: UInt64) {

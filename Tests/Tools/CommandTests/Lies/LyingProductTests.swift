@@ -39,9 +39,9 @@ struct LyingProductTests {
         #expect(told > 0 && verdicts.contains(where: \.verdict.isViolated), "told \(told) times: \(verdicts)")
     }
 
-    @Test("a lease that ends after 100 ms is caught in the warm-up")
-    func shortLease() async throws {
-        let (verdicts, told) = try await run("redis-server-lock", "short-lease", warmUp: "1s")
+    @Test("a lease that ends after 100 ms is caught in the warm-up", arguments: [[], ["1000"]])
+    func shortLease(rate: [String]) async throws {
+        let (verdicts, told) = try await run("redis-server-lock", "short-lease", flags: [(.rate, rate)], warmUp: "1s")
         #expect(told > 0 && verdicts.contains(where: \.verdict.isViolated), "told \(told) times: \(verdicts)")
     }
 
