@@ -15,9 +15,10 @@ final class HarmWatch: Sendable {
 
     /// - Parameter stopLoad: runs once, on the watch's thread.
     init(_ servers: any SharedDeployment, stopLoad: @escaping @Sendable () -> Void) {
+        // Only the wall clock goes on while a machine sleeps.
+        let start = MonotonicClock.wall()
         queue.async { [self] in
-            // Only the wall clock goes on while a machine sleeps.
-            var heartbeat = Heartbeat()
+            var heartbeat = Heartbeat(at: start)
             while isStopped.wait(timeout: .now() + .milliseconds(Self.lookMilliseconds)) == .timedOut {
                 if state.withLock({ $0.mayStop }), let danger = servers.danger(), note(danger) { stopLoad() }
                 heartbeat.beat(on: servers, at: MonotonicClock.wall())
