@@ -60,7 +60,13 @@ extension RedisNodes: SharedServers {
         let (found, former) = (topology.value, Set(holders.map(\.endpoint.address)))
         guard !found.guides.isEmpty else { return }
         let patience = Patience(nanoseconds: .seconds(10), isCancelled: control.isCancelled)
-        while found.mode == .sentinel, isFailingOver(control) {
+        while found.mode == .sentinel {
+            guard let isUnderWay = isFailingOver(control) else {
+                // Sentinel looks at a promoted replica once a second, and names it from then on.
+                Pause.milliseconds(2_500)
+                break
+            }
+            guard isUnderWay else { break }
             guard !patience.isOver else { throw DeploymentError("a failover is under way") }
             Pause.milliseconds(200)
         }
@@ -69,11 +75,13 @@ extension RedisNodes: SharedServers {
         if hasFailedOver.value, found.mode == .sentinel { try remove(ownPrefix, control) }
     }
 
-    private func isFailingOver(_ control: Control) -> Bool {
-        topology.value.guides.contains { sentinel in
+    /// Returns nil if no Sentinel says.
+    private func isFailingOver(_ control: Control) -> Bool? {
+        let flags = topology.value.guides.compactMap { sentinel in
             let answer = try? ask(["SENTINEL", "MASTER", topology.value.name ?? ""], of: sentinel, control)
-            return answer.flatMap { ServerState.pairs($0)["flags"] }?.contains("failover_in_progress") == true
+            return answer.flatMap { ServerState.pairs($0)["flags"] }
         }
+        return flags.isEmpty ? nil : flags.contains { $0.contains("failover_in_progress") }
     }
 
     private static func isOwn(_ shape: String) -> Bool {

@@ -219,8 +219,10 @@ struct BystanderServerTests {
         }
     }
 
-    @Test("the keys are removed from the primary that Sentinel has chosen during the run")
-    func switchover() async throws {
+    @Test(
+        "the keys are removed from the primary that Sentinel has chosen during the run",
+        arguments: ["", "-sentinel|master"])
+    func switchover(denied: String) async throws {
         try await OwnServers.with { own in
             let old = try await redis(own, "--repl-diskless-sync-delay 0").port
             let (new, sentinel) = (try await redis(own, "--replicaof 127.0.0.1 \(old)").port, try own.port())
@@ -230,6 +232,7 @@ struct BystanderServerTests {
                 printf '%s\\n' 'port \(sentinel)' 'bind 127.0.0.1' 'sentinel monitor shop 127.0.0.1 \(old) 1' >sentinel.conf
                 exec redis-server ./sentinel.conf --sentinel
                 """, until: "redis-cli -p \(sentinel) sentinel replicas shop | grep -qx ok")
+            if !denied.isEmpty { try await own.shell("redis-cli -e -p \(sentinel) acl setuser default '\(denied)'") }
             let result = try await Command.run(
                 [], in: own.folder,
                 shell: """
