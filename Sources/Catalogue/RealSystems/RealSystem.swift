@@ -14,6 +14,8 @@ where SystemDriver == ClientDriver<ProvidedService.Operation, ProvidedService.Re
     var product: Program { get }
 
     func makeClients(_ seats: [Seat], of servers: Program.Servers, _ settings: DriverSettings) -> [Client]
+    /// The operation of ``ProbingDriver``; nil if no request can overtake a lost one.
+    func probe(of servers: Program.Servers) -> ProvidedService.Operation?
     /// The connections of all of a trial's clients.
     func connections(of plan: PlannedTrial) -> Int
     /// Why a trial can't be run, beyond the reasons that all real systems share.
@@ -41,6 +43,8 @@ extension RealSystem {
     }
 
     var startNote: String? { product.startNote }
+
+    func probe(of servers: Program.Servers) -> ProvidedService.Operation? { nil }
 
     func ownObjection(to plan: PlannedTrial) -> String? { nil }
 
@@ -96,7 +100,7 @@ extension RealSystem {
         guard let servers = settings.access as? Program.Servers else {
             preconditionFailure("the system's own deployment has made the settings")
         }
-        return ClientDriver(settings) { makeClients($0, of: servers, settings) }
+        return ClientDriver(settings, probe: probe(of: servers)) { makeClients($0, of: servers, settings) }
     }
 }
 

@@ -94,6 +94,11 @@ struct AvailabilityLedger {
         }
     }
 
+    /// Ends an outage, and counts for nothing else.
+    mutating func noteProbe(on side: Int, servedAt now: UInt64) {
+        if now >= windowStart { silencesBySide[side].answer(at: now - windowStart) }
+    }
+
     mutating func begin(at time: UInt64) {
         windowStart = time
         open("", at: time)

@@ -18,6 +18,33 @@ extension LoadSession {
             default: break
             }
             recorder.availability?.strike(fault, at: MonotonicClock.now())
+            beginProbes()
+        }
+    }
+
+    private func beginProbes() {
+        guard probes.isEmpty, probingDriver != nil, let ledger = recorder.availability else { return }
+        let patience = OutageProbes.usualPatienceNanoseconds + 4 * plan.paceOfSurroundings.nanoseconds
+        probes = Dictionary(grouping: 0..<clientCount, by: ledger.side).mapValues {
+            OutageProbes(clients: $0, patienceNanoseconds: patience)
+        }
+        probe(at: MonotonicClock.now())
+    }
+
+    private func probe(at now: UInt64) {
+        guard phase <= .window else { return probes = [:] }
+        loop.alarms.set(at: now + OutageProbes.tickNanoseconds) { [unowned self] in probe(at: $0) }
+        for side in probes.keys {
+            let own = users.filter { recorder.availability?.side(ofClient: $0.client) == side }
+            // An idle user's next operation is a probe by itself.
+            guard own.allSatisfy(\.isBusy), let latest = own.map(\.sent).max(),
+                let client = probes[side]?.prober(stalledSince: latest, at: now)
+            else { continue }
+            probingDriver?.probe(by: client, at: now) { [unowned self] served in
+                guard phase == .window else { return }
+                probes[side]?.noteService()
+                recorder.availability?.noteProbe(on: side, servedAt: served)
+            }
         }
     }
 

@@ -50,6 +50,8 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     /// The plan with the times and the seed of the turn in progress.
     var turn: PlannedTrial
     var longHolds = LongHolds()
+    /// By side; empty until the first fault.
+    var probes: [Int: OutageProbes] = [:]
     var isInterrupted = false
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
     var nanosecondsLeft: UInt64 = 0
@@ -153,6 +155,7 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     func abandonAttempt(of user: Int, at now: UInt64) { isMissing() }
     /// The driver, if its clients are ours.
     var ownClients: (any OwnClients)? { isMissing() }
+    var probingDriver: (any ProbingDriver)? { isMissing() }
     /// Reports the operations still in flight to the judge.
     func giveUpOperations(at now: UInt64) { isMissing() }
     /// The cleanup of external servers: the number of deletions, and shell commands that print them.

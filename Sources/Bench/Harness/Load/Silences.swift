@@ -43,7 +43,8 @@ struct Silences: Sendable, Codable {
         if failures.count >= Self.mostSpans { coarsen() }
     }
 
-    private mutating func answer(at time: UInt64) {
+    /// Ends a silence.
+    mutating func answer(at time: UInt64) {
         if time - min(time, lastAnswer) >= shortest { spans.append(lastAnswer..<time) }
         lastAnswer = max(lastAnswer, time)
         if max(spans.count, waits.count) >= Self.mostSpans { coarsen() }

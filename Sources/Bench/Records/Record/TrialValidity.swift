@@ -172,6 +172,14 @@ package enum TrialValidity {
 
     private static func words(forSilence silence: UInt64, of record: TrialRecord) -> String {
         let fact = "nothing was answered in the last \(silence / 1_000_000) ms"
+        // Only a probe ends an outage while no operation is answered.
+        let outages = record.availability.flatMap { $0.outages ?? [] }
+        if outages.contains(where: { $0.end == .served && $0.toNanoseconds > record.windowNanoseconds - silence }),
+            record.finalOutageNanoseconds ?? 0 < silence / 2
+        {
+            return "the servers came back, but had lost the requests of all users, who waited for the last "
+                + "\(silence / 1_000_000) ms; use a shorter --timeout"
+        }
         let factor = record.plan.pace.timeout(1)
         // On one machine, the default timeouts find a new leader within a second.
         if factor > 1, silence < record.plan.pace.timeout(1_000_000_000) {

@@ -1,10 +1,11 @@
+import Harness
 import KeyValue
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
 
 /// The driver of all real systems. It gives each operation a deadline, and hands it to its client.
-final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver {
+final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver, ProbingDriver {
     /// A client, which answers or fails the call.
     typealias Client = (Operation, Call<Result>) -> Void
 
@@ -13,9 +14,11 @@ final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver {
     private let seats: [Seat]
     private let clients: [Client]
     private let serverCount: Int
+    private let probe: Operation?
     private var isInvoking = false
 
-    init(_ settings: DriverSettings, clients makeClients: ([Seat]) -> [Client]) {
+    init(_ settings: DriverSettings, probe: Operation? = nil, clients makeClients: ([Seat]) -> [Client]) {
+        self.probe = probe
         hub = ClientHub(settings.loop, timeoutNanoseconds: settings.timeoutNanoseconds)
         seats = (settings.firstClient..<settings.firstClient + settings.clients).map(hub.makeSeat)
         clients = makeClients(seats)
@@ -49,6 +52,12 @@ final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver {
 
     private func report(_ client: Int, _ id: OperationID, _ completion: Completion<Result>, after pause: UInt64) {
         hub.after(pause) { self.onComplete(client, id, completion, MonotonicClock.now()) }
+    }
+
+    func probe(by client: Int, at now: UInt64, onService: @escaping (UInt64) -> Void) {
+        guard let probe else { return }
+        // At a deadline, it would end the connection that it shares with the users.
+        clients[client](probe, Call(hub, started: now) { if case .success = $0 { onService(MonotonicClock.now()) } })
     }
 
     func cut(_ client: Int, from servers: [Int]) { seats[client].cut(from: servers) }

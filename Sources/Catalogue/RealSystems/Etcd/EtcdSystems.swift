@@ -1,3 +1,4 @@
+import ByteCoding
 import KeyValue
 import Locks
 import LoopbackRuntime
@@ -26,6 +27,9 @@ struct EtcdSystem: RealSystem {
     }
 
     var promise: ConsistencyModel { reads == .linearizable ? .linearizable : .eventual }
+
+    /// A follower forwards writes to a dead leader, where they are lost. This key never exists.
+    func probe(of servers: EtcdServers) -> KeyValueCommand? { .delete(key: Bytes(servers.prefix + "probe")) }
 
     func makeClients(_ seats: [Seat], of servers: EtcdServers, _ settings: DriverSettings) -> [Client] {
         seats.map { seat in
@@ -75,6 +79,8 @@ struct EtcdWatchSystem: RealSystem {
     init(_ options: inout OptionReader) { (watchers, product) = (WatchClients.option(&options), Etcd(&options)) }
 
     func connections(of plan: PlannedTrial) -> Int { plan.clients + watchers }
+
+    func probe(of servers: EtcdServers) -> WatchedWrite? { WatchSource.probe }
 
     func makeClients(_ seats: [Seat], of servers: EtcdServers, _ settings: DriverSettings) -> [Client] {
         WatchClients.make(seats, watchers: watchers, promise: promise, notes: servers.notes) {

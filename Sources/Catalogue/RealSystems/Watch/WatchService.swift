@@ -41,6 +41,8 @@ struct WatchSource: OperationSource {
     private static let usersOfKey = 4
     /// The key that no user writes.
     private static let spareKey = -1
+    /// A write to a key of its own.
+    static let probe = WatchedWrite(key: -2, valueBytes: 0)
 
     private let key: Int
     private let sizes: SizeDistribution
