@@ -74,7 +74,7 @@ extension EtcdServers: SharedServers {
             for key in keys {
                 survey.note(key.text, behind: survey.start, as: "keys") { shape in
                     // A lock's key ends with its lease in hexadecimal digits.
-                    ["k#", "w#", SignOfLife.heartbeatName].contains(shape)
+                    ["k#", "w#", "w-#", SignOfLife.heartbeatName].contains(shape)
                         || (shape.hasPrefix("lock/#/") && shape.dropFirst(7).allSatisfy { $0 == "#" || $0.isHexDigit })
                 }
             }

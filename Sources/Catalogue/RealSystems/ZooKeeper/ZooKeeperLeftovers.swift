@@ -67,7 +67,7 @@ extension ZooKeeperServers: SharedServers {
     func search(_ survey: inout LeftoverSurvey, _ control: Control) throws {
         let start = String(Self.node(of: survey.start + "x", under: chroot).dropLast())
         let parent = String(start[..<(start.lastIndex(of: "/") ?? start.startIndex)])
-        let own = ["", "/k#", "/w#", "/lock-#", "/d#", "/d#/k#", "/d#/lock-#", "/" + SignOfLife.heartbeatName]
+        let own = ["", "/k#", "/w#", "/w-#", "/lock-#", "/d#", "/d#/k#", "/d#/lock-#", "/" + SignOfLife.heartbeatName]
         survey = try control.askAny(of: self) { [survey] member in
             var survey = survey
             var paths = try children(of: parent.isEmpty ? "/" : parent, member, control).map { "\(parent)/\($0)" }

@@ -248,4 +248,15 @@ struct BystanderServerTests {
             #expect(try await own.shell("redis-cli -p \(new) dbsize") == "0")
         }
     }
+
+    @Test("clean knows the keys of a watch load that no user writes")
+    func spareWatchKeys() async throws {
+        try await OwnServers.with { own in
+            let address = "127.0.0.1:\(try await own.etcd("alone"))"
+            try await own.shell("etcdctl --endpoints \(address) put coordbench:Ab3dEf7h:w-1 x")
+            let result = try await Command.run(["clean", "--connect", "etcd://\(address)", "--remove"])
+            #expect(result.status == 0, "\(result.testDescription)")
+            #expect(try await own.shell("etcdctl --endpoints \(address) get --prefix coordbench") == "")
+        }
+    }
 }
