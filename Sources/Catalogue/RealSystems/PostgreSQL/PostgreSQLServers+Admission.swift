@@ -30,14 +30,8 @@ extension PostgreSQLServers {
     /// A pooler doesn't tell the size of its pool, and may open a session for each client. It keeps them after the load.
     private func checkConnections(on server: Int, shares: Int, isPooled: Bool, _ control: Control) throws {
         let pool = isPooled ? allowance.poolSize.flatMap { $0 <= users ? $0 : nil } : nil
-        let inPool =
-            "usename = session_user AND datname = current_database() "
-            + "AND client_addr IS NOT DISTINCT FROM inet_client_addr()"
-        let limits =
-            try pool == nil
-            ? connectionQuotas(on: server, control)
-            : quotas(PostgreSQLQuota.connections(isOwn: inPool), on: server, control)
-        for quota in limits {
+        // The pool's open sessions count as others', since they look like direct ones from the pooler's host.
+        for quota in try connectionQuotas(on: server, control) {
             guard
                 let reason = quota.objection(
                     toUsers: shares * (pool ?? users), extra: pool == nil ? shares * watchers : 0)

@@ -251,4 +251,21 @@ struct PostgreSQLServerTests {
             #expect(run.records.first?.verdict.isUnknown == true, "\(run.result.testDescription)")
         }
     }
+
+    @Test("direct sessions with the load's role don't pass for those of its pool")
+    func besidePool() async throws {
+        try await OwnServers.with { own in
+            let server = try await OwnPostgreSQL(own, settings: ["max_connections=18"])
+            let pooler = try await OwnPostgreSQL(
+                pooling: server, mode: "transaction", settings: ["default_pool_size=12"])
+            let psql = "psql -XAt '\(server.address())' -c"
+            for count in 1...3 {
+                try await own.start(
+                    "exec \(psql) 'SELECT pg_sleep(600)'",
+                    until: "\(psql) 'SELECT wait_event FROM pg_stat_activity' | grep -c PgSleep | grep -qx \(count)")
+            }
+            try await run("postgresql[pool-size=12]", at: pooler.address(), "").result
+                .expect(status: 69, error: "max_connections")
+        }
+    }
 }
