@@ -275,8 +275,8 @@ extension ClusterTrial {
         if status.lacksFinalState, plan.subject.sharesServers, record.allOperations.servedShare < 1 {
             record.withdrawProof("no read after the load was answered, so acknowledged writes may be lost")
         }
-        shared?.watch.review(&record)
         deployment.review(&record)
+        shared?.watch.review(&record)
         if isForeign { TrialAssumptions.reviewTimeouts(of: &record) }
         record.subjectVersion = record.subjectVersion.map(KnownSecrets.masked)
         record.serverSettings = record.serverSettings?.map(KnownSecrets.masked)

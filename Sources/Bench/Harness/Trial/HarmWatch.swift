@@ -51,8 +51,8 @@ final class HarmWatch: Sendable {
             return
         }
         let reason =
-            "the load's data vanished while this run was suspended or couldn't reach the servers; either "
-            + "'coordbench clean' removed it, or the servers lost it"
+            "this run's heartbeat was missing from the servers after a gap of seconds, so 'coordbench clean' may have "
+            + "removed its data"
         record.warnings.append(reason)
         record.consistency = nil
         for place in record.verdicts.indices where record.verdicts[place].verdict.isViolated {

@@ -3,6 +3,7 @@ import KeyValue
 import LoopbackRuntime
 import ProtocolKit
 import RESP
+import Synchronization
 
 /// A client of Redis, which sends each command to its key's primary. It asks Sentinel or the cluster for the topology
 /// whenever it has no connection to that primary, and follows `MOVED` and `ASK`.
@@ -33,6 +34,7 @@ final class RedisClient {
 
     private func route(to node: RedisNode) -> Route<RedisConnection> {
         if let route = routes[node.endpoint.address] { return route }
+        servers.usedNodes.withLock { _ = $0.insert(node.endpoint.address) }
         let route = servers.route(seat, to: node, for: topology.mode == .sentinel ? .primary : .data)
         route.givesUp = true
         routes[node.endpoint.address] = route

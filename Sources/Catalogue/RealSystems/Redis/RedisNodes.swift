@@ -4,6 +4,7 @@ import LoopbackRuntime
 import ProtocolKit
 import RESP
 import Records
+import Synchronization
 import UserText
 import Verification
 
@@ -36,6 +37,10 @@ final class RedisNodes: ServerGroup {
     let rooms = Guarded<[WatchedRoom]>([])
     /// Whether a running primary was replaced during the trial.
     let hasFailedOver = Guarded(false)
+    /// The nodes that clients have taken for primaries.
+    let usedNodes = Mutex<Set<SocketAddress>>([])
+    /// The `run_id` of each running primary before the load.
+    private let runs = Guarded<[SocketAddress: String]>([:])
     private let hasReplicas = Guarded(false)
     private let evictionsBefore = Guarded<UInt64?>(nil)
     /// The nodes that servers have named, since looking a name up blocks.
@@ -178,6 +183,7 @@ final class RedisNodes: ServerGroup {
         hasReplicas.value = states.contains { $0.facts["connected_slaves"] != "0" }
         guard !plan.connect.isEmpty else { return }
         notes.add("mode \(topology.value.mode.rawValue)")
+        for (node, state) in zip(holders, states) { runs.value[node.endpoint.address] = state.facts["run_id"] }
         evictionsBefore.value = states.compactMap(\.evictedKeys).reduce(0, &+)
     }
 
@@ -265,15 +271,41 @@ final class RedisNodes: ServerGroup {
 
     func removeData(_ control: Control) {}
 
+    /// Whether a Sentinel names a primary that no client has turned to. A deposed one goes on serving for some seconds.
+    private func hasMissedFailover(_ control: Control) -> Bool {
+        let (found, used) = (topology.value, usedNodes.withLock { $0 })
+        guard found.mode == .sentinel, !used.isEmpty else { return false }
+        let maps: [Result<RedisMap, Failure>] = control.askEach(Array(found.guides.indices), within: .seconds(2)) {
+            [self] place, seat, call in
+            askForMap(found, route(seat, toGuides: [found.guides[place]]), call, then: call.answer)
+        }
+        return maps.compactMap { try? $0.get() }.contains { !used.contains($0.primaries[0].endpoint.address) }
+    }
+
+    /// Notes the evictions and restarts of running primaries.
+    private func reviewLosses(_ record: inout TrialRecord, _ control: Control) {
+        guard let before = evictionsBefore.value, let states = try? states(control) else { return }
+        if case let after = states.compactMap(\.evictedKeys).reduce(0, &+), after > before {
+            record.warnings.append("Redis was full and evicted \(after - before) keys, which loses written values")
+        }
+        for (node, state) in zip(holders, states) {
+            guard let first = runs.value[node.endpoint.address], state.facts["run_id"] ?? first != first else {
+                continue
+            }
+            record.incidents = (record.incidents ?? []) + [IncidentRecord(node: node.server, end: "it was restarted")]
+        }
+    }
+
     func review(_ record: inout TrialRecord, _ control: Control) {
         // A ranking names the parts of a promise that others lack, and leaves these out of the systems that replicate.
         if [.sentinel, .cluster].contains(topology.value.mode) {
             record.promise? += hasReplicas.value ? ", asynchronous replicas" : ", no replicas"
         }
-        if let before = evictionsBefore.value, let after = try? states(control).compactMap(\.evictedKeys).reduce(0, &+),
-            after > before
-        {
-            record.warnings.append("Redis was full and evicted \(after - before) keys, which loses written values")
+        reviewLosses(&record, control)
+        if record.verdict.isCorrect, hasMissedFailover(control) {
+            record.withdrawProof(
+                "the load ended on a primary that Sentinel had replaced, whose last writes are discarded; a longer "
+                    + "--duration shows what the new one has")
         }
         if hasFailedOver.value { record.warnings.append("a primary was replaced during the trial") }
         guard record.verdict.isViolated, !plan.faults.isEmpty || hasFailedOver.value else { return }
@@ -284,6 +316,10 @@ final class RedisNodes: ServerGroup {
             ? "Redis replicates after it answers, and documents that a failover can lose acknowledged writes and locks"
             : "a Redis server without a log forgets its keys when it restarts"
         record.warnings.append(caveat)
+        if !isReplicated, plan.connect.isEmpty, record.faults.contains(where: { $0.fault.hasPrefix("restart") }) {
+            record.breach =
+                "a server restarted without a log, because the durability is memory; use --durability synced"
+        }
         for place in record.verdicts.indices {
             guard var example = record.verdicts[place].verdict.counterexample else { continue }
             example.summary += "; \(caveat)"

@@ -215,7 +215,7 @@ struct BystanderServerTests {
                 kill -STOP $load; coordbench clean --connect \(scene.address) --remove; kill -CONT $load
                 \(beating); kill -INT $load; wait $load
                 """, status: 130, compares: "data")
-            result.expect(status: 130, error: "the load's data vanished")
+            result.expect(status: 130, error: "heartbeat was missing")
         }
     }
 
@@ -245,6 +245,7 @@ struct BystanderServerTests {
                     kill -INT $load; wait $load
                     """)
             #expect(result.errors.contains("a primary was replaced"), "\(result.testDescription)")
+            #expect(!result.output.contains("1 correct"), "\(result.testDescription)")
             #expect(try await own.shell("redis-cli -p \(new) dbsize") == "0")
         }
     }
