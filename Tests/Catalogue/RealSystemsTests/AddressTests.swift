@@ -97,7 +97,9 @@ struct AddressTests {
         ("", "postgresql://ann:S3CRET@a/shop?sslmdoe=x", "sslmdoe"), ("", "host=a password=x S3CRET=y", "libpq can't"),
         ("", "host=a password=x S3CRET", "libpq can't"), ("", "host=a,b,c port=1,2", "different lengths"),
         ("consul", "a:1?token=x&S3CRET", "no such option"), ("zookeeper", "a/kafka", "zookeeper://"),
-        ("postgresql", "ann:S3CRET@a", "postgresql://"),
+        ("postgresql", "ann:S3CRET@a", "postgresql://"), ("", "host=a user=b;pwd=S3CRET", "another value"),
+        ("", "consuls://a?cacert=ca.pem;token=S3CRET", "another value"),
+        ("", "zookeeper://a/b&password=S3CRET", "another value"),
     ]
 
     @Test("a refusal names its cause, and neither the password nor Redis", arguments: refusals)
@@ -118,5 +120,13 @@ struct AddressTests {
     func socketFile() throws {
         let url = try servers("postgresql", "/run/postgresql/.s.PGSQL.5433")[0]
         #expect(ConnectionString.parameters(of: url) == ["host": "/run/postgresql", "port": "5433"])
+    }
+
+    @Test("a key that stands in place of its path isn't shown")
+    func keyForPath() throws {
+        let error = try #require(throws: DeploymentError.self) {
+            try TLSContext(["key": "-----BEGIN KEY-----\nS3CRET"])
+        }
+        #expect(error.description.contains("path of a file") && !error.description.contains("S3CRET"))
     }
 }

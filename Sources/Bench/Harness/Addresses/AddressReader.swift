@@ -32,7 +32,10 @@ package struct AddressReader: Sendable {
         for text in texts {
             let rules = rules(for: text.value.trimmed)
             do {
-                lists.append(try rules.read(text.value.trimmed))
+                let urls = try rules.read(text.value.trimmed)
+                // The check comes last, because a refusal of one reading would select another, with other hosts.
+                for url in urls { try url.checkShownParts() }
+                lists.append(urls)
             } catch {
                 throw ScenarioError(
                     "\(error); for example \(rules.example). The address isn't shown, since it may hold a password",

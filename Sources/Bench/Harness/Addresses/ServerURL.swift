@@ -69,6 +69,18 @@ public struct ServerURL: Sendable, Hashable {
         name.contains("password") || name.contains("secret") || name.hasPrefix("scram_")
     }
 
+    /// Refuses an address that would show a secret because of a typing error.
+    func checkShownParts() throws(AddressRefusal) {
+        let marks = ["password=", "pwd=", "token=", "-----begin"]
+        for part in [user ?? "", host, path] + options.filter({ !Self.isSecret(option: $0.key) }).values {
+            guard marks.contains(where: { part.lowercased().contains($0) }) || Credentials.areIn(address: part) else {
+                continue
+            }
+            throw AddressRefusal(
+                "a password has become part of another value; look for an empty value or a wrong separator before it")
+        }
+    }
+
     /// The password under the name `password`, and the options that are secret too.
     package var secrets: [String: String] {
         get {

@@ -23,17 +23,6 @@ enum ConnectionString {
 
     /// One address for each host in a text.
     static func servers(in text: String) throws -> [ServerURL] {
-        // The check comes last, because a refusal of one reading would select another, with other hosts.
-        let all = try onlyReading(of: text)
-        let shown = all.flatMap { parameters(of: $0).filter { !$0.key.hasSuffix("password") }.values }
-        guard !shown.contains(where: { $0.lowercased().contains("password=") || Credentials.areIn(address: $0) }) else {
-            throw AddressRefusal(
-                "a password has become part of another value; look for an empty value or a wrong separator before it")
-        }
-        return all
-    }
-
-    private static func onlyReading(of text: String) throws -> [ServerURL] {
         guard keyword(of: text) == nil else {
             return try servers(with: try parse(text, isQuotable: !text.contains("password")))
         }

@@ -50,6 +50,10 @@ final class TLSContext: @unchecked Sendable {  // OpenSSL allows threads to shar
 
     private func load(_ path: String?, _ content: String, _ read: (String) -> Int32) throws {
         guard let path = path.map(expandingHome) else { return }
+        // PEM begins so, as it is or in Base64. An error must not quote a key.
+        guard access(path, F_OK) == 0 || !(path.contains("-----BEGIN") || path.hasPrefix("LS0tLS1")) else {
+            throw DeploymentError("the \(content) must be given as the path of a file, not as its content")
+        }
         guard access(path, R_OK) == 0 else {
             throw DeploymentError("can't read \(path): \(String(cString: strerror(errno)))")
         }

@@ -181,7 +181,8 @@ final class ZooKeeperConnection: StreamConnection {
         case -102:
             .notDone(
                 .rejected,
-                "no permission (NoAuth); the digest login is missing or wrong, or lacks the right: user:password@host")
+                "no permission (NoAuth); the digest login is missing or mistyped, or lacks the right: user:password@host"
+            )
         case -8, -108, -114, -119, -124, -125, -127: .notDone(.rejected, "it refuses the request with error \(code)")
         // A server closes the connection of a session that it lets expire. If it answers instead, an overlap of holds is
         // in doubt, and a timeout says that to the judge.
