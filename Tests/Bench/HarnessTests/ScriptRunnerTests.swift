@@ -32,6 +32,7 @@ struct ScriptRunnerTests {
             if !fails { answered.append(place) }
             runner.ended(id, fails ? .failed(.overloaded) : .answered, at: now) { _, _ in }
         }
+        #expect(runner.lacksAnswers == (answered.count < count))
         return (ends[0], answered, now - start)
     }
 
@@ -52,5 +53,11 @@ struct ScriptRunnerTests {
     func refused(count: Int) throws {
         let result = try run(count: count) { _, place, _ in place == 7 }
         #expect(result.failure?.place == 7 && result.elapsed < .seconds(2))
+    }
+
+    @Test("one operation that keeps failing isn't excused by the answers to all others")
+    func oneUnreadable() throws {
+        let result = try run(count: 1_000) { _, place, _ in place == 7 }
+        #expect(result.failure?.place == 7 && result.answered.count == 999)
     }
 }

@@ -155,7 +155,7 @@ extension LoadSession {
             heldRecords: recording == .own ? history.heldRecords : recording == .packed ? journal.count : nil,
             ended: recorder.kinds.reduce(0) { $0 + ($1.isFollowUp ? 0 : $1.completedInWindow) }, issued: issued,
             mayHaveWritten: mayHaveWritten, serverErrors: serverErrors, unusedServers: unusedServers,
-            pausedHolder: pausedHolder, lacksFinalState: phase == .ended && scripts.isUnanswered)
+            pausedHolder: pausedHolder, lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers))
     }
 }
 

@@ -48,6 +48,7 @@ extension LoadSession {
             deadline = isInterrupted ? now + Interruption.graceNanoseconds : .max
             enter(.epilogue, now)
             scripts.run(count: plan.isJudged ? prepare(.finalReads) : 0, mustSucceed: true) { [unowned self] _ in
+                lacksFinalReads = scripts.lacksAnswers
                 runEpilogue()
             }
         }
@@ -59,8 +60,9 @@ extension LoadSession {
         let now = MonotonicClock.now()
         let drainEnd = min(recorder.windowEnd, now) + Self.drainNanoseconds(timeout: plan.timeoutNanoseconds)
         deadline = min(deadline, max(drainEnd, now + Interruption.graceNanoseconds))
-        scripts.run(count: plan.isJudged && share.generator == 0 ? prepare(.epilogue) : 0, mustSucceed: false) {
-            [unowned self] _ in
+        // Servers that a trial has started may be down by its own faults.
+        let count = plan.isJudged && share.generator == 0 ? prepare(.epilogue) : 0
+        scripts.run(count: count, mustSucceed: plan.subject.sharesServers) { [unowned self] _ in
             end(MonotonicClock.now())
         }
     }

@@ -81,6 +81,8 @@ class LoadSession: @unchecked Sendable {  // everything mutable is confined to t
     private(set) lazy var scripts = ScriptRunner(
         timeoutNanoseconds: plan.timeoutNanoseconds, setAlarm: { [unowned self] in loop.alarms.set(at: $0, $1) },
         send: { [unowned self] in sendScripted($0, $1, at: $2) })
+    /// Whether some of the users' final reads stayed unanswered.
+    var lacksFinalReads = false
     var failure: TrialError?
     /// Whether an operation that writes has ended without failing, or its outcome isn't known.
     var mayHaveWritten = false

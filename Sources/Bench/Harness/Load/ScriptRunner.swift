@@ -48,7 +48,12 @@ final class ScriptRunner {
     }
 
     /// Whether the latest script has operations, and none was answered.
-    private(set) var isUnanswered = false
+    private var isUnanswered = false
+    /// Its operations that have failed, and haven't been answered since.
+    private var failedPlaces: Set<Int> = []
+
+    /// Whether the latest script got no answer at all, or none to an operation that has failed.
+    var lacksAnswers: Bool { isUnanswered || !failedPlaces.isEmpty }
 
     var isBusy: Bool { !underWay.isEmpty }
 
@@ -56,7 +61,7 @@ final class ScriptRunner {
     func run(count: Int, mustSucceed: Bool, then done: @escaping (Failure?) -> Void) {
         abandon()
         (self.count, unsent, self.mustSucceed, failures) = (count, 0..<count, mustSucceed, 0)
-        (lastAnswer, onEnd, isUnanswered) = (MonotonicClock.now(), done, count > 0)
+        (lastAnswer, onEnd, isUnanswered, failedPlaces) = (MonotonicClock.now(), done, count > 0, [])
         advance()
     }
 
@@ -91,8 +96,11 @@ final class ScriptRunner {
         guard let (place, sent) = underWay.removeValue(forKey: id.rawValue) else { return }
         record(place, sent)
         switch ending {
-        case .answered, .declined: (lastAnswer, failures, isUnanswered) = (received, 0, false)
+        case .answered, .declined:
+            (lastAnswer, failures, isUnanswered) = (received, 0, false)
+            failedPlaces.remove(place)
         case .failed(let error), .indeterminate(let error):
+            failedPlaces.insert(place)
             let silence = received - min(received, lastAnswer)
             guard mustSucceed else {
                 // Give up, or dead servers would cause another timeout every few operations.

@@ -271,9 +271,11 @@ extension ClusterTrial {
         record.isInterrupted = environment.interruption.isRequested
         if !record.isInterrupted { record.warnings += status.unmetSettings(of: plan) }
         judge()
-        // Servers that have lost all data, such as a table, may answer with nothing but errors.
-        if status.lacksFinalState, plan.subject.sharesServers, record.allOperations.servedShare < 1 {
-            record.withdrawProof("no read after the load was answered, so acknowledged writes may be lost")
+        // Servers that have lost data, such as a table or a shard, may answer with errors.
+        if status.lacksFinalState, plan.subject.sharesServers,
+            !record.isInterrupted || record.allOperations.servedShare < 1
+        {
+            record.withdrawProof("reads after the load stayed unanswered, so acknowledged writes may be lost")
         }
         deployment.review(&record)
         shared?.watch.review(&record)
