@@ -71,4 +71,15 @@ struct OutageTests {
             #expect(p99.isLowerBound && (900_000_000...1_002_000_000).contains(p99.nanoseconds), "\(p99)")
         }
     }
+
+    @Test("the holds of a lock excuse no wait while a release is late", arguments: [false, true], [false, true])
+    func stalledLock(isClosed: Bool, isStalled: Bool) {
+        var ledger = DemandLedger(
+            isClosed: isClosed, sideOfUser: [0, 0], sideCount: 1, roundTrip: 0, holds: .seconds(2))
+        for time in [0, Self.begin] { ledger.beginPeriod(at: time) }
+        ledger.ended(user: 0, isServed: true, hasFailed: false, intended: Self.begin, at: Self.end, windowEnd: Self.end)
+        let isLate = ledger.noteRelease(user: 1, intended: isStalled ? Self.begin : Self.end - 1_000, at: Self.end)
+        let unmet = ledger.finish(windowEnd: Self.end)[1].unmet
+        #expect(isLate == isStalled && unmet == (!isStalled ? 0 : isClosed ? Self.end - Self.begin : 1))
+    }
 }

@@ -75,7 +75,9 @@ struct AvailabilityLedger {
     }
 
     /// Records the end of any operation, including one of the warm-up, or one that is never sent or never answered.
-    mutating func noteDemand(user: Int, ending: Ending, intended: UInt64, at now: UInt64, windowEnd: UInt64) {
+    mutating func noteDemand(
+        user: Int, isFollowUp: Bool, ending: Ending, intended: UInt64, at now: UInt64, windowEnd: UInt64
+    ) {
         var hasFailed = false
         switch ending {
         case .answered: hasUsefulAnswer = true
@@ -83,11 +85,13 @@ struct AvailabilityLedger {
         case .failed, .indeterminate: hasFailed = true
         }
         let isServed = serves(ending)
+        let isStalled = isFollowUp && demand.noteRelease(user: user, intended: intended, at: now)
         demand.ended(
             user: user, isServed: isServed, hasFailed: hasFailed, intended: intended, at: now, windowEnd: windowEnd)
         guard now >= windowStart, let period = periods.indices.last else { return }
         let (side, wait) = (sideOfUser[user], min(now, max(intended, windowStart)) - windowStart..<now - windowStart)
         guard isServed else { return silencesBySide[side].fail(after: wait) }
+        if isStalled { silencesBySide[side].fail(after: wait) }
         let outage = silencesBySide[side].serve(after: wait)
         if now < windowEnd, outage.count > periods[period].cells[side].longestWait.count {
             periods[period].cells[side].longestWait = outage

@@ -14,7 +14,7 @@ import Measurement
 /// alike, and a whole election would fit into that. So it is at most the longest of these waits and two median ones. It is
 /// at least 50 ms, and ten round trips if the first fault comes before there are waits to go by. The waits of the warm-up
 /// include the search for a leader, so they count only if the window has too few. A wait for the holds of a lock's
-/// other users is always within the patience.
+/// other users is within the patience, unless ``LockStalls`` shows that it had another cause.
 struct DemandLedger {
     private struct Cell {
         var demand: UInt64 = 0
@@ -44,6 +44,8 @@ struct DemandLedger {
     private var windowWaits = LatencyHistogram()
     /// Nil before the first fault.
     private var patience: UInt64?
+    /// Nil unless holds are long enough to hide a stall.
+    private var stalls: LockStalls?
     private var starts: [UInt64] = []
     /// By period, then by side.
     private var cells: [Cell] = []
@@ -53,6 +55,14 @@ struct DemandLedger {
         self.sides = sides
         self.sideCount = sideCount
         waits = Array(repeating: Wait(), count: isClosed ? sides.count : sideCount)
+        let least = max(Self.leastPatience, 10 * roundTrip)
+        if holds > least { stalls = LockStalls(leastPatienceNanoseconds: least) }
+    }
+
+    /// Records the end of a lock's release, and returns whether it shows a stall.
+    mutating func noteRelease(user: Int, intended: UInt64, at now: UInt64) -> Bool {
+        let (side, isAfterFault) = (sides[user], patience != nil)
+        return stalls?.noteRelease((side, min(intended, now)..<now), isAfterFault: isAfterFault) ?? false
     }
 
     /// Begins a period: the first one with the window, each later one with a fault.
@@ -83,6 +93,8 @@ struct DemandLedger {
                 } else if !isServed {
                     cells[place].declined += 1
                     waits[party].since = waits[party].since ?? intended
+                } else if period > 0 {
+                    stalls?.excuse((party, min(intended, now)..<now))
                 }
             }
         }
@@ -92,6 +104,13 @@ struct DemandLedger {
     /// The demand and its unmet part, by period and then by side.
     mutating func finish(windowEnd: UInt64) -> [(demand: UInt64, unmet: UInt64)] {
         for party in waits.indices { endWait(of: party, at: windowEnd, windowEnd: windowEnd) }
+        for (side, time) in stalls.take()?.unexcused ?? [] {
+            for period in starts.indices.dropFirst() {
+                // An operation of an open loop counts once, in the period of its start.
+                let end = isClosed ? min(time.upperBound, windowEnd) : time.lowerBound + 1
+                cells[period * sideCount + side].unmet &+= overlap(time.lowerBound, end, withPeriod: period)
+            }
+        }
         let users = (0..<sideCount).map { side in UInt64(sides.count { $0 == side }) }
         return cells.indices.map { place in
             let length = overlap(0, windowEnd, withPeriod: place / sideCount)
@@ -120,6 +139,9 @@ struct DemandLedger {
         if patience == nil { noteUsualWait(from: since, to: now) }
         let isUnmet = waits[party].hasFailed || isLate(length)
         waits[party] = Wait()
+        if isClosed, !isUnmet, patience != nil, case let side = sides[party] {
+            stalls?.excuse((side, now - length..<now))
+        }
         guard isUnmet || !isClosed else { return }
         for period in starts.indices {
             let place = period * sideCount + (isClosed ? sides[party] : party)

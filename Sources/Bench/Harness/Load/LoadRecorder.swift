@@ -137,7 +137,7 @@ struct LoadRecorder {
         availability?.ended(kind: kind, client: client, ending: ending, sent: sent, received: received)
         let isInWindow = received >= windowStart && received < windowEnd
         let isCounted = isCounted(intended)
-        noteDemand(user: user, ending: ending, intended: intended, at: received)
+        noteDemand(kind: kind, user: user, ending: ending, intended: intended, at: received)
         switch ending {
         case .answered, .declined:
             if !givenUp.isEmpty || missing.isAnyWaiting { served(party(client: client, user: user), at: received) }
@@ -168,10 +168,11 @@ struct LoadRecorder {
     }
 
     @inline(__always)
-    private mutating func noteDemand(user: Int, ending: Ending, intended: UInt64, at now: UInt64) {
+    private mutating func noteDemand(kind: Int, user: Int, ending: Ending, intended: UInt64, at now: UInt64) {
         guard isOpen else { return }
-        let end = windowEnd
-        availability?.noteDemand(user: user, ending: ending, intended: intended, at: now, windowEnd: end)
+        let (end, isFollowUp) = (windowEnd, kinds[kind].isFollowUp)
+        availability?.noteDemand(
+            user: user, isFollowUp: isFollowUp, ending: ending, intended: intended, at: now, windowEnd: end)
     }
 
     mutating func noteFurtherAttempt(intended: UInt64) {
@@ -185,13 +186,13 @@ struct LoadRecorder {
         kinds[kind].dropped &+= 1
         // Any client could have got the arrival, so they are charged in turn.
         let client = Int(account.dropped % UInt64(completedPerClient.count))
-        noteDemand(user: client, ending: .failed(.overloaded), intended: intended, at: now)
+        noteDemand(kind: kind, user: client, ending: .failed(.overloaded), intended: intended, at: now)
         notServed(kind: kind, client: client, user: client, intended: intended, at: now)
     }
 
     /// Records an operation that is still in flight when the drain ends.
     mutating func leftOver(kind: Int, client: Int = 0, user: Int = 0, intended: UInt64, at now: UInt64) {
-        noteDemand(user: user, ending: .indeterminate(.timedOut), intended: intended, at: now)
+        noteDemand(kind: kind, user: user, ending: .indeterminate(.timedOut), intended: intended, at: now)
         guard isCounted(intended) else { return waited(kind: kind, user: user, since: intended, until: now) }
         account.inFlightAtEnd &+= 1
         kinds[kind].leftOver &+= 1

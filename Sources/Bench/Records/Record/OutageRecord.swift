@@ -16,7 +16,8 @@ package struct OutageRecord: Sendable, Codable, Hashable {
     package var fromNanoseconds: UInt64
     package var toNanoseconds: UInt64
     package var end: End
-    /// Whether an operation of the outage failed or was declined. Otherwise all were served late.
+    /// Whether an operation of the outage failed, was declined, or was the late release of a long hold.
+    /// Otherwise all were served late.
     package var hasFailures: Bool
 
     /// The shortest outage worth reporting; shorter ones occur under any load.

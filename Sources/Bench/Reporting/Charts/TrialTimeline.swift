@@ -125,7 +125,8 @@ enum TrialTimeline {
         let struck = record.availability.first { !$0.since.isEmpty }?.fromNanoseconds ?? 0
         return commonOutages(of: record).compactMap { outage in
             let (length, last) = (outage.nanoseconds(from: struck, to: .max), outage.toNanoseconds)
-            guard length > least else { return nil }
+            guard length > (outage.hasFailures && outage.end == .window ? OutageRecord.noteworthyNanoseconds : least)
+            else { return nil }
             return band(
                 Double(last - length) / 1e9...Double(last) / 1e9, Double(length), isLowerBound: outage.end != .served)
         }
