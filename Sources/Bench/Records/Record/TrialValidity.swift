@@ -155,13 +155,18 @@ package enum TrialValidity {
         }
         if record.plan.faults.isEmpty {
             let lost = record.arrivals.offered &- min(record.arrivals.offered, record.arrivals.completed)
+            let timeout = Quantity.describe(nanoseconds: record.plan.timeoutNanoseconds)
+            let limit =
+                record.arrivals.timedOut > 0 ? "; --timeout gives an operation \(timeout), with its retries" : ""
             if Double(lost) > errorBound * Double(record.arrivals.offered) {
-                record.validity.refuse(.errors, record.arrivals.sentence)
+                record.validity.refuse(.errors, record.arrivals.sentence + limit)
             } else if all.servedShare < 1 - errorBound {
                 // This happens in a closed loop, whose users offer nothing while they wait.
                 let share = Int(((1 - all.servedShare) * 100).rounded())
                 record.validity.refuse(
-                    .errors, "\(record.arrivals.sentence); users waited for the others \(share) % of the time")
+                    .errors,
+                    "\(record.arrivals.sentence); users spent \(share) % of the time on operations that failed, "
+                        + "in the window or from the warm-up" + limit)
             }
         } else if let silence = finalSilence(record) {
             record.validity.refuse(.errors, words(forSilence: silence, of: record))
@@ -188,8 +193,8 @@ package enum TrialValidity {
         }
         let (plan, lost) = (record.plan, record.arrivals.offered &- record.arrivals.completed)
         if plan.isClosedLoop, silence < plan.timeoutNanoseconds, lost <= plan.clients * plan.inFlight {
-            return "the users still waited at the end; \(fact). Either the system never recovered, or it lost their "
-                + "requests; a shorter --timeout tells which"
+            return "the users still waited at the end; \(fact). They may have waited for a silent member or a lost "
+                + "request; a shorter --timeout tells whether the system recovered"
         }
         return "the system never recovered; \(fact)"
             + (record.allOperations.unservedCount > 0 ? ": \(record.arrivals.sentence)" : "")

@@ -30,13 +30,12 @@ struct FirstFault {
 
     /// Each side's periods from the one that the fault began, through those of the faults that only end it.
     private var sides: [[AvailabilityRecord]] {
-        // The clock is read twice, so the two times may differ a little.
-        let time = together.last?.afterNanoseconds ?? fault.afterNanoseconds
-        func distance(_ start: UInt64) -> UInt64 { max(start, time) - min(start, time) }
         func isStruck(_ period: AvailabilityRecord) -> Bool {
             !period.since.isEmpty && period.toNanoseconds > period.fromNanoseconds
         }
-        let start = record.availability.filter(isStruck).map(\.fromNanoseconds).min { distance($0) < distance($1) }
+        // Each fault that happened has begun one period. Those of one event lie too close to be told apart by time.
+        let start = record.sides.first?.filter { !$0.since.isEmpty }.dropFirst(together.count).first(where: isStruck)?
+            .fromNanoseconds
         return record.sides.compactMap { periods in
             let rest = periods.drop { !isStruck($0) || $0.fromNanoseconds != start }
             return rest.first.map { [$0] + rest.dropFirst().prefix { Self.endsFault($0.since) } }
@@ -82,7 +81,7 @@ struct FirstFault {
 
     /// The longest outage before the fault, if ``outage`` is no more than the load explains by itself; otherwise nil.
     var usualOutage: Outage? {
-        guard explainingHold == nil, let outage, !outage.isUnended,
+        guard explainingHold == nil, let outage,
             outage.nanoseconds > OutageRecord.noteworthyNanoseconds,
             outage.nanoseconds <= record.usualOutageNanoseconds
         else { return nil }

@@ -50,7 +50,9 @@ class Connection {
 
     /// Ends the connection, and counts the reason as an error.
     final func end(_ failure: Failure) {
-        if isOpen { seat.hub.note(failure.text, of: server) }
+        // What the server didn't say itself stands in parentheses.
+        let isSilent = [.timedOut, .unreachable, .disconnected].contains(failure.error)
+        if isOpen { seat.hub.note(isSilent ? "(\(failure.text))" : failure.text, of: server) }
         close(failure)
     }
 
