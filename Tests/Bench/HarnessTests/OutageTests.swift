@@ -82,4 +82,12 @@ struct OutageTests {
         let unmet = ledger.finish(windowEnd: Self.end)[1].unmet
         #expect(isLate == isStalled && unmet == (!isStalled ? 0 : isClosed ? Self.end - Self.begin : 1))
     }
+
+    @Test("a stall of a running server is marked without a planned fault", arguments: [false, true])
+    func unplanned(isOpen: Bool) throws {
+        var record = try record(.waits, isOpen: isOpen, seconds: 4)
+        (record.availability, record.plan.faults, record.plan.subject) = ([], [], .external)
+        TrialValidity.judge(&record)
+        #expect(record.validity.has(.stoodStill) == !isOpen, "\(record.validity.notes)")
+    }
 }

@@ -175,4 +175,11 @@ struct SlowSurroundingsTests {
         }
         #expect(outcome == .passed)
     }
+
+    @Test("a window of a few operations for each user gives no valid throughput", arguments: [5, 60])
+    func fewWaves(seconds: Int) async throws {
+        let run = try await RealRun("raft --runtime simulator --seed 1 --rtt 1s --duration \(seconds)s")
+        #expect(
+            run.result.errors.contains("fewer than 5 operations") == (seconds == 5), "\(run.result.testDescription)")
+    }
 }

@@ -1,10 +1,12 @@
 extension MetricRow {
-    /// Whether a closed loop hides a fault's stall from a percentile of latency, which is then a lower bound.
+    /// Whether a closed loop hides a stall from a percentile of latency, which is then a lower bound.
     ///
     /// A user that waits has one slow operation, and starts no others. So a stall may take more of the users' time than
     /// lies above the percentile, while the percentile stays far below the stall's length.
     package func hidesStall(atQuantile quantile: Double) -> Bool {
-        guard plan.isClosedLoop, let timely = AvailabilityRecord.timelyShare(of: record.availability),
+        guard plan.isClosedLoop,
+            let timely = AvailabilityRecord.timelyShare(of: record.availability)
+                ?? record.unplannedStallNanoseconds.map({ 1 - Double($0) / Double(record.windowNanoseconds) }),
             timely < quantile, let value = operation.latency(atQuantile: quantile), !value.isLowerBound,
             let longest = operation.longestLatency?.nanoseconds
         else { return false }

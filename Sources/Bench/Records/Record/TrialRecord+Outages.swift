@@ -49,6 +49,23 @@ extension TrialRecord {
             .filter { $0.end == .window && ($0.hasFailures || $0.nanoseconds > long) }.map(\.nanoseconds).max()
     }
 
+    /// The longest time in which a closed loop without faults waited and got no answer; nil if that is below half a
+    /// second, or if the load has such waits by itself.
+    var unplannedStallNanoseconds: UInt64? {
+        let least = max(500_000_000, 2 &* plan.longestHoldNanoseconds)
+        guard plan.isClosedLoop, plan.faults.isEmpty, let timeline,
+            let longestWait = operations.compactMap({ $0.longestLatency?.nanoseconds }).max(), longestWait >= least,
+            let median = allOperations.latency.value(atPercentile: 50)
+        else { return nil }
+        let whole = Int(clamping: windowNanoseconds / timeline.intervalNanoseconds)
+        let answered = (0..<min(whole, timeline.count)).filter {
+            !timeline.histogram(ofInterval: $0).isEmpty || timeline[$0].completed > 0
+        }
+        let empty = zip([-1] + answered, answered + [whole]).map { $1 - $0 - 1 }.max() ?? 0
+        let stall = min(longestWait, UInt64(empty) * timeline.intervalNanoseconds)
+        return stall >= max(least, 20 &* median) ? stall : nil
+    }
+
     /// Whether the record lists its outages. One without faults doesn't, nor one of an earlier revision.
     package var listsOutages: Bool { availability.first?.outages != nil }
 

@@ -129,6 +129,14 @@ package enum TrialValidity {
                 .stoodStill, "\(subject) was stopped for \(nanoseconds / 1_000_000) ms, without a planned fault")
         }
         refuse("the load generator", stoppedFor: record.generator.stoppedNanoseconds ?? 0)
+        // The processes of running servers can't be watched.
+        if record.plan.subject.sharesServers, let stall = record.unplannedStallNanoseconds,
+            Double(stall) > standstillBound * Double(record.windowNanoseconds), !record.validity.has(.stoodStill)
+        {
+            record.validity.refuse(
+                .stoodStill,
+                "nothing was answered for \(stall / 1_000_000) ms, which a closed loop hides; --rate measures it")
+        }
         for incident in record.incidents ?? [] {
             refuse("server \(incident.node)", stoppedFor: incident.stoppedNanoseconds)
             guard let end = incident.end else { continue }
@@ -237,15 +245,20 @@ package enum TrialValidity {
 
     /// On long links, users finish in waves, one for each round trip or more. Fewer waves than this show no trend.
     private static let leastRoundTrips: UInt64 = 40
+    /// With fewer waves, one more or less changes the throughput by over a fifth.
+    private static let leastWaves: UInt64 = 5
 
     private static func judgeSteadiness(_ record: inout TrialRecord) {
         guard let timeline = record.timeline else { return }
         let needed = leastRoundTrips * record.plan.paceOfSurroundings.nanoseconds
         guard record.windowNanoseconds >= needed else {
-            return record.validity.note(
-                .tooFewSamples,
-                "steadiness needs a --duration of \(leastRoundTrips) round trips, \(Quantity.describe(nanoseconds: needed))"
-            )
+            let advice = "a --duration of \(leastRoundTrips) round trips, \(Quantity.describe(nanoseconds: needed))"
+            let median = record.allOperations.latency.value(atPercentile: 50) ?? 0
+            guard record.plan.isClosedLoop, record.windowNanoseconds < leastWaves &* median else {
+                return record.validity.note(.tooFewSamples, "steadiness needs \(advice)")
+            }
+            return record.validity.refuse(
+                .notSteady, "a user ends fewer than \(leastWaves) operations in the window; throughput needs \(advice)")
         }
         let whole = Int(record.windowNanoseconds / timeline.intervalNanoseconds)
         let intervals = timeline.completedPerInterval.prefix(whole).map { Double($0) }
