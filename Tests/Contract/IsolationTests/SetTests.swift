@@ -31,6 +31,10 @@ struct SetTests {
         (add("7", "fail") + read("#{7}"), "add failed", "add failed"),
         (add("7", "fail") + add("7") + read("#{7}"), "correct", "correct"),
         (add("7") + read("nil"), "lost elements", "lost elements"),
+        (
+            add("7") + read("#{7}") + add("8") + "2 :invoke :add 9;1 :invoke :read nil;2 :ok :add 9", "no answer",
+            "no answer"
+        ),
         (add("7"), "never read", "never read"),
         (read("#{}") + add("7"), "unknown", "unknown"),
     ]

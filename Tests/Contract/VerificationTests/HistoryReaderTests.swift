@@ -235,6 +235,35 @@ struct HistoryReaderTests {
         #expect(history.obstacle?.contains("more than 100 operations") == true)
         #expect(lines * line.utf8.count < 70_000, "no more than the 64 KiB that show the format")
     }
+
+    @Test("a completion that stands late in the file ends at its own time")
+    func lateCompletion() throws {
+        let history = try Self.read(
+            """
+            {:process 0, :type :invoke, :f :write, :value 1, :time 100}
+            {:process 1, :type :invoke, :f :read, :value nil, :time 300}
+            {:process 0, :type :ok, :f :write, :value 1, :time 200}
+            """)
+        #expect(history.operations.first?.returnedNanoseconds == 200)
+    }
+
+    @Test(
+        "dates are ordered by their meaning",
+        arguments: [
+            ("2026-01-01T10:00:04.1Z", "2026-01-01T10:00:04.12Z"), ("10:00:01.1", "10:00:03"),
+            ("2024-03-01T00:30:00+01:00", "2024-02-29 23:45:00"), ("2026-01-01T00:10:00Z", "2025-12-31T23:00:00-0130"),
+        ])
+    func dates(earlier: String, later: String) throws {
+        func read(_ start: String, _ end: String) throws {
+            _ = try Self.read(
+                """
+                {:process 0, :type :invoke, :f :write, :value 1, :time "\(start)"}
+                {:process 0, :type :ok, :f :write, :value 1, :time "\(end)"}
+                """)
+        }
+        try read(earlier, later)
+        #expect(throws: HistoryError.self) { try read(later, earlier) }
+    }
 }
 
 /// An invalid history gives an error that names the line and suggests a fix.

@@ -102,7 +102,9 @@ package struct TransactionReader {
             return end(operation, as: event.type == .fail ? .aborted : .unknown, of: process, at: event.time)
         }
         try readSteps(of: event, isAnswered: true) { $0.add($1) }
-        history.end(.committed, process: process, invoked: operation.time, returned: event.time, name: operation.line)
+        history.end(
+            .committed, process: process, invoked: operation.time, returned: event.moment.end(after: operation.time),
+            name: operation.line)
     }
 
     private mutating func name(by event: EventStream.Event) {

@@ -63,7 +63,9 @@ package struct SetCheck {
     private func doubt(about finalRead: Int) -> String? {
         let lastAdd = history.elements.compactMap { $0.firstAcknowledged?.returned }.max() ?? 0
         let start = history.reads[finalRead].span.invoked
-        if start < lastAdd, lastAdd < history.lastAttempt {
+        let adds = history.elements.compactMap(\.firstAcknowledged)
+        let isFinal = adds.allSatisfy { $0.invoked < history.lastAttempt }
+        if isFinal, adds.contains(where: { start < $0.returned ?? 0 && $0.returned ?? 0 < history.lastAttempt }) {
             return "the final read got no answer, so \(lateAdds) acknowledged adds weren't checked"
         }
         let rival = history.reads.indices.first {

@@ -113,7 +113,7 @@ package struct SetHistory {
         }
         let span = Span(
             process: process, line: operation.line, invoked: operation.time,
-            returned: event.type == .ok ? event.time : nil)
+            returned: event.type == .ok ? event.moment.end(after: operation.time) : nil)
         if let element = operation.content {
             if event.type == .fail { elements[Int(element)].hasFailedAdd = true } else { take(span, asAddOf: element) }
         } else if event.type == .ok {

@@ -199,7 +199,8 @@ struct HistoryBuilder {
             KeyValueOperation(
                 kind, key: vocabulary.number(ofKey: begun.key), client: vocabulary.session(of: process),
                 argument: argument, result: result, outcome: outcome, invokedNanoseconds: begun.time,
-                returnedNanoseconds: clock.now), line: line)
+                returnedNanoseconds: outcome == .indeterminate ? clock.now : clock.moment.end(after: begun.time)),
+            line: line)
     }
 
     private mutating func append(_ operation: KeyValueOperation, line: Int) throws(HistoryError) {

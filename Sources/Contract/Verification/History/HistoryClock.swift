@@ -1,7 +1,7 @@
 /// Gives events ascending times. Events count in the order of the file, which their times and indices must confirm.
 ///
-/// Without indices, a time that steps back leaves open whether the file or the clock is right. The file still
-/// counts, but it can't prove a violation of real time.
+/// Without indices, a time that steps back leaves open whether the file or the clock is right. An operation then
+/// counts only for the time that both give it. So `correct` holds for both, and a violation of real time isn't proved.
 package struct HistoryClock {
     /// The clock's state at one event.
     package struct Moment {
@@ -15,6 +15,12 @@ package struct HistoryClock {
         package func checkOrder(after last: Moment) throws(HistoryError) {
             guard let early, let former = last.early ?? last.latest, early.value < former.value else { return }
             throw HistoryClock.disorder("time", early, after: former)
+        }
+
+        /// When an operation with this completion ended, by the file or by its own time if that is earlier.
+        package func end(after invoked: UInt64) -> UInt64 {
+            guard let early, let latest else { return now }
+            return max(invoked + 1, now - min(now, UInt64(latest.value - early.value) + 1))
         }
 
         /// Checks the time of a completion. An operation runs after its invocation was recorded, so it can't end before
@@ -94,9 +100,10 @@ package struct HistoryClock {
         let text = quoted.filter { $0 != "\"" }
         defer { latestText = (text, line) }
         guard let former = latestText ?? latestTime.map({ ("\($0.value)", $0.line) }) else { return }
-        let areDates = text.dropFirst(4).first == "-" && text.count == former.text.count
         let isEarly = Double(text).flatMap { time in Double(former.text).map { time < $0 } }
-        guard isEarly ?? (areDates && text < former.text) else { return }
+        guard isEarly ?? WrittenTime(text).flatMap({ WrittenTime(former.text).map($0.isBefore) }) ?? false else {
+            return
+        }
         throw HistoryError(
             line: line,
             "the event's time \(text.prefix(40)) comes after \(former.text.prefix(40)) of line \(former.line)",
@@ -119,7 +126,7 @@ extension Verdict {
     package func doubted(forLine line: Int?) -> Verdict {
         guard isViolated, let line else { return self }
         return .unknown(
-            reason: "violated in the order of the file, but the time of line \(line) contradicts that order; add "
+            reason: "the time of line \(line) contradicts the order of the file, and the verdict may depend on it; add "
                 + "--ignore-times if the file is right, as Jepsen's are, or sort the events by :time")
     }
 }
