@@ -30,6 +30,7 @@ private struct Forgetful: OutsideSystem {
 
     static let descriptor = SystemDescriptor(
         name: "forgetful", family: .consensus, summary: "a test", source: "none", defaultNodes: 1, nodeRange: 1...1)
+    static let durabilities = [Durability.memory]
     let promise = ConsistencyModel.linearizable
 
     init(options: VariantOptions) {}

@@ -149,6 +149,6 @@ struct FaultSentenceTests {
     func shortWindow() async throws {
         let (_, text) = try await run("raft --rtt 600ms --fault '3s kill leader'")
         #expect(text.contains("20 times as long, so use a longer --duration"), "\(text)")
-        #expect(try await !run("raft --rtt 600ms").record.validity.has(.notSteady))
+        #expect(try await !run("raft --rtt 600ms --duration 10s").record.validity.has(.notSteady))
     }
 }
