@@ -144,8 +144,10 @@ require_swift() {
 }
 
 # Runs `swift build` without debug information. The compiler is a tenth faster with jemalloc and huge pages.
+# Clang leaves the system's headers out of its dependencies, or each update of them by apt would rebuild everything.
 swift_build() {
     allocator=$(pkg-config --variable=libdir jemalloc)/libjemalloc.so
     [ -f "$allocator" ] || allocator=
-    LD_PRELOAD=${LD_PRELOAD:-$allocator} MALLOC_CONF=thp:always swift build -debug-info-format none "$@"
+    CCC_OVERRIDE_OPTIONS='# s/^-MD$/-MMD/' \
+        LD_PRELOAD=${LD_PRELOAD:-$allocator} MALLOC_CONF=thp:always swift build -debug-info-format none "$@"
 }
