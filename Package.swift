@@ -14,7 +14,7 @@ let layers: KeyValuePairs = [
         "Routing", "Ledgers", "Database", "FileSystem",
     ],
     "Runtimes": ["Simulation", "LoopbackRuntime", "Migration", "Ranks"],
-    "Bench": ["Records", "Harness", "Analysis", "Reporting", "Gates"],
+    "Bench": ["Records", "LoadGeneration", "Harness", "Analysis", "Reporting", "Gates"],
     "Catalogue": [
         "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "TransactionRuntimes",
         "RoutingRuntimes", "LedgerRuntimes", "DatabaseRuntimes", "FileSystemRuntimes", "RealSystems", "Systems",
@@ -133,20 +133,26 @@ let package = Package(
                 "ByteCoding", "CZlib", "Measurement", "ProtocolKit", "Statistics", "UserText", "Verification",
                 "Workload",
             ]),
+        // The timed part of a trial. `Harness` plans trials and looks after their servers.
+        .target(
+            name: "LoadGeneration",
+            dependencies: [
+                "ByteCoding", "LoopbackRuntime", "Measurement", "ProtocolKit", "Ranks", "Records", "Simulation",
+                "UserText", "Verification", "Workload",
+            ]),
         .target(
             name: "Harness",
             dependencies: [
-                "ByteCoding", "LoopbackRuntime", "Measurement", "Migration", "Placement", "ProtocolKit", "RESP",
-                "Ranks", "Records",
-                "Simulation", "ThreadLocks", "UserText", "Verification", "Workload",
-                .product(name: "Yams", package: "Yams"),
+                "ByteCoding", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration", "Placement",
+                "ProtocolKit", "RESP", "Ranks", "Records", "Simulation", "ThreadLocks", "UserText", "Verification",
+                "Workload", .product(name: "Yams", package: "Yams"),
             ]),
 
         .target(
             name: "Torture",
             dependencies: [
-                "ByteCoding", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP",
-                "Records", "Verification", "Workload",
+                "ByteCoding", "Harness", "KeyValue", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit",
+                "RESP", "Records", "Verification", "Workload",
             ]),
         .target(
             name: "Analysis",
@@ -156,8 +162,8 @@ let package = Package(
         .target(
             name: "Gates",
             dependencies: [
-                "Analysis", "Harness", "LoopbackRuntime", "Measurement", "ProtocolKit", "Records", "Statistics",
-                "UserText", .product(name: "Yams", package: "Yams"),
+                "Analysis", "Harness", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "Records",
+                "Statistics", "UserText", .product(name: "Yams", package: "Yams"),
             ]),
         .target(
             name: "Reporting",
@@ -168,40 +174,38 @@ let package = Package(
         .target(
             name: "CoordbenchCommand",
             dependencies: [
-                "Analysis", "CJemalloc", "Gates", "Harness", "Isolation", "LoopbackRuntime", "Measurement", "Placement",
-                "ByteCoding", "ProtocolKit", "RESP",
-                "Ranks", "Records", "Reporting", "Simulation", "ThreadLocks", "Torture", "UserText", "Verification",
-                "Workload",
+                "Analysis", "ByteCoding", "CJemalloc", "Gates", "Harness", "Isolation", "LoadGeneration",
+                "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "Ranks", "Records", "Reporting",
+                "Simulation", "ThreadLocks", "Torture", "UserText", "Verification", "Workload",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
         // parallel with each other and with the command, which depends on no system.
-        .target(name: "ConsensusRuntimes", dependencies: ["Consensus", "Harness", "ProtocolKit", "Records"]),
-        .target(name: "FileSystemRuntimes", dependencies: ["FileSystem", "Harness"]),
-        .target(name: "LockRuntimes", dependencies: ["Harness", "Locks"]),
-        .target(name: "LockServiceRuntimes", dependencies: ["Harness", "LockServices"]),
-        .target(name: "CommitRuntimes", dependencies: ["Commit", "Harness"]),
-        .target(name: "TransactionRuntimes", dependencies: ["Harness", "Transactions"]),
-        .target(name: "DatabaseRuntimes", dependencies: ["Database", "Harness"]),
-        .target(name: "RoutingRuntimes", dependencies: ["Harness", "Routing"]),
-        .target(name: "LedgerRuntimes", dependencies: ["Harness", "Ledgers"]),
+        .target(name: "ConsensusRuntimes", dependencies: ["Consensus", "LoadGeneration"]),
+        .target(name: "FileSystemRuntimes", dependencies: ["FileSystem", "LoadGeneration"]),
+        .target(name: "LockRuntimes", dependencies: ["LoadGeneration", "Locks"]),
+        .target(name: "LockServiceRuntimes", dependencies: ["LoadGeneration", "LockServices"]),
+        .target(name: "CommitRuntimes", dependencies: ["Commit", "LoadGeneration"]),
+        .target(name: "TransactionRuntimes", dependencies: ["LoadGeneration", "Transactions"]),
+        .target(name: "DatabaseRuntimes", dependencies: ["Database", "LoadGeneration"]),
+        .target(name: "RoutingRuntimes", dependencies: ["LoadGeneration", "Routing"]),
+        .target(name: "LedgerRuntimes", dependencies: ["Ledgers", "LoadGeneration"]),
         // The drivers and deployments of etcd, ZooKeeper, Consul, PostgreSQL and Redis.
         .target(
             name: "RealSystems",
             dependencies: [
-                "ByteCoding", "CClientLibraries", "CLinux", "CSeccomp", "Commit", "Harness", "KeyValue", "LockServices",
-                "Locks",
-                "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "Ranks", "Records", "UserText",
-                "Isolation", "Transactions", "Verification", "Workload",
+                "ByteCoding", "CClientLibraries", "CLinux", "CSeccomp", "Commit", "Harness", "Isolation", "KeyValue",
+                "LoadGeneration", "LockServices", "Locks", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit",
+                "RESP", "Ranks", "Records", "Transactions", "UserText", "Verification", "Workload",
             ]),
         .target(
             name: "Systems",
             dependencies: [
-                "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Harness", "LedgerRuntimes", "Ledgers",
-                "FileSystem", "FileSystemRuntimes", "LockRuntimes",
-                "LockServiceRuntimes", "LockServices", "Database", "DatabaseRuntimes",
-                "Locks", "Placement", "ProtocolKit", "RealSystems", "Routing", "RoutingRuntimes", "ThreadLocks",
-                "TransactionRuntimes", "Transactions",
+                "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Database", "DatabaseRuntimes",
+                "FileSystem", "FileSystemRuntimes", "Harness", "LedgerRuntimes", "Ledgers", "LoadGeneration",
+                "LockRuntimes", "LockServiceRuntimes", "LockServices", "Locks", "Placement", "ProtocolKit",
+                "RealSystems", "Records", "Routing", "RoutingRuntimes", "ThreadLocks", "TransactionRuntimes",
+                "Transactions",
             ]),
         .executableTarget(
             name: "coordbench", dependencies: ["CoordbenchCommand", "Harness", "Systems"], plugins: ["Distribute"]),
@@ -215,6 +219,7 @@ let package = Package(
             ]),
 
         // tests
+        .target(name: "Tier", path: "Tests/Tier"),
         .testTarget(name: "ByteCodingTests", dependencies: ["CLinux", "ByteCoding"]),
         .testTarget(name: "MeasurementTests", dependencies: ["Measurement"]),
         .testTarget(name: "StatisticsTests", dependencies: ["Statistics", "Workload"], exclude: ["Reference"]),
@@ -235,9 +240,8 @@ let package = Package(
         .testTarget(
             name: "ConsensusTests",
             dependencies: [
-                "ByteCoding", "Consensus", "KeyValue", "ProtocolKit", "RESP", "Replication", "Simulation",
-                "Verification",
-                "Workload",
+                "ByteCoding", "Consensus", "KeyValue", "ProtocolKit", "RESP", "Replication", "Simulation", "Tier",
+                "Verification", "Workload",
             ]),
         .testTarget(
             name: "LocksTests",
@@ -248,8 +252,8 @@ let package = Package(
         .testTarget(
             name: "LockServicesTests",
             dependencies: [
-                "ByteCoding", "Harness", "LockServices", "Locks", "LoopbackRuntime", "Measurement", "ProtocolKit",
-                "RESP", "Records", "Simulation", "Workload",
+                "ByteCoding", "Harness", "LoadGeneration", "LockServices", "Locks", "LoopbackRuntime", "Measurement",
+                "ProtocolKit", "RESP", "Records", "Simulation", "Workload",
             ]),
         .testTarget(
             name: "CommitTests",
@@ -270,12 +274,12 @@ let package = Package(
             name: "LedgersTests", dependencies: ["ByteCoding", "KeyValue", "Ledgers", "ProtocolKit"]),
         .testTarget(
             name: "SimulationTests",
-            dependencies: ["Simulation", "ByteCoding", "ProtocolKit", "RESP", "Verification", "Workload"]),
+            dependencies: ["ByteCoding", "ProtocolKit", "RESP", "Simulation", "Tier", "Verification", "Workload"]),
         .testTarget(
             name: "LoopbackRuntimeTests",
             dependencies: [
-                "Workload", "Measurement", "KeyValue", "ByteCoding", "LoopbackRuntime", "ProtocolKit", "Consensus",
-                "RESP",
+                "ByteCoding", "Consensus", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Tier",
+                "Workload",
             ]),
         .testTarget(
             name: "MigrationTests", dependencies: ["ByteCoding", "LoopbackRuntime", "Migration", "ProtocolKit"]),
@@ -283,16 +287,15 @@ let package = Package(
         .testTarget(
             name: "HarnessTests",
             dependencies: [
-                "ByteCoding", "Commit", "Consensus", "Harness", "KeyValue", "Locks", "LoopbackRuntime", "Measurement",
-                "ProtocolKit",
-                "RESP", "Ranks",
-                "Records", "Simulation", "Statistics", "Systems", "ThreadLocks", "Verification", "Workload",
+                "ByteCoding", "Commit", "Consensus", "Harness", "KeyValue", "LoadGeneration", "Locks",
+                "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Ranks", "Records", "Simulation", "Statistics",
+                "Systems", "ThreadLocks", "Tier", "Verification", "Workload",
             ]),
         .testTarget(
             name: "AnalysisTests",
             dependencies: [
-                "Analysis", "Gates", "Harness", "Measurement", "ProtocolKit", "Records", "Statistics", "Systems",
-                "Verification", "Workload",
+                "Analysis", "Gates", "Harness", "LoadGeneration", "Measurement", "ProtocolKit", "Records", "Statistics",
+                "Systems", "Verification", "Workload",
             ]),
         .testTarget(
             name: "ReportingTests",
@@ -315,9 +318,9 @@ let package = Package(
             name: "CommandTests",
             dependencies: [
                 "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Harness", "Isolation", "KeyValue",
-                "Ledgers",
-                "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics",
-                "Systems", "Torture", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
+                "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records",
+                "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText", "Verification", "Workload",
+                .product(name: "Yams", package: "Yams"),
             ],
             exclude: [
                 "Lies/products", "RealSystems/bystander.py", "RealSystems/small_store.py", "RealSystems/split_brain.py",
@@ -327,7 +330,7 @@ let package = Package(
 )
 
 // A test target lies in the layer of the module that it is named after.
-for target in package.targets where target.type != .plugin {
+for target in package.targets where target.type != .plugin && target.path == nil {
     let module = target.isTest ? String(target.name.dropLast("Tests".count)) : target.name
     let layer = layers.first { $0.value.contains(module) }?.key ?? "Tools"
     target.path = "\(target.isTest ? "Tests" : "Sources")/\(layer)/\(target.name)"
@@ -353,29 +356,31 @@ let swiftTargets = package.targets.filter {
 // them. Checks of exclusive access would cost a tenth of the throughput; debug builds and tests keep them. Code that is
 // never timed isn't optimised, which shortens the build. Since Swift 6.2, a dependency may have such flags.
 let untimed: Set = [
-    "Records", "Migration", "Analysis", "Gates", "Reporting", "Torture", "CoordbenchCommand", "coordbench",
+    "Records", "Migration", "Harness", "Analysis", "Gates", "Reporting", "Torture", "CoordbenchCommand", "coordbench",
 ]
-let speed = ["-cross-module-optimization", "-enforce-exclusivity=unchecked"]
+// `Benchmarks/run` passes -Onone for the sake of other packages' code, and only a flag of the frontend overrides that.
+let speed = ["-Xfrontend", "-O", "-cross-module-optimization", "-enforce-exclusivity=unchecked"]
 // The drivers of real systems spend their time in the kernel, and inlining their many closures would double their build.
-let compact = ["RealSystems": ["-Osize", "-enforce-exclusivity=unchecked"]]
+let compact = ["RealSystems": ["-Xfrontend", "-Osize", "-enforce-exclusivity=unchecked"]]
 for target in swiftTargets {
     let flags = untimed.contains(target.name) ? ["-Onone"] : compact[target.name] ?? speed
-    target.swiftSettings = [.unsafeFlags(flags, .when(configuration: .release))]
+    target.swiftSettings = [.unsafeFlags(flags + ["-no-emit-module-separately-wmo"], .when(configuration: .release))]
 }
 
-// `Tests/run` optimises as a release does, but keeps assertions and the checks of exclusive access. So one build serves
-// the tests and the gates of `.ci/run`. This isn't the default, because it hinders a debugger.
+// `Tests/run` optimises the algorithms and runtimes, but keeps assertions and the checks of exclusive access. So one build
+// serves the tests and the gates of `.ci/run`. This isn't the default, because it hinders a debugger.
 if Context.environment["COORDBENCH_TEST_BUILD"] == "1" {
     let whole = [
         "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2", "-no-emit-module-separately-wmo",
+        "-Xfrontend", "-enable-single-module-llvm-emission",
     ]
-    let checked = ["-O", "-cross-module-optimization", "-assert-config", "Debug"]
+    let checked = ["-Osize", "-cross-module-optimization", "-assert-config", "Debug"]
+    // Optimising these takes longer than it saves. The runtimes are specialised for one family, which a test looks at.
+    let plain = untimed.union(["Variants", "UserText", "Ranks", "ThreadLocks", "FuzzTargets", "RealSystems", "Systems"])
+        .union(swiftTargets.map(\.name).filter { $0.hasSuffix("Runtimes") && $0 != "FileSystemRuntimes" })
     for target in swiftTargets + package.targets.filter(\.isTest) {
-        // Optimising these takes longer than it saves.
-        let isOptimised =
-            !target.isTest && !untimed.union(["ThreadLocks", "FuzzTargets", "RealSystems"]).contains(target.name)
-        let flags = SwiftSetting.unsafeFlags(whole + (isOptimised ? checked : []), .when(configuration: .debug))
-        target.swiftSettings = (target.swiftSettings ?? []) + [flags]
+        let flags = whole + (target.isTest || plain.contains(target.name) ? [] : checked)
+        target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(flags, .when(configuration: .debug))]
     }
 }
 

@@ -1,4 +1,4 @@
-"""Runs the built tests, each suite in a process of its own, and lists the failed and the slowest suites.
+"""Runs the built tests, in several processes, and lists the failed and the slowest suites.
 
 In one process all tests start at once, and starve those that talk to servers. Here a suite runs one test at a time.
 More suites start when a processor has time, so those that mostly wait still overlap.
@@ -21,8 +21,8 @@ PROCESSORS = len(os.sched_getaffinity(0))
 MOST_AT_ONCE = 4 * PROCESSORS
 LOOK_SECONDS = 0.25
 LIMIT_SECONDS = 3600
-# These modules have the long suites, which shouldn't start last.
-FIRST_MODULES = ("CommandTests.", "HarnessTests.")
+# These modules have the long suites, which start first. Any other module counts as one suite, since a start takes 0.3 s.
+FIRST_MODULES = ("CommandTests.", "HarnessTests.", "LoopbackRuntimeTests.")
 
 
 @dataclass
@@ -62,9 +62,9 @@ class Suite:
 def find_suites(program: Path, logs: Path, pattern: str) -> list[Suite]:
     command = [str(program), "--testing-library", "swift-testing"]
     tests = subprocess.check_output([*command, "--list-tests"], text=True).splitlines()
-    names = {test.split("/")[0] for test in tests}
+    names = {test.split("/" if test.startswith(FIRST_MODULES) else ".")[0] for test in tests}
     return [
-        Suite(name, [*command, "--no-parallel", "--filter", f"^{re.escape(name)}/"], logs / f"{name}.log")
+        Suite(name, [*command, "--no-parallel", "--filter", f"^{re.escape(name)}[./]"], logs / f"{name}.log")
         for name in sorted(names, key=lambda name: (not name.startswith(FIRST_MODULES), name))
         if re.search(pattern, name)
     ]
@@ -130,11 +130,13 @@ def report(suites: list[Suite]) -> bool:
         print(times(suite))
     failed = [suite for suite in suites if not suite.has_passed]
     for suite in failed:
-        lines = [line for line in suite.output.splitlines() if not line.startswith(("◇", "✔"))]
+        lines = [line for line in suite.output.splitlines() if not line.startswith(("◇", "✔", "➜"))]
+        first = next((place for place, line in enumerate(lines) if line.startswith("✘")), 0)
         print(f"\n{suite.name} ended with status {suite.status}. All its output is in {suite.log}")
-        print("\n".join(line[:1000] for line in lines[:60]))
+        print("\n".join(line[:1000] for line in lines[first : first + 60]))
     if failed:
-        print(f"\nTo repeat them: Tests/run --filter {shlex.quote('|'.join(suite.name for suite in failed))}")
+        tier = " --all" if os.environ.get("COORDBENCH_ALL_TESTS") == "1" else ""
+        print(f"\nTo repeat them: Tests/run{tier} --filter {shlex.quote('|'.join(suite.name for suite in failed))}")
     print(f"suites: {len(suites) - len(failed)} passed, {len(failed)} failed")
     return bool(suites) and not failed
 

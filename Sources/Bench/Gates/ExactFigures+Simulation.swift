@@ -1,5 +1,6 @@
 import Analysis
 import Harness
+import LoadGeneration
 import Measurement
 import ProtocolKit
 import Records

@@ -1,4 +1,5 @@
 import Harness
+import Records
 
 extension SystemCatalogue {
     /// Adds etcd, ZooKeeper, Consul, PostgreSQL and Redis.
@@ -9,7 +10,7 @@ extension SystemCatalogue {
         add(ZooKeeperSystem.self)
         add(ConsulSystem.self)
         add(PostgreSQLSystem.self)
-        add(redis: RedisSystem.self, aliases: ["valkey"], plain: singleServerLoad)
+        add(redis: RedisSystem.self, load: LoadEntry(RedisSystem.self), aliases: ["valkey"], plain: singleServerLoad)
         add(EtcdWatchSystem.self, ignoring: [.keyCount, .keys, .threads])
         add(ZooKeeperWatchSystem.self, ignoring: [.keyCount, .keys, .threads])
         add(EtcdLockSystem.self)
@@ -20,5 +21,9 @@ extension SystemCatalogue {
         add(RedisServerRedlockSystem.self)
         add(PostgreSQLBankSystem.self)
         add(PostgreSQLTransactionSystem.self)
+    }
+
+    private mutating func add<System: OutsideSystem>(_ system: System.Type, ignoring settings: [TrialSetting]) {
+        add(system, load: LoadEntry(system).ignoring(settings))
     }
 }

@@ -9,6 +9,7 @@ import FileSystemRuntimes
 import Harness
 import LedgerRuntimes
 import Ledgers
+import LoadGeneration
 import LockRuntimes
 import LockServiceRuntimes
 import LockServices
@@ -16,6 +17,7 @@ import Locks
 import Placement
 import ProtocolKit
 import RealSystems
+import Records
 import Routing
 import RoutingRuntimes
 import ThreadLocks
@@ -26,23 +28,46 @@ extension SystemCatalogue {
     /// Every system that comes with this project.
     public static let all: SystemCatalogue = {
         var catalogue = SystemCatalogue()
-        catalogue.addConsensus()
-        catalogue.addLedgers()
-        catalogue.addFileSystem()
-        catalogue.addLocks()
-        catalogue.addLockServices()
-        catalogue.addCommit()
-        catalogue.addTransactions()
-        catalogue.addDatabases()
+        var (first, routing) = (CompiledFamily(), CompiledFamily())
+        first.addConsensus()
+        first.addLedgers()
+        first.addFileSystem()
+        first.addLocks()
+        first.addLockServices()
+        first.addCommit()
+        first.addTransactions()
+        first.addDatabases()
+        routing.addRouting()
+        catalogue.add(first)
         for lock in ThreadLockCatalogue.entries { catalogue.add(CatalogueEntry(threadLock: lock)) }
         catalogue.add(.threadStack)
         for function in PlacementCatalogue.entries { catalogue.add(CatalogueEntry(placement: function)) }
-        catalogue.addRouting()
-        catalogue.addServersElsewhere()
-        catalogue.addRealSystems(singleServerLoad: singleServerLoad)
+        catalogue.add(routing)
+        guard let singleServer = try? catalogue.cluster(named: UnreplicatedSystem.descriptor.name) else {
+            preconditionFailure("the single server is among the replicated systems")
+        }
+        catalogue.addServersElsewhere(load: singleServer.load)
+        catalogue.addRealSystems(singleServerLoad: singleServer.load)
         catalogue.markChecked()
         return catalogue
     }()
+
+    private mutating func add(_ family: CompiledFamily) {
+        for system in family.systems { add(CatalogueEntry(cluster: ClusterEntry(compiled: system))) }
+    }
+
+    /// Adds external servers, which belong to no family and are reached by address. The load uses the client for a
+    /// single key-value server. Their theoretical operation costs are unknown.
+    private mutating func addServersElsewhere(load: LoadEntry) {
+        add(
+            CatalogueEntry(
+                SystemDescriptor(
+                    name: "resp", family: .consensus,
+                    summary: "any server that speaks the Redis protocol; needs connect: host:port",
+                    source: "Redis serialization protocol specification, version 2", defaultNodes: 1, nodeRange: 1...64),
+                subject: .external, aliases: ServerIdentity.names.filter { !ServerIdentity.managed.contains($0) },
+                client: load))
+    }
 }
 
 /// The families of systems whose nodes exchange messages.

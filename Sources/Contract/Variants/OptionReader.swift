@@ -168,6 +168,7 @@ extension PlantedFault {
 
 extension SystemDescriptor {
     /// Creates a descriptor from the declarations in an options type.
+    @inline(never) @_semantics("optimize.no.crossmodule")
     public init<Options: SystemOptions>(
         name: String, family: Family, summary: String, source: String, options: Options.Type, defaultNodes: Int,
         nodeRange: ClosedRange<Int>

@@ -24,24 +24,9 @@ public struct SimulatedSystem: Sendable {
     /// Wraps the given system type.
     @inlinable
     public init<System: ClusterSystem>(_ system: System.Type) {
-        self.init(
-            descriptor: System.descriptor, crashPoints: System.crashPoints, kinds: System.ProvidedService.kinds,
-            operationKinds: System.operationKinds,
-            defaultMix: System.defaultMix, rareOptions: { System.rareOptions(seed: $0) },
-            circumstances: { System.circumstances(for: $0) },
-            costs: { options, nodes throws(OptionError) in
-                try System(options: options, mutation: nil).costs(nodes: nodes)
-            },
-            faultWorld: { options throws(OptionError) in
-                let system = try System(options: options.variant, mutation: options.mutation)
-                try system.check(nodes: options.nodes)
-                return FaultWorld(system, nodes: options.nodes, durability: options.durability)
-            },
-            engine: { options throws(OptionError) in
-                let system = try System(options: options.variant, mutation: options.mutation)
-                return SystemUnderTest(system, options: options).engine()
-            },
-            hasSeats: { System.seat(ofClient: 0, nodes: $0) != System.seat(ofClient: 1, nodes: $0) })
+        self.init(erased: system) { options throws(OptionError) in
+            SystemUnderTest(try System.make(options.variant, mutation: options.mutation), options: options).engine()
+        }
     }
 
     /// Wraps a stand-in. Its type isn't known when the simulator is compiled, so its steps are slower.
@@ -50,29 +35,33 @@ public struct SimulatedSystem: Sendable {
         self = wrap(standIn.system)
     }
 
-    @usableFromInline
-    init(
-        descriptor: SystemDescriptor, crashPoints: [CrashPoint], kinds: [String], operationKinds: [String],
-        defaultMix: String,
-        rareOptions: @escaping @Sendable (UInt64) -> VariantOptions,
-        circumstances: @escaping @Sendable (String?) -> Circumstances,
-        costs: @escaping @Sendable (VariantOptions, Int) throws(OptionError) -> [OperationCost],
-        faultWorld: @escaping @Sendable (SimulationOptions) throws(OptionError) -> FaultWorld,
-        engine: @escaping @Sendable (SimulationOptions) throws(OptionError) -> Engine,
-        hasSeats: @escaping @Sendable (Int) -> Bool
+    @usableFromInline @inline(never) @_semantics("optimize.no.crossmodule")
+    init<System: ClusterSystem>(
+        erased _: System.Type, engine: @escaping @Sendable (SimulationOptions) throws(OptionError) -> Engine
     ) {
-        guard let mix = try? OperationMix(parsing: defaultMix, allowedKinds: operationKinds) else {
-            preconditionFailure("the default mix of \(descriptor.name) is not a mix of its kinds")
+        guard let mix = try? OperationMix(parsing: System.defaultMix, allowedKinds: System.operationKinds) else {
+            preconditionFailure("the default mix of \(System.descriptor.name) is not a mix of its kinds")
         }
-        self.descriptor = descriptor
-        self.crashPoints = crashPoints
-        self.kinds = kinds
-        self.defaultMix = mix
-        self.rareOptions = rareOptions
-        self.circumstances = circumstances
-        self.costs = costs
-        self.faultWorld = faultWorld
+        (descriptor, crashPoints) = (System.descriptor, System.crashPoints)
+        (kinds, defaultMix) = (System.ProvidedService.kinds, mix)
+        rareOptions = { System.rareOptions(seed: $0) }
+        circumstances = { System.circumstances(for: $0) }
+        costs = { options, nodes throws(OptionError) in try System(options: options, mutation: nil).costs(nodes: nodes)
+        }
+        faultWorld = { options throws(OptionError) in
+            let system = try System(options: options.variant, mutation: options.mutation)
+            try system.check(nodes: options.nodes)
+            return FaultWorld(system, nodes: options.nodes, durability: options.durability)
+        }
         self.engine = engine
-        self.hasSeats = hasSeats
+        hasSeats = { System.seat(ofClient: 0, nodes: $0) != System.seat(ofClient: 1, nodes: $0) }
+    }
+}
+
+extension ClusterSystem {
+    /// The initialiser, as one function that isn't copied into each of the runtimes' closures.
+    @inlinable @inline(never)
+    package static func make(_ options: VariantOptions, mutation: String?) throws(OptionError) -> Self {
+        try Self(options: options, mutation: mutation)
     }
 }

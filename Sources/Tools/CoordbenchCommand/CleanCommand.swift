@@ -1,5 +1,6 @@
 import ArgumentParser
 import Harness
+import LoadGeneration
 import Records
 import UserText
 

@@ -1,6 +1,7 @@
 import Analysis
 import Gates
 import Harness
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import Placement

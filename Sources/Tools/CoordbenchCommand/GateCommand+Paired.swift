@@ -1,7 +1,8 @@
-import Records
 import Analysis
 import Gates
 import Harness
+import LoadGeneration
+import Records
 import Reporting
 
 /// Compares the builds or servers of a gate's paired checks.

@@ -1,6 +1,7 @@
-import Records
 import ArgumentParser
 import Harness
+import LoadGeneration
+import Records
 import Reporting
 
 /// `coordbench run`

@@ -1,6 +1,7 @@
 import Dispatch
 import Glibc
 import Harness
+import LoadGeneration
 import Ranks
 
 /// Turns SIGINT, SIGTERM and SIGHUP into a request to stop while the instance exists. A second signal ends the process.

@@ -1,7 +1,8 @@
-import Records
 import ArgumentParser
 import Harness
+import LoadGeneration
 import ProtocolKit
+import Records
 import Simulation
 
 /// `coordbench simulate`

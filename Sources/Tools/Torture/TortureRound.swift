@@ -1,4 +1,5 @@
 import Harness
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit

@@ -1,4 +1,5 @@
 import Harness
+import LoadGeneration
 import Measurement
 
 /// Tries to make coordbench's own servers lose, duplicate or wrongly refuse operations.

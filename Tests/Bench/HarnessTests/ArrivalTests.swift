@@ -2,6 +2,7 @@ import Testing
 import Workload
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 @Suite("A trial's arrivals")

@@ -3,6 +3,7 @@ import Systems
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 @Suite("Faults of a trial")

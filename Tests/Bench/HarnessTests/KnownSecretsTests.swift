@@ -1,4 +1,5 @@
 import Harness
+import LoadGeneration
 import Testing
 
 @Suite("Known secrets")

@@ -2,6 +2,7 @@ import Synchronization
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 
 @Suite("Telling a load's names from an application's")
 struct LeftoverTests {

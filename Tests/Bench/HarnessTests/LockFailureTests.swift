@@ -2,6 +2,7 @@ import ProtocolKit
 import Records
 import Systems
 import Testing
+import Tier
 
 @testable import Harness
 
@@ -28,10 +29,12 @@ struct LockFailureTests {
 
     @Test(
         "in a partition a single server's failure breaks Redlock, but not a replicated lock",
-        arguments: [
-            ("redlock", [.clockJumpInPartition]), ("raft-lock", []),
-            ("redlock[restart=forget]", [.clockJumpInPartition, .lostDataInPartition]),
-        ] as [(String, Set<LockFailureRecord.Case>)])
+        arguments: Tier.sample(
+            1,
+            of: [
+                ("redlock", [.clockJumpInPartition]), ("raft-lock", []),
+                ("redlock[restart=forget]", [.clockJumpInPartition, .lostDataInPartition]),
+            ] as [(String, Set<LockFailureRecord.Case>)]))
     func partitions(variant: String, broken: Set<LockFailureRecord.Case>) throws {
         let found = try records(variant).values.filter(\.failure.hasPartition)
         #expect(found.count { $0.longestWaitNanoseconds != nil } == 2)

@@ -2,6 +2,7 @@ import ProtocolKit
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 /// Five seconds of arrivals, with a fault at second 1. Times are in milliseconds.

@@ -7,6 +7,7 @@ import Testing
 import Verification
 
 @testable import Harness
+@testable import LoadGeneration
 
 /// Loses every request of a user, and serves every probe.
 private struct Forgetful: OutsideSystem {

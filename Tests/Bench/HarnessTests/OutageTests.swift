@@ -2,6 +2,7 @@ import ProtocolKit
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 /// One user, or one stream of arrivals, with an operation every millisecond and an outage from second 1 to second 2.

@@ -3,6 +3,7 @@ import Records
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 
 @Suite("The rules for retries")
 struct RetriesTests {

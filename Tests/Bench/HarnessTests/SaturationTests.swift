@@ -5,6 +5,7 @@ import Statistics
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 @Suite("A search for the highest rate")

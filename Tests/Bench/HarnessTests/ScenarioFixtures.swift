@@ -4,6 +4,7 @@ import ProtocolKit
 import Synchronization
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 /// A catalogue of invented systems, one of each subject, so that plans are tested apart from the algorithms.
@@ -66,7 +67,8 @@ func inTrialEnvironment<Value: Sendable>(
         let folder = ScratchFolder()
         return try body(
             TrialEnvironment(
-                host: try HostFacts.current(folder: folder.path), floor: try MachineFloor.measure(folder: folder.path),
+                host: try HostFacts.current(folder: folder.path),
+                floor: try MachineFloor.measure(folder: folder.path, isUsed: false, Interruption()),
                 allocations: .unavailable, dataFolder: folder.path, executable: "/none", interruption: interruption))
     }
 }

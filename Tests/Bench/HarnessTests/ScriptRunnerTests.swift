@@ -3,6 +3,7 @@ import ProtocolKit
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 
 @Suite("A script that must succeed")
 struct ScriptRunnerTests {

@@ -27,7 +27,7 @@ struct SettlingTests {
         arguments: ["", "rate: 3000", "mix: 'get=1,put=1,cas=1,delete=1,increment=1'"])
     func pieces(load: String) async throws {
         let record = try await Self.run(
-            "systems: unreplicated, duration: 400ms, warm-up: 20ms, key-count: 20" + (load.isEmpty ? "" : ", " + load),
+            "systems: unreplicated, duration: 400ms, warm-up: 0s, key-count: 20" + (load.isEmpty ? "" : ", " + load),
             piece: 50)
         #expect(record.windowNanoseconds == 400_000_000)
         #expect(record.arrivals.isBalanced, "\(record.arrivals.sentence)")

@@ -2,6 +2,7 @@ import Testing
 import Workload
 
 @testable import Harness
+@testable import LoadGeneration
 
 @Suite("Shapes of a trial's rate")
 struct ShapeTests {

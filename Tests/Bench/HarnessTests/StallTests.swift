@@ -7,6 +7,7 @@ import Testing
 import Workload
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 /// A server in virtual time that stalls once. With the real schedule and recorder it gives the same results on every

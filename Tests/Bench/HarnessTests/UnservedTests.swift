@@ -6,6 +6,7 @@ import Testing
 import Workload
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 @Suite("An operation that is offered and never served")

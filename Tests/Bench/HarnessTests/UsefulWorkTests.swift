@@ -5,6 +5,7 @@ import Systems
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 @Suite("Throughput is useful work")

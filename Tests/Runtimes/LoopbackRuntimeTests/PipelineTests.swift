@@ -2,6 +2,7 @@ import Consensus
 import ProtocolKit
 import RESP
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
@@ -10,7 +11,7 @@ import Testing
 struct PipelineTests {
     @Test(
         "a read sees the writes that its connection sent before it, and none that it sent later",
-        arguments: ReadModes.all, [Durability.memory, .synced])
+        arguments: Tier.sample(5, of: ReadModes.all), [Durability.memory, .synced])
     private func order(mode: ReadModes.Mode, durability: Durability) async throws {
         #expect(try await onThread { try mode.wrongAnswers(durability) } == [])
     }

@@ -1,6 +1,7 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @Suite("The phases of a run")
 struct PhaseTests {
@@ -8,7 +9,9 @@ struct PhaseTests {
         "\((summary.failures + summary.unknown).first.map { "seed \($0.seed): \($0.outcome)" } ?? "")"
     }
 
-    @Test("a fault-tolerant system passes under every fault, healed for all or for a quorum", arguments: [3, 5])
+    @Test(
+        "a fault-tolerant system passes under every fault, healed for all or for a quorum",
+        arguments: Tier.sample(1, of: [3, 5]))
     func quorums(nodes: Int) throws {
         var options = SimulationOptions.chaos(for: MarkSystem.self)
         options.nodes = nodes

@@ -104,9 +104,11 @@ struct TransactionJudgeTests {
         #expect(honest.verdict == .correct && !forgetful.verdict.isCorrect)
     }
 
-    @Test("a balance or a list's length that nobody wrote is a violation at every level", arguments: [0, 2])
-    func invented(mix: Int) throws {
-        var run = try SerialRun(Self.mixes[mix], level: .readCommitted)
+    @Test(
+        "a balance or a list's length that nobody wrote is a violation at every level", arguments: [0, 2],
+        IsolationLevel.allCases)
+    func invented(mix: Int, level: IsolationLevel) throws {
+        var run = try SerialRun(Self.mixes[mix], level: level)
         run.run(200)
         run.values = try run.values.mapValues { value in
             var (length, elements) = (value.length, value.elements)

@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import Tier
 
 @Suite("coordbench calibrate", .serialized)
 struct CalibrateTests {
@@ -10,7 +11,9 @@ struct CalibrateTests {
     ]
     private static let quick = ["COORDBENCH_QUICK": "1"]
 
-    @Test("calibrate records a pool and real gates, adds to an existing folder, and reports", .timeLimit(.minutes(20)))
+    @Test(
+        "calibrate records a pool and real gates, adds to an existing folder, and reports", .enabled(if: Tier.isAll),
+        .timeLimit(.minutes(20)))
     func records() async throws {
         try await TemporaryFolder.with { folder in
             let first = try await Command.run(

@@ -1,13 +1,15 @@
 import Testing
+import Tier
 
 @Suite("A clock jump on real servers", .timeLimit(.minutes(20)), .serialized)
 struct ClockJumpTests {
     @Test(
         "ends leases early only where they follow the wall clock",
-        arguments: [
-            ("redis-lock", "processes", true), ("redis-lock", "shared", true), ("lock-server", "shared", false),
-        ]
-    )
+        arguments: Tier.sample(
+            1,
+            of: [
+                ("redis-lock", "processes", true), ("redis-lock", "shared", true), ("lock-server", "shared", false),
+            ]))
     func leases(system: String, isolation: String, isBroken: Bool) async throws {
         // Several jumps, so that one falls early in a hold even on a busy machine.
         let jumps = (1...9).flatMap { ["--fault", "\($0 * 400)ms clock jump 0 60s"] }

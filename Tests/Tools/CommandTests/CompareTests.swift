@@ -1,8 +1,9 @@
-import Records
 import Analysis
 import Foundation
 import Harness
+import Records
 import Testing
+import Tier
 
 @Suite("Comparing", .serialized)
 struct CompareTests {
@@ -60,7 +61,7 @@ struct CompareTests {
         }
     }
 
-    @Test("two builds starts each arm's nodes from a copy of its own program")
+    @Test("two builds starts each arm's nodes from a copy of its own program", .enabled(if: Tier.isAll))
     func builds() async throws {
         try await TemporaryFolder.with { folder in
             // A wrapper that logs its arguments and then executes the real program.
@@ -87,7 +88,7 @@ struct CompareTests {
         }
     }
 
-    @Test("two folders matches cells with equal settings, and refuses incomparable results")
+    @Test("two folders matches cells with equal settings, and refuses incomparable results", .enabled(if: Tier.isAll))
     func folders() async throws {
         try await TemporaryFolder.with { folder in
             let load = [

@@ -1,25 +1,28 @@
 @testable import Records
-import KeyValue
 import Consensus
 import Dispatch
 import Foundation
+import KeyValue
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
 import Systems
 import Testing
+import Tier
 import Verification
 import Workload
 
 @testable import Harness
+@testable import LoadGeneration
 
 @Suite("When the power fails in all node processes at once", .serialized)
 struct CrashTests {
-    @Test("twenty times, nothing acknowledged is lost and nothing is applied twice")
+    @Test("again and again, nothing acknowledged is lost and nothing is applied twice")
     func survives() async throws {
-        let outcome = try await CrashRun(cuts: 20, seed: 7, skipsSync: false).run()
+        let cuts = Tier.isAll ? 20 : 6
+        let outcome = try await CrashRun(cuts: cuts, seed: 7, skipsSync: false).run()
         #expect(outcome.verdicts.map(\.verdict) == [.correct], "\(outcome.verdicts)")
-        #expect(outcome.acknowledged > 20 * CrashRun.operationsBetweenCuts)
+        #expect(outcome.acknowledged > cuts * CrashRun.operationsBetweenCuts)
         #expect(outcome.lostBytes > 0, "no cut lost anything: the test shows nothing")
     }
 

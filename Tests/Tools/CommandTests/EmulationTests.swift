@@ -1,6 +1,7 @@
 import Foundation
 import Records
 import Testing
+import Tier
 
 extension TrialRecord {
     fileprivate func figure(_ name: String) throws -> Double {
@@ -36,10 +37,10 @@ struct EmulationTests {
 
     @Test(
         "a real server's links and syncs are slow too",
-        arguments: [("etcd", 50e6), ("postgresql", 40e6), ("redis", 40e6)])
+        arguments: Tier.sample(1, of: [("etcd", 50e6), ("postgresql", 40e6), ("redis", 40e6)]))
     func real(system: String, least: Double) async throws {
         let line = "\(system) --rtt 20ms --sync-latency 20ms --clients 1 --mix put \(Self.short)"
-        let run = try await RealRun.until(line, from: 1) { $0.allOperations.completed > 0 }
+        let run = try await RealRun.showing(line, requests: 10) { $0.allOperations.completed > 0 }
         #expect(try #require(run.records.first, "\(run.result.testDescription)").figure("p50") >= least)
     }
 
@@ -64,8 +65,8 @@ struct EmulationTests {
         let faults =
             "100ms kill c0; 200ms restart c0; 300ms pause c1; 400ms resume c1; 500ms delay 0>1 5ms; 600ms slow disk 1 x5; "
             + "700ms sync error follower"
-        let run = try await RealRun.until(
-            "raft --runtime \(runtime) --clients 4 --think 2ms --fault '\(faults)' \(Self.short)"
+        let run = try await RealRun.showing(
+            "raft --runtime \(runtime) --clients 4 --think 2ms --fault '\(faults)' \(Self.short)", seconds: 5
         ) {
             $0.verdict.isCorrect && $0.faults.allSatisfy { $0.failure == nil }
         }
@@ -73,12 +74,14 @@ struct EmulationTests {
         #expect(!run.records[0].validity.notes.contains { $0.hasPrefix("server lost") })
     }
 
-    @Test("a client that is paused past its lease overlaps with the next holder", arguments: ["simulator", "sockets"])
+    @Test(
+        "a client that is paused past its lease overlaps with the next holder",
+        arguments: Tier.sample(1, of: ["simulator", "sockets"]))
     func pausedHolder(runtime: String) async throws {
         let line =
             "lock-server --runtime \(runtime) --clients 3 --key-count 1 --hold 20ms --lease 200ms --warm-up 100ms "
             + "--fault 'every 600ms pause c0 for 500ms'"
-        let run = try await RealRun.until(line) { $0.extra("lock_overlaps") ?? 0 > 0 }
+        let run = try await RealRun.showing(line, seconds: 5) { $0.extra("lock_overlaps") ?? 0 > 0 }
         #expect(!run.records[0].verdict.isViolated)
     }
 
@@ -87,7 +90,8 @@ struct EmulationTests {
         let line =
             "lock-server --runtime \(runtime) --clients 16 --key-count 1 --hold 1ms --think 100ms --lease 100ms "
             + "--warm-up 100ms --fault '100ms pause holder; 600ms resume holder'"
-        let record = try await RealRun.until(line) { $0.faults.allSatisfy { $0.failure == nil } }.records[0]
+        let record = try await RealRun.showing(line, seconds: 5) { $0.faults.allSatisfy { $0.failure == nil } }.records[
+            0]
         #expect(record.extra("lock_overlaps") ?? 0 > 0 && !record.verdict.isViolated)
         #expect(record.faults[0].fault.hasPrefix("pause c"))
     }
@@ -118,11 +122,13 @@ struct EmulationTests {
         #expect(run.result.output.contains("The leader was lost once in trial 1 (raft)."))
     }
 
-    @Test("a fault of a node that stays down doesn't count as having happened", arguments: ["simulator", "sockets"])
+    @Test(
+        "a fault of a node that stays down doesn't count as having happened",
+        arguments: Tier.sample(1, of: ["simulator", "sockets"]))
     func deadNode(runtime: String) async throws {
         let faults = "100ms kill 1; 150ms slow disk 1 x2; 200ms restart 1; 400ms kill 1; 450ms slow disk 1 x5"
-        let run = try await RealRun.until(
-            "raft --runtime \(runtime) --rate 100 --fault '\(faults)' \(Self.short)", from: 1
+        let run = try await RealRun.showing(
+            "raft --runtime \(runtime) --rate 100 --fault '\(faults)' \(Self.short)", seconds: 4
         ) {
             !$0.faults.contains { $0.failure == "the window had ended" }
         }
@@ -167,11 +173,13 @@ struct EmulationTests {
         #expect(run.records.allSatisfy { $0.arrivals.isBalanced })
     }
 
-    @Test("retries and hedges keep the history correct and the accounts balanced", arguments: ["simulator", "sockets"])
+    @Test(
+        "retries and hedges keep the history correct and the accounts balanced",
+        arguments: Tier.sample(1, of: ["simulator", "sockets"]))
     func retriesUnderFaults(runtime: String) async throws {
-        let run = try await RealRun.until(
+        let run = try await RealRun.showing(
             "raft --runtime \(runtime) --rate 300 --in-flight 16 --timeout 150ms --retry exponential:3,hedge:5ms "
-                + "--fault '500ms pause leader; 1200ms resume leader' \(Self.short)")
+                + "--fault '500ms pause leader; 1200ms resume leader' \(Self.short)", seconds: 5)
         #expect(
             run.records.count == 2 && run.records.allSatisfy { $0.furtherAttempts ?? 0 > 0 && $0.arrivals.isBalanced })
     }

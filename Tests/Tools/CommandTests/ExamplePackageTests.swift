@@ -31,21 +31,14 @@ struct ExamplePackageTests {
                 [Self.folder, scratch.path, Command.package.path], shell: Self.build)
             try #require(built.status == 0, "\(built.testDescription)")
             func run(_ arguments: String, expecting statuses: Int32...) async throws {
-                func once() async throws -> Command.Result {
-                    try await Command.run(
-                        arguments.split(separator: " ").map(String.init), in: scratch,
-                        environment: ["COORDBENCH_QUICK": "1"], shell: "exec ./own-system \"$@\"")
-                }
-                var result = try await once()
-                // On a busy machine two threads may never meet within a quick trial.
-                for _ in 0..<10 where result.output.contains("no acquisition was contended") {
-                    result = try await once()
-                }
+                let result = try await Command.run(
+                    arguments.split(separator: " ").map(String.init), in: scratch, shell: "exec ./own-system \"$@\"")
                 #expect(statuses.contains(result.status), "\(arguments): \(result.testDescription)")
-                #expect(!arguments.hasPrefix("run") || result.output.contains("2 correct"), "\(result.output)")
             }
-            // Exit code 5 is expected, because a trial of a debug build is never valid.
-            try await run("run fixed-leader flag --clients 2", expecting: 0, 5)
+            // The holds outlast a time slice in all, so the threads meet even on one processor.
+            for load in ["flag --hold 1ms --requests 500", "fixed-leader --duration 1s --think 1ms"] {
+                try await run("run \(load) --clients 2 --warm-up 0s --allow-debug --allow-invalid", expecting: 0)
+            }
             try await run("simulate fixed-leader --seeds 1..10", expecting: 0)
             try await run("simulate --audit fixed-leader", expecting: 0)
             try await run("simulate fixed-leader --seeds 1 --operations 200 --mutation send-before-sync", expecting: 4)

@@ -1,6 +1,7 @@
 import Foundation
 import Records
 import Testing
+import Tier
 
 @Suite("The file system, through the command line", .serialized, .timeLimit(.minutes(20)))
 struct FileSystemCommandTests {
@@ -72,24 +73,30 @@ struct FileSystemCommandTests {
         #expect(record.verdict.isCorrect == (durability == "synced"), "\(run.result.testDescription)")
     }
 
-    @Test("the final reads are those of the users that have written, on any generator")
+    @Test("the final reads are those of the users that have written, on any generator", .enabled(if: Tier.isAll))
     func finalReadsOfOtherGenerator() async throws {
         let kills = (3...6).map { "--fault '1s kill \($0)'" }.joined(separator: " ")
         let run = try await RealRun(
             "file-system --threads 2 --population '1 mix stat think 10ms' --population '1 mix write think 50ms' "
                 + "--value-size 4096 --timeout 3s --duration 3s \(kills)")
         let record = try #require(run.records.first, "\(run.result.testDescription)")
-        #expect(!record.verdict.isCorrect, "\(run.result.testDescription)")
+        #expect(
+            record.verdict.reason?.contains("couldn't be read when the run ended") == true,
+            "\(run.result.testDescription)")
     }
 
-    @Test("the loss of logs shows too, though hanging appends use up the time for the epilogue", arguments: 2...3)
+    @Test(
+        "the loss of logs shows too, though hanging appends use up the time for the epilogue", .enabled(if: Tier.isAll),
+        arguments: 2...3)
     func logsLost(seed: Int) async throws {
         let kills = (3...6).map { "--fault '1s kill \($0)'" }.joined(separator: " ")
         let run = try await RealRun(
             "file-system --mix append=98,read=2 --clients 2 --think 2ms --value-size 4096 --timeout 3s "
                 + "--seed \(seed) --duration 3s \(kills)")
         let record = try #require(run.records.first, "\(run.result.testDescription)")
-        #expect(!record.verdict.isCorrect, "\(run.result.testDescription)")
+        #expect(
+            record.verdict.reason?.contains("couldn't be read when the run ended") == true,
+            "\(run.result.testDescription)")
     }
 
     @Test(

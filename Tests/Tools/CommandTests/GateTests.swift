@@ -1,10 +1,11 @@
-import Systems
-import Records
 import Foundation
 import Harness
 import Measurement
 import ProtocolKit
+import Records
+import Systems
 import Testing
+import Tier
 import Verification
 
 @Suite("coordbench gate")
@@ -177,6 +178,7 @@ struct GateTests {
 
     @Test(
         "gate catches a slowdown that is planted in a revision, and lets an unchanged one pass",
+        .enabled(if: Tier.isAll),
         .timeLimit(.minutes(20)))
     func revisions() async throws {
         try await TemporaryFolder.with { scratch in

@@ -1,5 +1,6 @@
 import Records
 import Testing
+import Tier
 
 @Suite("Ledgers, through the command line", .serialized, .timeLimit(.minutes(20)))
 struct LedgerTests {
@@ -15,12 +16,17 @@ struct LedgerTests {
         #expect(forked.status == 4 && forked.output.contains("the chain has forked"), "\(forked.testDescription)")
     }
 
-    @Test("on sockets, a silent leader and then a dead one are replaced", arguments: ["pbft", "hotstuff"])
-    func leaders(system: String) async throws {
-        let line = "\(system)[silent=1,election-ms=100] --durability synced --clients 2 --key-count 10 --warm-up 0s"
-        _ = try await RealRun.until("\(line) --fault '100ms kill leader' --fault '500ms restart'", from: 1) {
-            $0.verdict.isCorrect && $0.faults.allSatisfy { $0.failure == nil } && $0.arrivals.completed > 10
-        }
+    @Test(
+        "a silent leader and then a dead one are replaced", arguments: ["pbft", "hotstuff"],
+        Tier.sample(1, of: ["simulator", "sockets"]))
+    func leaders(system: String, runtime: String) async throws {
+        let run = try await RealRun.showing(
+            "\(system)[silent=1,election-ms=200] --runtime \(runtime) --seed 1 --clients 2 --think 50ms --key-count 10 "
+                + "--warm-up 0s --fault '1s kill leader'", seconds: 5)
+        // The keys are loaded before the window, which the silent replica 0 can't have led. The killed one stays down.
+        let (fault, after) = (run.records[0].faults[0], run.records[0].availability.last?.kinds ?? [])
+        #expect(fault.failure == nil && fault.role == "leader" && fault.fault != "kill 0", "\(fault)")
+        #expect(after.map(\.answered).reduce(0, +) > 2, "\(run.result.testDescription)")
     }
 
     @Test("the attacks achieve what the formulas say, and the report says that payments weren't final")

@@ -6,6 +6,7 @@ import Workload
 
 @testable import CoordbenchCommand
 @testable import Harness
+@testable import LoadGeneration
 
 @Suite("Live progress")
 struct LiveTests {

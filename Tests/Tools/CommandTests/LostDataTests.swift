@@ -3,6 +3,7 @@ import Foundation
 import Glibc
 import RESP
 import Testing
+import Tier
 
 @Suite("A served cluster whose folder lost data", .serialized, .timeLimit(.minutes(20)))
 struct LostDataTests {
@@ -42,7 +43,7 @@ struct LostDataTests {
 
     @Test(
         "a cluster starts with the damaged node as a replacement, which the other nodes bring up to date",
-        arguments: [("cut", "processes"), ("removed", "processes"), ("removed", "shared")])
+        arguments: Tier.sample(1, of: [("cut", "processes"), ("removed", "processes"), ("removed", "shared")]))
     func raft(damage: String, isolation: String) async throws {
         try await TemporaryFolder.with { folder in
             let arguments = ["raft", "--data", folder.path, "--isolation", isolation]
@@ -88,7 +89,8 @@ struct LostDataTests {
         }
     }
 
-    @Test("A store's data is refused under another placement, and is still there under its own")
+    @Test(
+        "A store's data is refused under another placement, and is still there under its own", .enabled(if: Tier.isAll))
     func otherPlacement() async throws {
         try await TemporaryFolder.with { folder in
             let data = ["--data", folder.path]

@@ -1,9 +1,10 @@
-import Records
 import Foundation
 import Glibc
 import Harness
 import Measurement
+import Records
 import Testing
+import Tier
 
 @Suite("A run whose servers are lost", .serialized, .timeLimit(.minutes(20)))
 struct LostServerTests {
@@ -14,7 +15,7 @@ struct LostServerTests {
 
     @Test(
         "a run that loses servers ends in time after a planned fault, and shows the share of served operations",
-        arguments: [true, false])
+        arguments: Tier.sample(1, of: [true, false]))
     func fatalFault(isOpen: Bool) async throws {
         try await TemporaryFolder.with { folder in
             let start = MonotonicClock.now()
@@ -88,7 +89,8 @@ struct LostServerTests {
     }
 
     @Test(
-        "a run isn't valid if a server or the generator was stopped, and says for how long", arguments: [true, false])
+        "a run isn't valid if a server or the generator was stopped, and says for how long",
+        arguments: Tier.sample(1, of: [true, false]))
     func standstill(isServer: Bool) async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(

@@ -1,6 +1,7 @@
 import Foundation
 import Records
 import Testing
+import Tier
 
 extension TrialRecord {
     fileprivate subscript(metric: String) -> Double { Metric.named(metric)?.number(in: .whole(self)) ?? .nan }
@@ -17,7 +18,7 @@ struct PlacementAtWorkTests {
 
     @Test(
         "at load 0.7, the time in the system is that of queueing theory",
-        arguments: [("random-choice", 10.0 / 3), ("two-choices", 1.615)])
+        arguments: Tier.sample(1, of: [("random-choice", 10.0 / 3), ("two-choices", 1.615)]))
     func theory(system: String, serviceTimes: Double) async throws {
         let records = try await simulated(
             "\(system)[service-us=100000] --nodes 100 --rate 700/s --arrival poisson --clients 1 --in-flight 1024 "
@@ -56,7 +57,9 @@ struct PlacementAtWorkTests {
         }
     }
 
-    @Test("heavy churn costs right answers", arguments: ["chord", "kademlia"])
+    @Test(
+        "heavy churn costs right answers", .enabled(if: Tier.isAll),
+        arguments: Tier.sample(1, of: ["chord", "kademlia"]))
     func churn(system: String) async throws {
         let run = try await RealRun(
             "\(system)[session-ms=5000] --runtime simulator --nodes 32 --mix get=99,put=1 --key-count 10 --in-flight 16 --rate 100/s --duration 60s"
@@ -65,7 +68,8 @@ struct PlacementAtWorkTests {
         #expect(!record.verdict.isViolated && record["right_answers_share"] < 0.99)
     }
 
-    @Test("churn waits until the keys are loaded, and a ring that it breaks is reported first")
+    @Test(
+        "churn waits until the keys are loaded, and a ring that it breaks is reported first", .enabled(if: Tier.isAll))
     func brokenRing() async throws {
         let run = try await RealRun(
             "chord[session-ms=1000,successors=3] --runtime simulator --nodes 32 --rate 100/s --in-flight 16 --duration 5s"
@@ -99,23 +103,26 @@ struct PlacementAtWorkTests {
         #expect(result.output.contains("orders had no effect in 1 case:"))
     }
 
-    @Test("on sockets, the store stays linearizable through changes and kills during them")
+    @Test("on sockets, the store stays linearizable through changes and kills during them", .enabled(if: Tier.isAll))
     func changes() async throws {
         let faults = [
             "100ms join 5", "110ms leave 1", "120ms kill 5", "300ms restart 5", "310ms kill 0", "400ms restart 0",
             "410ms kill 2", "600ms restart 2",
         ].map { "--fault '\($0)'" }.joined(separator: " ")
-        _ = try await RealRun.until(
-            "sharded-store[transfer-kbps=500] --durability synced --rate 500/s --warm-up 0s \(faults)"
+        try await RealRun.showing(
+            "sharded-store[transfer-kbps=500] --durability synced --rate 500/s --warm-up 0s \(faults)", seconds: 5
         ) {
             $0.verdict.isCorrect && $0.faults.allSatisfy { $0.failure == nil } && $0.count(of: .membershipChanged) == 2
         }
     }
 
-    @Test("on sockets, members leave, join and die under load", arguments: ["chord", "kademlia", "affinity"])
+    @Test(
+        "on sockets, members leave, join and die under load", .enabled(if: Tier.isAll),
+        arguments: Tier.sample(1, of: ["chord", "kademlia", "affinity"]))
     func members(system: String) async throws {
         let faults = "--fault '100ms leave 1' --fault '200ms kill 2' --fault '400ms join 1'"
-        _ = try await RealRun.until("\(system) --nodes 6 --key-count 50 --rate 200/s --warm-up 0s \(faults)", from: 1) {
+        try await RealRun.showing("\(system) --nodes 6 --key-count 50 --rate 200/s --warm-up 0s \(faults)", seconds: 4)
+        {
             $0.verdict.isCorrect && $0.faults.allSatisfy { $0.failure == nil }
         }
     }

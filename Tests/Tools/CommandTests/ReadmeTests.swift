@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import Tier
 
 @Suite("The README and the manual")
 struct ReadmeTests {
@@ -43,7 +44,9 @@ struct ReadmeTests {
         return examples
     }
 
-    @Test("every marked command runs, in the order of its page", .timeLimit(.minutes(20)), arguments: ReadmeTests.pages)
+    @Test(
+        "every marked command runs, in the order of its page", .timeLimit(.minutes(20)),
+        arguments: Tier.sample(1, of: ReadmeTests.pages))
     func commandsRun(page: String) async throws {
         let examples = try Self.examples(in: page)
         try await TemporaryFolder.with { folder in try await run(examples, in: folder) }
@@ -64,10 +67,13 @@ struct ReadmeTests {
         }
         for example in examples {
             let words = Command.arguments(of: example.command)
-            let result = try await Command.run(words, in: folder, environment: ["COORDBENCH_QUICK": "1"])
-            // Exit code 5 is expected, because a trial of a debug build is never valid.
-            let allowed = ["run", "compare"].contains(words[0]) ? [example.status, 5] : [example.status]
-            #expect(allowed.contains(result.status), "\(example.command): \(result.testDescription)")
+            // A trial of a debug build is never valid, and a quick comparison decides nothing. Verdicts still count.
+            let excuse =
+                words[0] == "run" && example.status != 5 && !words.contains("--allow-invalid")
+                ? ["--allow-invalid"] : []
+            let result = try await Command.run(words + excuse, in: folder, environment: ["COORDBENCH_QUICK": "1"])
+            let isUndecided = words[0] == "compare" && result.status == 5 && !result.output.contains("unproved")
+            #expect(result.status == example.status || isUndecided, "\(example.command): \(result.testDescription)")
             #expect(!result.output.isEmpty, "\(example.command)")
         }
     }

@@ -4,6 +4,7 @@ import ProtocolKit
 import Simulation
 import Systems
 import Testing
+import Tier
 
 @testable import CoordbenchCommand
 
@@ -43,7 +44,8 @@ struct SimulatedCatalogueTests {
 
     @Test(
         "a planted fault is found, and the run that finds it breaks nothing without the fault",
-        arguments: descriptors.flatMap { descriptor in descriptor.mutations.map { [descriptor.name, $0.name] } })
+        arguments: Tier.sample(
+            48, of: descriptors.flatMap { descriptor in descriptor.mutations.map { [descriptor.name, $0.name] } }))
     func found(names: [String]) async throws {
         let (failure, control) = try await onThread { () -> (SimulationResult?, SimulationOutcome?) in
             let request = try Self.request([names[0], "--mutation", names[1]])

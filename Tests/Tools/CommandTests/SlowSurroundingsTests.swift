@@ -5,6 +5,7 @@ import Records
 import Simulation
 import Systems
 import Testing
+import Tier
 
 @testable import CoordbenchCommand
 
@@ -27,7 +28,9 @@ struct SlowSurroundingsTests {
         }
     }
 
-    @Test("no system is violated on long links or a slow disk, and at most 2 % have no verdict", arguments: systems)
+    @Test(
+        "no system is violated on long links or a slow disk, and at most 2 % have no verdict",
+        arguments: Tier.sample(4, of: systems))
     func slow(system: String) async throws {
         for flags in Self.surroundings {
             let summary = try await Self.simulate([system] + flags, seeds: Self.seeds)
@@ -36,7 +39,9 @@ struct SlowSurroundingsTests {
         }
     }
 
-    @Test("a restart breaks a promise only outside the fault model, and the verdict says so", arguments: systems)
+    @Test(
+        "a restart breaks a promise only outside the fault model, and the verdict says so",
+        arguments: Tier.sample(4, of: systems))
     func restarted(system: String) async throws {
         let nodes = try SystemCatalogue.all.cluster(named: system).descriptor.defaultNodes
         let node = min(1, nodes - 1)
@@ -53,11 +58,13 @@ struct SlowSurroundingsTests {
 
     @Test(
         "a run that makes no progress under the user's short timeout has no verdict, and names the option",
-        arguments: [
-            (["raft[election-ms=20]"], "election-ms=20 is too short"),
-            (["raft[round-trip-ms=0]", "--delay", "constant 500ms"], "round-trip-ms=0 is too short"),
-            (["unreplicated", "--with", "timeout 50ms"], "'timeout 50ms' is too short"),
-        ])
+        arguments: Tier.sample(
+            2,
+            of: [
+                (["raft[election-ms=20]"], "election-ms=20 is too short"),
+                (["raft[round-trip-ms=0]", "--delay", "constant 500ms"], "round-trip-ms=0 is too short"),
+                (["unreplicated", "--with", "timeout 50ms"], "'timeout 50ms' is too short"),
+            ]))
     func tooShort(arguments: [String], reason: String) async throws {
         let summary = try await Self.simulate(
             arguments + ["--region-matrix", "five-regions", "--fault", "none", "--operations", "10"])
@@ -65,7 +72,7 @@ struct SlowSurroundingsTests {
         #expect(!outcome.isViolated && "\(outcome)".contains(reason), "\(outcome)")
     }
 
-    @Test("every system serves a trial at a round trip of 1 s with a slow disk", arguments: systems)
+    @Test("every system serves a trial at a round trip of 1 s with a slow disk", arguments: Tier.sample(4, of: systems))
     func served(system: String) async throws {
         let disk = try SystemCatalogue.all.cluster(named: system).usesDisk ? "--sync-latency 200ms" : ""
         let run = try await RealRun(
@@ -96,13 +103,15 @@ struct SlowSurroundingsTests {
 
     @Test(
         "a trial names the timeout that its user has set too short, also with faults",
-        arguments: [
-            ("raft --rtt 600ms --timeout 1s --duration 10s --fault '3s kill follower'", "--timeout 1s"),
-            ("'raft[election-ms=100]' --rtt 400ms --duration 20s --fault '5s kill leader'", "election-ms=100"),
-            ("'mvcc[round-trip-ms=0]' --rtt 600ms --duration 20s", "round-trip-ms=0"),
-            ("raft-lock --rtt 600ms --lease 1s", "--lease 1s"),
-            ("3pc --rtt 100ms --timeout 150ms --duration 10s --rate 5", "--timeout 150ms"),
-        ])
+        arguments: Tier.sample(
+            2,
+            of: [
+                ("raft --rtt 600ms --timeout 1s --duration 10s --fault '3s kill follower'", "--timeout 1s"),
+                ("'raft[election-ms=100]' --rtt 400ms --duration 20s --fault '5s kill leader'", "election-ms=100"),
+                ("'mvcc[round-trip-ms=0]' --rtt 600ms --duration 20s", "round-trip-ms=0"),
+                ("raft-lock --rtt 600ms --lease 1s", "--lease 1s"),
+                ("3pc --rtt 100ms --timeout 150ms --duration 10s --rate 5", "--timeout 150ms"),
+            ]))
     func namedInTrial(line: String, choice: String) async throws {
         let run = try await RealRun("\(line) --runtime simulator --seed 1")
         let warnings = try #require(run.records.first, "\(run.result.testDescription)").warnings
@@ -180,6 +189,6 @@ struct SlowSurroundingsTests {
     func fewWaves(seconds: Int) async throws {
         let run = try await RealRun("raft --runtime simulator --seed 1 --rtt 1s --duration \(seconds)s")
         #expect(
-            run.result.errors.contains("fewer than 5 operations") == (seconds == 5), "\(run.result.testDescription)")
+            run.records.first?.validity.has(.notSteady) == (seconds == 5), "\(run.result.testDescription)")
     }
 }

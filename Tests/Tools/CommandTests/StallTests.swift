@@ -9,108 +9,41 @@ import Statistics
 import Synchronization
 import Testing
 
-@Suite("A server stall under load over a real socket", .serialized)
+/// The harness's tests check the percentiles against theory, in virtual time. These hold however busy the machine is.
+@Suite("A server stall under load over a real socket", .timeLimit(.minutes(20)))
 struct StallTests {
-    private static let rate = 500.0
-    private static let windowNanoseconds = 4_000_000_000.0
-    private static let stallNanoseconds: UInt64 = 400_000_000
+    private static let gapNanoseconds = 4e6
 
-    /// Runs a load and returns its record with the actual length of the stall.
-    private func load(_ arrival: [String]) async throws -> (record: TrialRecord, stallNanoseconds: Double) {
-        // A starved load may end before it reaches the stall.
-        for _ in 0..<4 {
-            if case (let record, let stalled?) = try await attempt(arrival) { return (record, Double(stalled)) }
-        }
-        let (record, stalled) = try await attempt(arrival)
-        return (record, Double(try #require(stalled)))
-    }
-
-    private func attempt(_ arrival: [String]) async throws -> (TrialRecord, stallNanoseconds: UInt64?) {
-        // The warm-up has 250 operations, the window 2,000. Counted, not timed: a busy machine begins late.
-        let server = try StallingServer(afterOperations: 600, nanoseconds: Self.stallNanoseconds)
+    /// Runs 300 operations on one connection, and returns their figures with the actual length of the stall.
+    private func load(_ arrival: String) async throws -> (all: OperationRecord, stall: Double, window: Double) {
+        let server = try StallingServer(afterOperations: 60, nanoseconds: 400_000_000)
         defer { server.stop() }
-        return try await TemporaryFolder.with { folder in
-            let result = try await Command.run(
-                [
-                    "run", "--connect", "127.0.0.1:\(server.port)", "--clients", "1", "--key-count", "10", "--duration",
-                    "4s", "--warm-up", "500ms", "--no-judge", "--allow-debug",
-                ] + arrival, in: folder)
-            #expect(result.status == 5, "\(result.testDescription)")
-            let results = try ResultsFolder.load(from: folder.appendingPathComponent("results/latest").path)
-            return (try #require(results.records.first), server.stalledNanoseconds)
-        }
+        let record = try await RealRun.showing(
+            "--connect 127.0.0.1:\(server.port) --clients 1 --key-count 10 --warm-up 0s --timeout 60s --no-judge \(arrival)"
+        ) { $0.arrivals.completed == 300 }.records[0]
+        return (record.allOperations, Double(try #require(server.stalledNanoseconds)), Double(record.windowNanoseconds))
     }
 
-    private func percentile(_ histogram: LatencyHistogram?, _ percentile: Double) -> Double {
-        histogram?.value(atPercentile: percentile).map { Double($0) } ?? .nan
-    }
+    private func sum(_ histogram: LatencyHistogram?) -> Double { (histogram?.mean ?? .nan) * 300 }
 
-    /// Deviations from the theoretical latencies.
-    ///
-    /// Noise can't make a stall look shorter, so such deviations are grave. A busy machine can make it look longer.
-    private struct Failures {
-        var grave: [String] = []
-        var slight: [String] = []
-    }
-
-    private func openLoopFailures() async throws -> Failures {
-        let (record, stalled) = try await load(["--rate", "500", "--arrival", "constant"])
-        let theory = StallModel(stallNanoseconds: stalled, windowNanoseconds: Self.windowNanoseconds)
-        let all = record.allOperations
-        var failures = Failures()
-        if !record.arrivals.isBalanced { failures.grave.append(record.arrivals.sentence) }
-        if all.completed != UInt64(Self.rate * 4) { failures.slight.append("\(all.completed) completed") }
-        for quantile in [0.95, 0.97, 0.99, 0.995] {
-            let expected = theory.latencyNanoseconds(atQuantile: quantile)
-            let measured = percentile(all.latency, quantile * 100)
-            let words = "p\(quantile * 100) is \(measured) where theory has \(expected)"
-            if !(measured > 0.95 * expected - 10e6) { failures.grave.append(words) }
-            if !(measured < 1.1 * expected + 40e6) { failures.slight.append(words) }
-        }
-        // Only one operation in 2,000 has the stall in its service time.
-        if !(percentile(all.service, 99) < stalled / 4) { failures.slight.append("the service time shows the stall") }
-        if !(percentile(all.service, 100) > 0.9 * stalled) { failures.grave.append("nobody met the stall") }
-        return failures
-    }
-
-    private func closedLoopFailures() async throws -> Failures {
-        let (record, stalled) = try await load(["--think", "2ms"])
-        let latency = record.allOperations.latency
-        var failures = Failures()
-        if !(percentile(latency, 99) < stalled / 4) { failures.slight.append("p99 is \(percentile(latency, 99))") }
-        if !(percentile(latency, 100) > 0.9 * stalled) { failures.grave.append("nobody met the stall") }
-        return failures
-    }
-
-    /// Retries up to five times until a window is undisturbed.
-    ///
-    /// If the machine stays busy, as when all tests share two processors, only grave deviations fail. The harness's
-    /// tests check the same behaviour exactly, without sockets.
-    private func expectNone(_ attempt: () async throws -> Failures) async throws {
-        for _ in 0..<5 {
-            let failures = try await attempt()
-            #expect(failures.grave.isEmpty)
-            if failures.slight.isEmpty { return }
-        }
-        try #require(Self.isMachineBusy(), "on a machine with time to spare what theory says must show")
-    }
-
-    /// Whether more than one process wants each processor, by the last minute's load.
-    private static func isMachineBusy() -> Bool {
-        var loads = [0.0]
-        return getloadavg(&loads, 1) == 1 && loads[0] > Double(sysconf(Int32(_SC_NPROCESSORS_ONLN)))
-    }
-
-    @Test(
-        "a server stall gives the theoretical percentiles in an open loop, but barely shows in service times",
-        .timeLimit(.minutes(20)))
+    @Test("in an open loop, each arrival during the stall has its rest as latency, and only one as service time")
     func openLoop() async throws {
-        try await expectNone(openLoopFailures)
+        let (all, stall, _) = try await load("--rate 250 --arrival constant")
+        for share in [0.25, 0.5, 0.75] {
+            let arrivals = min(200, (1 - share) * stall / Self.gapNanoseconds)
+            #expect(Double(all.latency.count(above: UInt64(share * stall))) >= arrivals - 2, "\(share)")
+        }
+        // One user serves the arrivals in turn, so its service times fit between the first arrival and the last answer.
+        let span = 300 * Self.gapNanoseconds + Double(try #require(all.latency.max))
+        #expect((stall...1.01 * span).contains(sum(all.service)))
     }
 
-    @Test("a server stall is hardly seen by a closed loop, which sends nothing meanwhile", .timeLimit(.minutes(20)))
+    @Test("a closed loop meets the stall once, and its latencies and pauses fit into the window")
     func closedLoop() async throws {
-        try await expectNone(closedLoopFailures)
+        let (all, stall, window) = try await load("--think 2ms")
+        #expect(Double(try #require(all.latency.max)) >= 0.99 * stall)
+        let pauses = 299 * 2e6
+        #expect(sum(all.latency) + pauses <= 1.01 * window)
     }
 }
 

@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import Tier
 
 @Suite("limit, tune and checkpoints", .timeLimit(.minutes(20)))
 struct StudyTests {
@@ -51,7 +52,8 @@ struct StudyTests {
 
     @Test(
         "a lock survives a pause as long as its lease outlasts the hold, however rarely a client holds it",
-        arguments: [("", 0.9e9), ("--clients 32 --hold 1ms --think 100ms", 0.999e9), ("--hold 600ms", 0.4e9)])
+        arguments: Tier.sample(
+            1, of: [("", 0.9e9), ("--clients 32 --hold 1ms --think 100ms", 0.999e9), ("--hold 600ms", 0.4e9)]))
     func pause(load: String, expected: Double) async throws {
         let found = try await study("limit lock-server --vary pause=100ms..2s --until two-holders --searches 1 \(load)")
             .figures
@@ -67,7 +69,7 @@ struct StudyTests {
         #expect(found.figures["limit"] == 11)
     }
 
-    @Test("an option of a real system can be varied")
+    @Test("an option of a real system can be varied", .enabled(if: Tier.isAll))
     func watchers() async throws {
         let found = try await study(
             "limit etcd-watch --vary watchers=1..2 --until 'completed < 1' --nodes 1 --duration 1s --warm-up 100ms --allow-debug",
@@ -104,7 +106,7 @@ struct StudyTests {
         #expect(try #require(found["outage_p50_ns"]) > 160e6)
     }
 
-    @Test("tune rejects a timeout that loses leaders under jitter, and keeps its margin")
+    @Test("tune rejects a timeout that loses leaders under jitter, and keeps its margin", .enabled(if: Tier.isAll))
     func margin() async throws {
         let flags = "--crashes 1 --duration 3s --key-count 8"
         #expect(

@@ -1,9 +1,10 @@
 import Foundation
 import Testing
+import Tier
 
 @Suite("coordbench torture", .serialized)
 struct TortureTests {
-    @Test("torture finds nothing in a short round of every system")
+    @Test("torture finds nothing in a short round of every system", .enabled(if: Tier.isAll))
     func findsNothing() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -19,7 +20,7 @@ struct TortureTests {
 
     @Test(
         "torture commits and audits transactions in each way in which a store commits",
-        arguments: ["mvcc", "percolator", "sharded-db-txn"])
+        arguments: Tier.sample(1, of: ["mvcc", "percolator", "sharded-db-txn"]))
     func transactions(system: String) async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
@@ -28,7 +29,8 @@ struct TortureTests {
         }
     }
 
-    @Test("torture finds the writes that a log loses by skipping syncs, and keeps the evidence")
+    @Test(
+        "torture finds the writes that a log loses by skipping syncs, and keeps the evidence", .enabled(if: Tier.isAll))
     func catchesSkippedSync() async throws {
         try await TemporaryFolder.with { folder in
             let output = folder.path + "/torture"

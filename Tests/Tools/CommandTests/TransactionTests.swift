@@ -1,6 +1,7 @@
 import Isolation
 import Records
 import Testing
+import Tier
 
 @Suite("Transactions through the command line", .serialized, .timeLimit(.minutes(20)))
 struct TransactionTests {
@@ -37,7 +38,7 @@ struct TransactionTests {
 
     @Test(
         "with default flags, each level shows the anomalies that Hermitage documents for PostgreSQL",
-        arguments: [("mvcc", "snapshot-isolation"), ("postgresql-txn", "repeatable-read")])
+        arguments: Tier.sample(1, of: [("mvcc", "snapshot-isolation"), ("postgresql-txn", "repeatable-read")]))
     func levels(system: String, middle: String) async throws {
         let expected: [String: Set<Anomaly>] = [
             "read-committed": [.lostUpdate, .single, .writeSkew], middle: [.writeSkew], "serializable": [],
@@ -46,19 +47,23 @@ struct TransactionTests {
             func seen(_ record: TrialRecord) -> Set<Anomaly> {
                 Set(Anomaly.allCases.filter { record.extra($0.figureName) == 1 }).subtracting([.nonadjacent, .realTime])
             }
-            _ = try await RealRun.until("\(system)[level=\(level)] --warm-up 0s", from: 1) {
+            try await RealRun.showing("\(system)[level=\(level)] --warm-up 0s", requests: 2_000) {
                 $0.verdict.isCorrect && seen($0) == anomalies
             }
         }
     }
 
-    @Test("commits outlast a crash of each node with its real log", arguments: ["mvcc[checkpoint=100]", "percolator"])
+    @Test(
+        "commits outlast a crash of each node with its real log",
+        arguments: Tier.sample(1, of: ["mvcc[checkpoint=100]", "percolator"]))
     func restarts(system: String) async throws {
         let faults = (0..<3).map {
             "--fault '\(300 * $0 + 200)ms kill \($0)' --fault '\(300 * $0 + 300)ms restart \($0)'"
         }
         let line =
             "\(system) --durability synced --clients 4 --in-flight 2 --warm-up 0s \(faults.joined(separator: " "))"
-        _ = try await RealRun.until(line) { $0.verdict.isCorrect && $0.faults.allSatisfy { $0.failure == nil } }
+        try await RealRun.showing(line, seconds: 5) {
+            $0.verdict.isCorrect && $0.faults.allSatisfy { $0.failure == nil }
+        }
     }
 }

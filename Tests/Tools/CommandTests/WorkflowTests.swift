@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import Tier
 import Yams
 
 /// Runs the steps of the workflows in `Documentation/examples/ci`, in a project whose server is Redis.
@@ -50,10 +51,13 @@ struct WorkflowTests {
     // In quick mode a paired check has too few blocks to pass.
     @Test(
         "every step runs, and the gate leaves the files that the workflow keeps",
-        arguments: [
-            ("github.yml", "ci/gate.yaml", Int32(5)), ("github.yml", "gate.yaml", 0), ("gitlab-ci.yml", "gate.yaml", 0),
-            ("gitlab-ci.yml", "ci/gate.yaml", 5),
-        ])
+        arguments: Tier.sample(
+            1,
+            of: [
+                ("github.yml", "ci/gate.yaml", Int32(5)), ("github.yml", "gate.yaml", 0),
+                ("gitlab-ci.yml", "gate.yaml", 0),
+                ("gitlab-ci.yml", "ci/gate.yaml", 5),
+            ]))
     func steps(workflow: String, gate: String, status: Int32) async throws {
         try await TemporaryFolder.with { folder in
             let prepared = try await Command.run(

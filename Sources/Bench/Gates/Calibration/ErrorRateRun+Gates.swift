@@ -1,5 +1,6 @@
 import Analysis
 import Harness
+import LoadGeneration
 import LoopbackRuntime
 import ProtocolKit
 import Records

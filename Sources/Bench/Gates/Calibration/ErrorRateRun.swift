@@ -1,6 +1,7 @@
 import Analysis
 import Glibc
 import Harness
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
@@ -99,7 +100,8 @@ package struct ErrorRateRun {
     func environment(_ interruption: Interruption) throws -> TrialEnvironment {
         try AtomicFile.makeFolder(dataFolder)
         return TrialEnvironment(
-            host: try HostFacts.current(folder: dataFolder), floor: try MachineFloor.measure(folder: dataFolder),
+            host: try HostFacts.current(folder: dataFolder),
+            floor: try MachineFloor.measure(folder: dataFolder, isUsed: true, interruption),
             allocations: allocations, dataFolder: dataFolder, executable: executable, interruption: interruption)
     }
 

@@ -1,10 +1,11 @@
 import Glibc
+import LoadGeneration
 import LoopbackRuntime
 
 /// The secrets of external servers, kept out of plans and records because those are written to disk.
 package struct ServerPasswords: Sendable, Codable {
     /// The variable with the password of Sentinels, if it isn't that of their primary.
-    package static let sentinelVariable = "COORDBENCH_SENTINEL_PASSWORD"
+    package static let sentinelVariable = KnownSecrets.sentinelVariable
 
     /// The ``ServerURL/secrets`` of each stored address.
     private var byAddress: [String: [String: String]] = [:]

@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import LoadGeneration
 
 /// Builds the programs to compare, before any measurement starts.
 ///

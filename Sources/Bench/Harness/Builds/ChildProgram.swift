@@ -1,6 +1,7 @@
 import Dispatch
 import Foundation
 import Glibc
+import LoadGeneration
 
 /// A program that is run to its end.
 package enum ChildProgram {

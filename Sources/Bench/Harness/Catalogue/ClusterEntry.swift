@@ -1,3 +1,4 @@
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import Migration
@@ -8,10 +9,6 @@ import Verification
 import Workload
 
 /// A system whose nodes exchange messages, as the harness uses it.
-///
-/// The initialiser is the one place where the system's concrete type is known: every closure that starts its nodes or
-/// drives a load on it is formed there, so that everything it calls is specialised for the system and nothing on a hot
-/// path is dynamic.
 public struct ClusterEntry: Sendable {
     package let descriptor: SystemDescriptor
     /// The service and its clients, for servers that run already.
@@ -61,12 +58,21 @@ public struct ClusterEntry: Sendable {
     package static let mostNodesOnSockets = 256
 
     /// The entry of a system.
-    public init<System: ClusterSystem>(_ system: System.Type) {
+    @inlinable
+    public init<System: ClusterSystem>(_ system: System.Type) { self.init(compiled: CompiledSystem(system)) }
+
+    @usableFromInline
+    package init(compiled: CompiledSystem) {
+        func open(_ system: (some ClusterSystem).Type) -> ClusterEntry { ClusterEntry(system, compiled) }
+        self = open(compiled.system)
+    }
+
+    private init<System: ClusterSystem>(_ system: System.Type, _ compiled: CompiledSystem) {
         descriptor = system.descriptor
         load = LoadEntry(
             System.ProvidedService.self, kinds: System.operationKinds, defaultMix: System.defaultMix,
             promise: { options throws(OptionError) in try System(options: options, mutation: nil).promise },
-            driver: { ClientHost.driver(of: try System(options: $0, mutation: nil), $1) })
+            compiled: compiled.load)
         (load.loadDefaults, load.speaksRedis, load.runsOnRedis) = (System.loadDefaults, true, System.runsOnRedis)
         largestValueBytes = System.ProvidedService.largestValueBytes
         clientName = String("\(System.Client.self)".prefix { $0 != "<" })
@@ -90,7 +96,7 @@ public struct ClusterEntry: Sendable {
             ClusterRoles(of: try System(options: options, mutation: nil), nodes: nodes)
         }
         rareOptions = { System.rareOptions(seed: $0) }
-        simulated = SimulatedSystem(system)
+        simulated = compiled.simulated
         checkOptions = { options, mutation throws(OptionError) in
             try System.descriptor.check(options, mutation: mutation)
             _ = try System(options: options, mutation: mutation)
@@ -103,13 +109,11 @@ public struct ClusterEntry: Sendable {
             let model = system.faultModel(nodes: request.configuration.members.count)
             return try LostData.explained(System.descriptor.name, model) {
                 try request.migrate(System.descriptor.name)
-                return try NodeControl.run(system, configuration: request.configuration)
+                return try NodeControl.serve(compiled.hosts(request.options, request.mutation)(request.configuration))
             }
         }
         startShared = { options, configuration, dataFolder, replaced in
-            try SharedCluster(
-                try System(options: options, mutation: nil), configuration: configuration, dataFolder: dataFolder,
-                replacing: replaced)
+            try SharedCluster(configuration, dataFolder, replaced, makeHost: compiled.hosts(options, nil))
         }
     }
 

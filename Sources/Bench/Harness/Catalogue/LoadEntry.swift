@@ -1,3 +1,4 @@
+import LoadGeneration
 import LoopbackRuntime
 import ProtocolKit
 import Records
@@ -5,8 +6,6 @@ import Verification
 import Workload
 
 /// What a trial on sockets needs of a system: its service, its driver and its deployment.
-///
-/// The closures are formed where the types are known, so that nothing on a hot path is dynamic.
 @_documentation(visibility: internal)
 public struct LoadEntry: Sendable {
     var service: ServiceFacts
@@ -35,14 +34,14 @@ public struct LoadEntry: Sendable {
     /// Creates one generator with its driver.
     var makeSession: @Sendable (LoadSeat, DriverSettings) throws -> LoadSession
 
-    init<ProvidedService: Service, SystemDriver: Driver>(
+    init<ProvidedService: Service>(
         _: ProvidedService.Type, kinds: [String], defaultMix: String,
         promise: @escaping @Sendable (VariantOptions) throws(OptionError) -> ProvidedService.Promise,
-        driver: @escaping @Sendable (VariantOptions, DriverSettings) throws -> SystemDriver,
+        compiled: CompiledLoad,
         deploy: @escaping @Sendable (VariantOptions, DeploymentRequest) throws -> any Deployment = {
             try RedisServers($1)
         }
-    ) where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result == ProvidedService.Result {
+    ) {
         service = ServiceFacts(
             name: ProvidedService.name, kinds: kinds, defaultMix: defaultMix,
             ignoredSettings: (ProvidedService.writesValues ? [] : [.valueSize])
@@ -60,11 +59,13 @@ public struct LoadEntry: Sendable {
             let promise = try promise(try Variant(parsing: plan.variant).options)
             return ProvidedService.Judge.isLocalToKeys(options: plan.workload, promise: promise)
         }
-        makeSession = { seat, settings in
-            let options = try seat.plan.pacedVariant().options
-            return ServiceSession<ProvidedService, SystemDriver>(
-                try settings.loop.queue.sync { try driver(options, settings) }, promise: try promise(options), seat,
-                loop: settings.loop)
-        }
+        makeSession = compiled.makeSession
+    }
+
+    /// The same for a system on which some settings of its service have no effect.
+    package func ignoring(_ settings: [TrialSetting]) -> LoadEntry {
+        var entry = self
+        entry.service.ignoredSettings += settings
+        return entry
     }
 }

@@ -1,3 +1,4 @@
+import LoadGeneration
 import LoopbackRuntime
 import ProtocolKit
 import Records
@@ -92,11 +93,22 @@ struct OutsideTraits: Sendable {
 }
 
 extension LoadEntry {
-    init<System: OutsideSystem>(_ system: System.Type) {
+    /// It is inlinable, so that the caller's module compiles the load for the system's types.
+    @inlinable
+    package init<System: OutsideSystem>(_ system: System.Type) {
+        let compiled = CompiledLoad(System.ProvidedService.self) { options, settings in
+            let system = try System(options: options)
+            return (try system.makeDriver(settings), system.promise)
+        }
+        self.init(system, compiled)
+    }
+
+    @usableFromInline
+    init<System: OutsideSystem>(_ system: System.Type, _ compiled: CompiledLoad) {
         self.init(
             System.ProvidedService.self, kinds: system.operationKinds, defaultMix: system.defaultMix,
             promise: { options throws(OptionError) in try System(options: options).promise },
-            driver: { try System(options: $0).makeDriver($1) },
+            compiled: compiled,
             deploy: { options, request in
                 let system = try System(options: options)
                 return try request.plan.connect.isEmpty ? system.deploy(request) : system.connect(request)
@@ -115,20 +127,20 @@ extension LoadEntry {
 
 extension SystemCatalogue {
     /// Adds a system that other people wrote.
-    public mutating func add<System: OutsideSystem>(_ system: System.Type) { add(system, ignoring: []) }
+    @inlinable
+    public mutating func add<System: OutsideSystem>(_ system: System.Type) { add(system, load: LoadEntry(system)) }
 
-    /// Adds a system that other people wrote, on which some settings of its service have no effect.
-    package mutating func add<System: OutsideSystem>(_ system: System.Type, ignoring settings: [TrialSetting]) {
-        var client = LoadEntry(system)
-        client.service.ignoredSettings += settings
+    @usableFromInline
+    package mutating func add(_ system: any OutsideSystem.Type, load: LoadEntry) {
         add(
-            CatalogueEntry(
-                system.descriptor, subject: system.durabilities.isEmpty ? .external : .cluster, client: client))
+            CatalogueEntry(system.descriptor, subject: system.durabilities.isEmpty ? .external : .cluster, client: load)
+        )
     }
 
     /// Adds Redis itself. A single running server without TLS gets the load of `plain`, as any server of the protocol.
-    package mutating func add<System: OutsideSystem>(redis system: System.Type, aliases: [String], plain: LoadEntry) {
-        let own = LoadEntry(system)
+    package mutating func add(
+        redis system: any OutsideSystem.Type, load own: LoadEntry, aliases: [String], plain: LoadEntry
+    ) {
         var client = own
         (client.speaksRedis, client.runsOnRedis) = (true, plain.runsOnRedis)
         client.deploy = { options, request in

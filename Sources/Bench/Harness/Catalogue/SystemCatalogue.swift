@@ -74,6 +74,7 @@ public struct SystemCatalogue: Sendable {
 
 extension SystemCatalogue: SystemRegistry {
     /// Adds a system whose nodes exchange messages.
+    @inlinable
     public mutating func add<System: ClusterSystem>(_ system: System.Type) {
         add(CatalogueEntry(cluster: ClusterEntry(system)))
     }

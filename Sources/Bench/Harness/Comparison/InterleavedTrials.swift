@@ -1,4 +1,5 @@
 import Glibc
+import LoadGeneration
 import ProtocolKit
 import Records
 

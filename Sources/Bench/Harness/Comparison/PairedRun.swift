@@ -1,4 +1,5 @@
 import Glibc
+import LoadGeneration
 import Measurement
 import ProtocolKit
 import Records
@@ -55,7 +56,7 @@ package struct PairedRun {
         let executables = try ArmExecutables(design, under: data.path)
         defer { executables.remove() }
         let host = try HostFacts.current(folder: data.path)
-        let floor = try MachineFloor.measure(folder: data.path, isCancelled: { interruption.isRequested })
+        let floor = try MachineFloor.measure(folder: data.path, isUsed: true, interruption)
         results.setMachine(host: host, floor: floor)
         try RankJob.current?.measureFloors(for: design.cells.flatMap { [$0.a, $0.b] }, interruption)
         let kept = (a: KeptServers(), b: KeptServers())

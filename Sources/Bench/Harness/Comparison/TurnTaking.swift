@@ -1,5 +1,6 @@
 import Dispatch
 import Foundation
+import LoadGeneration
 import ProtocolKit
 import Records
 import Synchronization

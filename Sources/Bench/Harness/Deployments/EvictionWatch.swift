@@ -1,3 +1,4 @@
+import LoadGeneration
 import LoopbackRuntime
 import RESP
 import Records

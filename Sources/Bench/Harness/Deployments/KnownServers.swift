@@ -1,3 +1,4 @@
+import LoadGeneration
 import ProtocolKit
 import UserText
 

@@ -1,3 +1,4 @@
+import LoadGeneration
 import LoopbackRuntime
 
 /// What a member has used since its start. A trial records the differences over its window.

@@ -1,3 +1,4 @@
+import LoadGeneration
 import RESP
 import Records
 import Synchronization

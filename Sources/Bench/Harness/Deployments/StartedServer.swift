@@ -1,4 +1,5 @@
 import Glibc
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import RESP

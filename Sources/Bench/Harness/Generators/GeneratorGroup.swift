@@ -1,4 +1,5 @@
 import Dispatch
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
@@ -97,7 +98,7 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
 
     private func status() -> LoadStatus {
         var status =
-            sessions.map { session in session.loop.ask { session.status } }.joined { $0.add($1) } ?? LoadStatus()
+            sessions.map { session in session.loop.ask { session.status } }.joined { $0.add($1) } ?? LoadStatus.empty
         if let history, history.ownLoop == nil, let held = history.exclusively({ history.heldRecords }) {
             status.heldRecords = held + (status.heldRecords ?? 0)
         }
@@ -144,18 +145,6 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
             report.use.stoppedNanoseconds = report.use.stoppedNanoseconds.map { max($0, lateness.inWindows) }
         }
         return report
-    }
-}
-
-extension LoadSession {
-    fileprivate var status: LoadStatus {
-        LoadStatus(
-            failure: failure, windowStart: recorder.windowStart, windowNanoseconds: recorder.windowNanoseconds,
-            nanosecondsLeft: nanosecondsLeft, isIdle: isIdle, isBacklogged: isBacklogged,
-            heldRecords: recording == .own ? history.heldRecords : recording == .packed ? journal.count : nil,
-            ended: recorder.kinds.reduce(0) { $0 + ($1.isFollowUp ? 0 : $1.completedInWindow) }, issued: issued,
-            mayHaveWritten: mayHaveWritten, serverErrors: serverErrors, unusedServers: unusedServers,
-            pausedHolder: pausedHolder, lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers))
     }
 }
 

@@ -1,3 +1,4 @@
+import LoadGeneration
 import Measurement
 import ProtocolKit
 import Records
@@ -90,7 +91,7 @@ final class TrialLoad: @unchecked Sendable {  // other threads only send orders
         }
     }
 
-    func status() -> LoadStatus { ask(.status).compactMap { $0?.status }.joined { $0.add($1) } ?? LoadStatus() }
+    func status() -> LoadStatus { ask(.status).compactMap { $0?.status }.joined { $0.add($1) } ?? LoadStatus.empty }
 
     /// The progress of all generators. Any thread may ask, also after the trial has ended.
     func progress() -> ProgressFigures? {

@@ -1,4 +1,5 @@
 import Glibc
+import LoadGeneration
 import Measurement
 import ProtocolKit
 import Records
@@ -57,7 +58,8 @@ package struct BenchmarkRun {
         let data = try DataFolder(in: folder)
         defer { data.remove() }
         let host = try HostFacts.current(folder: data.path)
-        let floor = try MachineFloor.measure(folder: data.path, isCancelled: { interruption.isRequested })
+        let floor = try MachineFloor.measure(
+            folder: data.path, isUsed: !plan.trials.allSatisfy(\.runsInSimulator), interruption)
         results.setMachine(host: host, floor: floor)
         try RankJob.current?.measureFloors(for: plan.trials, interruption)
         var environment = TrialEnvironment(

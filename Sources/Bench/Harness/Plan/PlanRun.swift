@@ -1,3 +1,4 @@
+import LoadGeneration
 import Records
 
 /// Runs a plan, trial by trial, and saves each result immediately.

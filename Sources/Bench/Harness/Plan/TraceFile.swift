@@ -1,3 +1,4 @@
+import LoadGeneration
 import Records
 import UserText
 import Workload

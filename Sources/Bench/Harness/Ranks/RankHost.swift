@@ -1,6 +1,7 @@
 import ByteCoding
 import Foundation
 import Glibc
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit

@@ -1,3 +1,4 @@
+import LoadGeneration
 import Measurement
 import Ranks
 import Records

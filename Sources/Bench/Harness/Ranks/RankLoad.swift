@@ -1,4 +1,5 @@
 import ByteCoding
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit

@@ -1,3 +1,5 @@
+import LoadGeneration
+
 extension ClusterTrial {
     /// The longest warm-up after a pause, in nanoseconds.
     private static var longestRunUp: UInt64 { 200_000_000 }

@@ -1,4 +1,5 @@
 import Glibc
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
@@ -28,7 +29,7 @@ final class ClusterTrial {
     /// The figures of the trial's earlier blocks, and once it has finished, of this one too.
     private(set) var figures: LoadFigures?
     /// The generators' state after the last turn.
-    private(set) var status = LoadStatus()
+    private(set) var status = LoadStatus.empty
     /// When the last window ended.
     private var windowEnd: UInt64 = 0
     /// When each fault struck, from the window's start.

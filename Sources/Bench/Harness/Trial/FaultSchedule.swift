@@ -1,3 +1,4 @@
+import LoadGeneration
 import Measurement
 import ProtocolKit
 import Records
@@ -215,29 +216,5 @@ extension ClusterRoles {
         else { return nil }
         let role = roles(of: firstLeader, leader: nil).first.map { " (\($0))" } ?? ""
         return "\(plan.variant) elects no leader; 'leader' stands for node \(firstLeader)\(role)"
-    }
-}
-
-extension FaultRecord {
-    /// Notes that the node which a crash point or a failing disk was to end still runs.
-    mutating func giveUpWaiting(for node: Int) {
-        wasReached = false
-        failure = "node \(node) " + (fault.hasPrefix("kill") ? "never reached that point" : "wrote nothing meanwhile")
-    }
-}
-
-extension Fault {
-    /// The node for whose absence a fault of a disk, a clock or a link changes nothing; nil if there is none.
-    ///
-    /// Such a fault stays in force, so it has an effect if a restart follows.
-    func idleNode(before later: ArraySlice<TimedFault>, isDown: (NodeID) -> Bool) -> NodeID? {
-        switch self {
-        case .slowDisk(_, factor: 1): return nil
-        case .slowDisk, .clockSkew, .clockJump, .delay, .clog, .disconnect:
-            return nodes.first { node in
-                isDown(node) && !later.contains { (try? $0.fault(leader: node)) == .restart(node) }
-            }
-        default: return nil
-        }
     }
 }

@@ -1,4 +1,5 @@
 import Dispatch
+import LoadGeneration
 import LoopbackRuntime
 import Synchronization
 

@@ -1,5 +1,6 @@
 import Harness
 import KeyValue
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit

@@ -1,4 +1,5 @@
 import Harness
+import LoadGeneration
 
 extension Etcd {
     static let addressRules = AddressRules(

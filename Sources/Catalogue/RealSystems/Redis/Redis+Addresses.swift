@@ -1,4 +1,5 @@
 import Harness
+import LoadGeneration
 
 extension Redis {
     /// The rules of the schemes with TLS. The harness reads the other forms, which any server of the protocol has.

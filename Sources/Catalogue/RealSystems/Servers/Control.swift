@@ -1,5 +1,6 @@
 import Dispatch
 import Harness
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit

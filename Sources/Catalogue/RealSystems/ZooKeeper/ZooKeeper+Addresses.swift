@@ -1,4 +1,5 @@
 import Harness
+import LoadGeneration
 
 extension ZooKeeper {
     static let addressRules = AddressRules(

@@ -1,5 +1,6 @@
 import ByteCoding
 import Harness
+import LoadGeneration
 import ProtocolKit
 import Records
 

@@ -16,7 +16,7 @@ public enum NodeControl {
     }
 
     @usableFromInline
-    static func serve(_ host: NodeHost) throws(RuntimeError) -> String? {
+    package static func serve(_ host: NodeHost) throws(RuntimeError) -> String? {
         let control = ControlInput()
         host.onHalt = { control.halted($0) }
         host.onCrash = { kill(getpid(), SIGKILL) }

@@ -36,7 +36,7 @@ public final class SharedCluster: RunningCluster {
     }
 
     @usableFromInline
-    init(
+    package init(
         _ configuration: NodeConfiguration, _ dataFolder: String?, _ replacing: [Int],
         makeHost: @escaping @Sendable (NodeConfiguration) throws(RuntimeError) -> NodeHost
     ) throws(RuntimeError) {

@@ -73,6 +73,9 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
     private let clientListener: Int32
     private var listenerSlots: [(fd: Int32, slot: Int)] = []
 
+    /// Creates the host of one node of a system.
+    package typealias Factory = @Sendable (NodeConfiguration) throws(RuntimeError) -> NodeHost
+
     /// Opens the log and the listening sockets; ``start(addresses:)`` makes the node live.
     public convenience init<Node: ProtocolNode>(
         _ node: Node, configuration: NodeConfiguration, loop: EventLoop
@@ -81,16 +84,20 @@ public final class NodeHost: @unchecked Sendable {  // everything mutable is con
     }
 
     /// The host of a system's node, on a loop of its own.
-    @inlinable
     public convenience init<System: ClusterSystem>(
         _ system: System, configuration: NodeConfiguration
     ) throws(RuntimeError) {
+        let node = system.makeNode(configuration.id, members: configuration.members)
+        try self.init(HostedNode(node).calls, of: System.self, configuration)
+    }
+
+    @inline(never)
+    private convenience init(
+        _ node: NodeCalls, of system: any ClusterSystem.Type, _ configuration: NodeConfiguration
+    ) throws(RuntimeError) {
         var configuration = configuration
-        configuration.system = System.descriptor.name
-        configuration.linksOnDemand = System.linksOnDemand
-        try self.init(
-            system.makeNode(configuration.id, members: configuration.members), configuration: configuration,
-            loop: try EventLoop(label: "coordbench.node.\(configuration.id)"))
+        (configuration.system, configuration.linksOnDemand) = (system.descriptor.name, system.linksOnDemand)
+        try self.init(node, configuration, try EventLoop(label: "coordbench.node.\(configuration.id)"))
     }
 
     private init(_ node: NodeCalls, _ configuration: NodeConfiguration, _ loop: EventLoop) throws(RuntimeError) {

@@ -1,4 +1,5 @@
 import Harness
+import LoadGeneration
 import Records
 
 /// An observer of a run's progress, which is never called concurrently.

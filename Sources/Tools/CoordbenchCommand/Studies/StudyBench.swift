@@ -1,5 +1,6 @@
 import Analysis
 import Harness
+import LoadGeneration
 import Measurement
 import Records
 import Reporting
@@ -32,9 +33,7 @@ final class StudyBench {
                 started: .now()))
         data = try DataFolder(in: place.path)
         let host = try HostFacts.current(folder: data.path)
-        // A simulated trial doesn't use this machine's floor.
-        let floor = try MachineFloor.measure(
-            folder: data.path, budgetNanoseconds: isSimulated ? 36_000_000 : 1_200_000_000)
+        let floor = try MachineFloor.measure(folder: data.path, isUsed: !isSimulated, interruption)
         if !isSimulated { results.setMachine(host: host, floor: floor) }
         environment = TrialEnvironment(
             host: host, floor: floor, allocations: JemallocCounter.allocationCounter, dataFolder: data.path,

@@ -1,5 +1,6 @@
 import Foundation
 import Harness
+import LoadGeneration
 import Measurement
 import Records
 import Synchronization

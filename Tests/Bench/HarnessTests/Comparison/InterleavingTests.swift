@@ -3,6 +3,7 @@ import Measurement
 import ProtocolKit
 import Systems
 import Testing
+import Tier
 import Verification
 
 @testable import Harness
@@ -26,7 +27,8 @@ struct InterleavingTests {
 
     @Test(
         "each trial gets one record of its whole window, with a throughput for each block",
-        arguments: ["[unreplicated, raft], isolation: shared, clients: 2", "[mcs, ttas], clients: 2"])
+        arguments: Tier.sample(
+            1, of: ["[unreplicated, raft], isolation: shared, clients: 2", "[mcs, ttas], clients: 2"]))
     func measured(systems: String) async throws {
         let text = "trials: [{systems: \(systems), duration: 1600ms, warm-up: 40ms}]"
         let trials = try Plan([try ScenarioFile.parse(text, path: "s.yaml")], catalogue: .all).trials

@@ -2,6 +2,7 @@ import ProtocolKit
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 @Suite("A paired design")

@@ -6,6 +6,7 @@ import Systems
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 @Suite("Trials that take turns", .serialized)

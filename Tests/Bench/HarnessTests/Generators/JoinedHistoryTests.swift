@@ -9,6 +9,7 @@ import Verification
 import Workload
 
 @testable import Harness
+@testable import LoadGeneration
 
 @Suite("Histories of hosts with different clocks")
 struct JoinedHistoryTests {

@@ -4,6 +4,7 @@ import Testing
 import Workload
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 @Suite("A load that several generators make", .serialized)

@@ -6,13 +6,14 @@ import ProtocolKit
 import RESP
 import Systems
 import Testing
+import Tier
 import Workload
 
 @testable import Harness
 
 @Suite("A restart of all nodes with real logs", .serialized)
 struct RestartOnDiskTests {
-    @Test("all state on disk survives a restart", arguments: RestartTests.subjects)
+    @Test("all state on disk survives a restart", arguments: Tier.sample(5, of: RestartTests.subjects))
     func keepsState(subject: RestartTests.Subject) async throws {
         let findings = try await onThread {
             let folder = ScratchFolder()
@@ -38,6 +39,8 @@ private struct DiskRun: SystemRegistry {
         if System.descriptor.options.contains(where: { $0.name == "election-ms" }) {
             options.values.append(("election-ms", "1500"))
         }
+        // A sloppy quorum asks stand-ins when replicas are slow. They answer null for a key that is safe on disk.
+        if System.descriptor.options.contains(where: { $0.name == "hints" }) { options.values.append(("hints", "off")) }
         do {
             findings = try run(try System(options: options, mutation: nil))
         } catch {
@@ -66,7 +69,6 @@ private struct DiskRun: SystemRegistry {
             if number > 1 {
                 for node in 0..<nodes { try cluster.kill(node) }
                 for node in 0..<nodes { try cluster.restart(node) }
-                // Until its links are up, a sloppy quorum reads from nodes that never had the key.
                 _ = try cluster.waitUntilReady(timeoutNanoseconds: .seconds(60))
             }
             readings.append(try commands.reading(number).map { ($0, try asker.ask($0)) })

@@ -2,6 +2,7 @@ import Foundation
 import ProtocolKit
 import Systems
 import Testing
+import Tier
 import Workload
 
 @testable import Harness
@@ -38,7 +39,7 @@ struct RestartTests {
         ]
     }()
 
-    @Test("all state survives a simulated restart", arguments: subjects)
+    @Test("all state survives a simulated restart", arguments: Tier.sample(11, of: subjects))
     func keepsState(subject: Subject) throws {
         var runs = RestartRuns(subject: subject, variant: try Variant(parsing: subject.variant))
         ClusterFamilies.register(in: &runs)

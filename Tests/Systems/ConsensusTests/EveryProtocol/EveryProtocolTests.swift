@@ -1,6 +1,7 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import Consensus
 
@@ -8,7 +9,7 @@ import Testing
 struct EveryProtocolTests {
     @Test(
         "every protocol is safe under all faults and live once they are healed",
-        arguments: Subject.all.flatMap(\.survivors))
+        arguments: Tier.sample(16, of: Subject.all.flatMap(\.survivors)))
     func survives(trial: Subject.Trial) throws {
         let (system, seeds) = (trial.subject.system, seedRange(trial.subject.seeds))
         for nodes in trial.nodes {
@@ -60,7 +61,9 @@ struct EveryProtocolTests {
         try planted.ordeal.expectCatch(of: planted.fault, by: planted.properties)
     }
 
-    @Test("every protocol passes the same seeds without planted faults", arguments: Subject.all.flatMap(\.ordeals))
+    @Test(
+        "every protocol passes the same seeds without planted faults", .enabled(if: Tier.isAll),
+        arguments: Subject.all.flatMap(\.ordeals))
     func unmutated(ordeal: Ordeal) throws {
         try ordeal.expectPass()
     }

@@ -8,6 +8,7 @@ import Records
 import Testing
 
 @testable import Harness
+@testable import LoadGeneration
 
 @Suite("Locks on external servers", .serialized, .timeLimit(.minutes(20)))
 struct RedisLockTrialTests {
@@ -79,7 +80,8 @@ struct RedisLockTrialTests {
         try AtomicFile.makeFolder(folder)
         defer { FileTree.remove(folder) }
         let environment = TrialEnvironment(
-            host: try HostFacts.current(folder: folder), floor: try MachineFloor.measure(folder: folder),
+            host: try HostFacts.current(folder: folder),
+            floor: try MachineFloor.measure(folder: folder, isUsed: false, Interruption()),
             allocations: .unavailable, dataFolder: folder, executable: "/none", interruption: Interruption())
         let scenario = try Scenario(flags: [
             (.connect, [addresses.joined(separator: ",")]), (.systems, [system]), (.clients, ["4"]), (.keyCount, ["2"]),

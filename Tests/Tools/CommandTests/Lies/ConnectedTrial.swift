@@ -1,5 +1,6 @@
 import Foundation
 import Harness
+import LoadGeneration
 import Measurement
 import ProtocolKit
 import Records
@@ -14,7 +15,8 @@ struct ConnectedTrial {
         try AtomicFile.makeFolder(folder)
         defer { FileTree.remove(folder) }
         return TrialEnvironment(
-            host: try HostFacts.current(folder: folder), floor: try MachineFloor.measure(folder: folder),
+            host: try HostFacts.current(folder: folder),
+            floor: try MachineFloor.measure(folder: folder, isUsed: false, Interruption()),
             allocations: .unavailable, dataFolder: NSTemporaryDirectory(), executable: "/none",
             interruption: Interruption())
     }

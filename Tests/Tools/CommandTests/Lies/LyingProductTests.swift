@@ -4,6 +4,7 @@ import ProtocolKit
 import Records
 import Systems
 import Testing
+import Tier
 import Verification
 
 /// Runs the default load of each real system against servers that lie. A new system fails until
@@ -22,7 +23,10 @@ struct LyingProductTests {
         try #require(!honest.isEmpty && honest.allSatisfy(\.verdict.isCorrect), "\(honest)")
         let lies = LyingProduct.lies[system] ?? []
         #expect(Set(honest.map(\.property)).subtracting(lies.flatMap(\.breaks)) == [], "no lie breaks these")
-        for lie in lies {
+        var tested: Set<String> = []
+        // Without `--all`, one lie for each property.
+        for lie in lies where Tier.isAll || !lie.breaks.isSubset(of: tested) {
+            tested.formUnion(lie.breaks)
             // A lost write keeps the search for a sequential order busy for as long as the timeout.
             let searches = honest.contains { $0.property == "sequential" }
             let (verdicts, told) = try await run(system, lie.name, flags: searches ? [(.timeout, ["1s"])] : [])
@@ -33,13 +37,13 @@ struct LyingProductTests {
 
     @Test(
         "a wrong grant that comes after a default hold would have ended is caught in the warm-up",
-        arguments: [[], ["1000"]])
+        arguments: Tier.sample(1, of: [[], ["1000"]]))
     func lateGrant(rate: [String]) async throws {
         let (verdicts, told) = try await run("consul-lock", "late-double-grant", flags: [(.rate, rate)], warmUp: "1s")
         #expect(told > 0 && verdicts.contains(where: \.verdict.isViolated), "told \(told) times: \(verdicts)")
     }
 
-    @Test("a lease that ends after 100 ms is caught in the warm-up", arguments: [[], ["1000"]])
+    @Test("a lease that ends after 100 ms is caught in the warm-up", arguments: Tier.sample(1, of: [[], ["1000"]]))
     func shortLease(rate: [String]) async throws {
         let (verdicts, told) = try await run("redis-server-lock", "short-lease", flags: [(.rate, rate)], warmUp: "1s")
         #expect(told > 0 && verdicts.contains(where: \.verdict.isViolated), "told \(told) times: \(verdicts)")

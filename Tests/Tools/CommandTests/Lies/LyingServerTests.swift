@@ -1,10 +1,12 @@
 import Foundation
 import Harness
+import LoadGeneration
 import ProtocolKit
 import Records
 import Synchronization
 import Systems
 import Testing
+import Tier
 import Verification
 import Workload
 
@@ -12,15 +14,21 @@ import Workload
 /// here, and fails until ``Lie/all`` has a lie for each property that it promises.
 @Suite("Servers that lie", .serialized, .timeLimit(.minutes(60)))
 struct LyingServerTests {
+    private typealias Flags = [(field: TrialSetting, values: [String])]
+
+    /// A run of a number of operations, which gives the same evidence on a busy machine.
+    private static let counted: Flags = [
+        (.requests, ["300"]), (.duration, ["120s"]), (.warmUp, ["0"]), (.inFlight, ["2"]),
+    ]
     /// The number of lies after which a run that is still `correct` fails the test. A single lie may do no harm: a lock
     /// that is granted without a check may be free.
     private static let mostUnnoticed = 40
     private static let isThorough = ProcessInfo.processInfo.environment["COORDBENCH_EVERY_SYSTEM"] == "1"
-    /// The lies that were told 1 time in 1,000. That takes long, so it is done with one system, unless `isThorough`.
+    /// The lies that were told 1 time in 1,000. That takes long, so `--all` does it with one system, unless `isThorough`.
     private static let toldRarely = Mutex(Set<String>())
 
     /// One system for each kind of client and promise, since the judge sees nothing else of a system. With
-    /// `COORDBENCH_EVERY_SYSTEM=1`, all of them.
+    /// `--all`, all of them.
     static let systems: [String] = {
         var seen: Set<[String]> = []
         return SystemCatalogue.all.entries.compactMap(\.cluster).filter { entry in
@@ -28,7 +36,7 @@ struct LyingServerTests {
             // These clients believe no single server; see `byzantine`.
             guard entry.clientName != "LedgerClient" else { return false }
             let commands = entry.takesServiceCommands ? entry.clientName : entry.descriptor.name
-            return seen.insert([entry.service.name, promise ?? "", commands]).inserted || isThorough
+            return seen.insert([entry.service.name, promise ?? "", commands]).inserted || isThorough || Tier.isAll
         }.map(\.descriptor.name)
     }()
 
@@ -52,16 +60,13 @@ struct LyingServerTests {
         try await ServedCluster.withNodes(arguments) { nodes, _ in
             let subject = Subject("pbft", arguments, nodes: nodes.map(\.address))
             try await expectCaught(.forgedRead(by: 2), oneIn: 1, by: subject, promised: ["linearizable"])
-            var (verdicts, traffic) = try await subject.run(.forgedRead(by: 1), for: "300ms")
-            if traffic.lies == 0 { (verdicts, traffic) = try await subject.run(.forgedRead(by: 1)) }
+            let (verdicts, traffic) = try await subject.run(.forgedRead(by: 1), for: Self.counted)
             #expect(traffic.lies > 0 && verdicts.allSatisfy(\.verdict.isCorrect), "\(verdicts)")
         }
     }
 
     private func check(_ entry: ClusterEntry, _ subject: Subject) async throws {
-        var (verdicts, traffic) = try await subject.run(nil, for: Self.isThorough ? nil : "150ms")
-        // A busy machine may do nothing in a short run.
-        if verdicts.contains(where: \.verdict.isUnknown) { (verdicts, traffic) = try await subject.run(nil) }
+        let (verdicts, traffic) = try await subject.run(nil, for: Self.isThorough ? [] : Self.counted)
         try #require(!verdicts.isEmpty && verdicts.allSatisfy(\.verdict.isCorrect), "\(verdicts)")
 
         let promised = Set(verdicts.map(\.property))
@@ -74,7 +79,7 @@ struct LyingServerTests {
         #expect(untested.isEmpty, "no lie in Lie.all breaks these properties of \(subject.system)")
         for lie in lies {
             let isNew = Self.toldRarely.withLock { $0.insert(lie.name).inserted }
-            for interval in lie.flags.isEmpty && (isNew || Self.isThorough) ? [1, 1_000] : [1] {
+            for interval in lie.flags.isEmpty && ((isNew && Tier.isAll) || Self.isThorough) ? [1, 1_000] : [1] {
                 try await expectCaught(lie, oneIn: interval, by: subject, promised: promised)
             }
         }
@@ -89,7 +94,8 @@ struct LyingServerTests {
         for (run, duration) in (short + Array(repeating: nil, count: 10)).enumerated() {
             // A short run may end before a lie has had its effect.
             guard told < Self.mostUnnoticed || run <= short.count else { break }
-            let (verdicts, traffic) = try await subject.run(lie, oneIn: interval, for: duration)
+            let length: Flags = duration.map { [(.duration, [$0]), (.warmUp, ["0"])] } ?? []
+            let (verdicts, traffic) = try await subject.run(lie, oneIn: interval, for: length)
             told += traffic.lies
             let broken = Set(verdicts.filter(\.verdict.isViolated).map(\.property))
             guard lie.breaks.intersection(promised).isSubset(of: broken) else { continue }
@@ -112,30 +118,21 @@ struct LyingServerTests {
             (self.system, self.arguments, self.nodes) = (system, arguments, nodes)
         }
 
-        /// Runs the trial of `coordbench run SYSTEM --connect ...`, with the default duration if `duration` is nil.
+        /// Runs the trial of `coordbench run SYSTEM --connect ...`, with the default duration if `length` is empty.
         func run(
-            _ lie: Lie?, oneIn interval: Int = 1, for duration: String? = nil
+            _ lie: Lie?, oneIn interval: Int = 1, for length: Flags
         ) async throws -> (value: [JudgedProperty], traffic: LyingProxy.Traffic) {
             guard let nodes else {
                 var outcome: (value: [JudgedProperty], traffic: LyingProxy.Traffic)?
                 try await ServedCluster.withNodes(arguments) { nodes, _ in
                     let served = Subject(system, arguments, nodes: nodes.map(\.address))
-                    outcome = try await served.run(lie, oneIn: interval, for: duration)
+                    outcome = try await served.run(lie, oneIn: interval, for: length)
                 }
                 return try #require(outcome)
             }
             return try await LyingProxy.with(lie, oneIn: interval, before: nodes) { addresses in
                 try await onThread {
-                    var flags = lie?.flags ?? []
-                    if let duration { flags += [(.duration, [duration]), (.warmUp, ["0"])] }
-                    let trial = try ConnectedTrial(system, at: addresses, flags: flags)
-                    // Other tests may keep this process busy for longer than an operation's timeout.
-                    for _ in 0..<5 {
-                        do { return try trial.verdicts() } catch TrialError.preparationFailed(_, _, let cause)
-                            where cause.hasPrefix("timed_out")
-                        {}
-                    }
-                    return try trial.verdicts()
+                    try ConnectedTrial(system, at: addresses, flags: (lie?.flags ?? []) + length).verdicts()
                 }
             }
         }

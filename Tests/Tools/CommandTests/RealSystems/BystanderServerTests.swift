@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import Tier
 
 @Suite("An application beside a load on its servers", .serialized, .timeLimit(.minutes(20)))
 struct BystanderServerTests {
@@ -73,7 +74,7 @@ struct BystanderServerTests {
     /// The client for any server of the protocol, and the one that follows Sentinel or a cluster.
     private static let redisClients = ["", "'redis[mode=single]'"]
 
-    @Test("Redis keeps its keys, settings and connections under each service")
+    @Test("Redis keeps its keys, settings and connections under each service", .enabled(if: Tier.isAll))
     func redisServices() async throws {
         try await OwnServers.with { own in
             var scene = try await redis(own, "--maxmemory 20mb --maxclients 100")
@@ -89,7 +90,9 @@ struct BystanderServerTests {
         }
     }
 
-    @Test("a user who can't see Redis's memory may run only a small load, and only if there is room")
+    @Test(
+        "a user who can't see Redis's memory may run only a small load, and only if there is room",
+        .enabled(if: Tier.isAll))
     func hiddenRoom() async throws {
         try await OwnServers.with { own in
             var scene = try await redis(own, "--maxmemory 20mb --user ann on nopass '~*' +@all -@dangerous")
@@ -138,7 +141,9 @@ struct BystanderServerTests {
         }
     }
 
-    @Test("ZooKeeper keeps its nodes, sessions and connections under each service, also after Ctrl-C with many nodes")
+    @Test(
+        "ZooKeeper keeps its nodes, sessions and connections under each service, also after Ctrl-C with many nodes",
+        .enabled(if: Tier.isAll))
     func zooKeeper() async throws {
         try await OwnServers.with { own in
             let port = try await own.zooKeeper("alone", settings: "4lw.commands.whitelist=srvr,mntr")
@@ -157,7 +162,7 @@ struct BystanderServerTests {
     }
 
     @Test(
-        "Consul keeps its keys, sessions and connections under each service",
+        "Consul keeps its keys, sessions and connections under each service", .enabled(if: Tier.isAll),
         .enabled(if: RealRun.hasConsul, "consul isn't installed"))
     func consul() async throws {
         try await OwnServers.with { own in
@@ -202,7 +207,7 @@ struct BystanderServerTests {
         }
     }
 
-    @Test("a suspended run whose data clean has removed has no verdict", arguments: redisClients)
+    @Test("a suspended run whose data clean has removed has no verdict", arguments: Tier.sample(1, of: redisClients))
     func suspended(client: String) async throws {
         try await OwnServers.with { own in
             let scene = try await redis(own)
@@ -221,7 +226,7 @@ struct BystanderServerTests {
 
     @Test(
         "the keys are removed from the primary that Sentinel has chosen during the run",
-        arguments: ["", "-sentinel|master"])
+        arguments: Tier.sample(1, of: ["", "-sentinel|master"]))
     func switchover(denied: String) async throws {
         try await OwnServers.with { own in
             let old = try await redis(own, "--repl-diskless-sync-delay 0").port

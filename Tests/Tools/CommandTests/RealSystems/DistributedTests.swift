@@ -2,6 +2,7 @@ import Foundation
 import Glibc
 import Records
 import Testing
+import Tier
 
 /// A run of the command under `mpirun`: on hosts that are network namespaces, or on local ranks without the rights for
 /// those.
@@ -72,7 +73,9 @@ private struct RankRun {
 
 @Suite("Runs on several hosts", .serialized, .timeLimit(.minutes(10)))
 struct DistributedTests {
-    @Test("five hosts with different clocks give one record and one verdict, with the leader killed")
+    @Test(
+        "five hosts with different clocks give one record and one verdict, with the leader killed",
+        .enabled(if: Tier.isAll))
     func hosts() async throws {
         let run = try await RankRun(
             "run raft raft-lock 2pc etcd --nodes 3 --threads 2 --duration 3s --warm-up 100ms --hold 2ms --allow-invalid "
@@ -92,7 +95,7 @@ struct DistributedTests {
         }
     }
 
-    @Test("MPICH's ranks compare two systems under an open loop, and judge by key")
+    @Test("MPICH's ranks compare two systems under an open loop, and judge by key", .enabled(if: Tier.isAll))
     func comparison() async throws {
         let run = try await RankRun(
             "compare raft unreplicated --durability memory --rate 2000 --arrival constant --duration 200ms --warm-up 50ms "
@@ -109,14 +112,16 @@ struct DistributedTests {
 
     @Test(
         "a stale read that no single host can see is caught", .enabled(if: RankRun.hasHosts),
-        arguments: ["honest", "stale"])
+        arguments: Tier.sample(1, of: ["honest", "stale"]))
     func staleReads(flaw: String) async throws {
         let run = try await RankRun(
             "run --connect ADDRESS --requests 20000 --duration 2m --warm-up 0s --allow-invalid", ranks: 2, store: flaw)
         #expect(run.result.status == (flaw == "stale" ? 4 : 0), "\(run.result.testDescription)")
     }
 
-    @Test("a user that misses its own last write is caught, on one host and on ranks with uncertain clocks")
+    @Test(
+        "a user that misses its own last write is caught, on one host and on ranks with uncertain clocks",
+        .enabled(if: Tier.isAll))
     func ownWrite() async throws {
         let line = "run --connect ADDRESS --clients 2 --key-count 100 --requests 10000 --duration 2m --warm-up 0s"
         let run = try await RankRun("\(line) --load-ranks 1,2", ranks: 3, store: "forgetful")
@@ -132,7 +137,7 @@ struct DistributedTests {
         }
     }
 
-    @Test("a rank that dies ends the run, which names it and keeps what was measured")
+    @Test("a rank that dies ends the run, which names it and keeps what was measured", .enabled(if: Tier.isAll))
     func death() async throws {
         let run = try await RankRun("run unreplicated --clients 64 --duration 5m --warm-up 0s", ranks: 3) { mark in
             RankRun.awaitLoad(mark)
@@ -146,7 +151,7 @@ struct DistributedTests {
         #expect(record.warnings.contains("the figures lack the 32 clients of rank 1") && record.arrivals.completed > 0)
     }
 
-    @Test("Ctrl-C of mpirun saves what was measured, and leaves no process")
+    @Test("Ctrl-C of mpirun saves what was measured, and leaves no process", .enabled(if: Tier.isAll))
     func interrupted() async throws {
         let run = try await RankRun("run unreplicated --clients 64 --duration 5m --warm-up 0s", ranks: 3) { mark in
             RankRun.awaitLoad(mark)

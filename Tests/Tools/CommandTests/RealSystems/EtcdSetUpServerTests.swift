@@ -1,11 +1,12 @@
 import Records
 import Testing
+import Tier
 
 @Suite("etcd with a learner or a proxy", .serialized, .timeLimit(.minutes(20)))
 struct EtcdSetUpServerTests {
     private static let light = "--clients 4 --think 5ms --warm-up 0s --timeout 20s"
 
-    @Test("a learner among the addresses gets no load")
+    @Test("a learner among the addresses gets no load", .enabled(if: Tier.isAll))
     func learner() async throws {
         try await OwnServers.with { own in
             let voter = try await own.etcd("voter")
@@ -18,7 +19,7 @@ struct EtcdSetUpServerTests {
                 """, until: "etcdctl --endpoints \(url) get mine --consistency s | grep -q kept")
             for system in ["etcd[reads=serializable] --key-count 4", "etcd-watch[watchers=3]"] {
                 let line = "\(system) \(Self.light) --connect etcd://127.0.0.1:\(learner),127.0.0.1:\(voter)"
-                let record = try await RealRun.until(line, from: 1).records[0]
+                let record = try await RealRun.showing(line).records[0]
                 #expect(record.serverErrors == nil)
                 #expect(record.serverSettings?.contains("learners get no load: 127.0.0.1:\(learner)") == true)
             }
@@ -35,7 +36,7 @@ struct EtcdSetUpServerTests {
                 until: "etcdctl --endpoints \(proxy) get mine")
             // The session lasts 8 s, so it is refreshed after 2 s.
             let line = "etcd-lock \(Self.light) --key-count 1 --hold 10ms --lease 6s --connect etcd://\(proxy)"
-            let record = try await RealRun.until(line, from: 4).records[0]
+            let record = try await RealRun.showing(line, seconds: 8).records[0]
             #expect(record.serverErrors == nil && record.allOperations.errorCount == 0)
         }
     }

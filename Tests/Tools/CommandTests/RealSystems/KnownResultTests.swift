@@ -1,5 +1,6 @@
 import Records
 import Testing
+import Tier
 import Verification
 
 @Suite("Known results of real systems", .serialized, .timeLimit(.minutes(20)))
@@ -16,7 +17,7 @@ struct KnownResultTests {
         func writes(_ side: String, _ record: TrialRecord) -> UInt64 {
             record.availability.last { $0.side == side }?.kinds.first { $0.kind == "put" }?.answered ?? 0
         }
-        let record = try await RealRun.until("\(system) \(Self.partition)", from: 4) {
+        let record = try await RealRun.showing("\(system) \(Self.partition)", seconds: 8) {
             $0.faults[0].failure == nil && writes("majority", $0) > 5 && $0.verdict.isCorrect && shows($0)
         }.records[0]
         // The cut is healed when the window ends, which answers the write that is then in flight.
@@ -31,15 +32,15 @@ struct KnownResultTests {
     }
 
     @Test(
-        "local reads aren't linearizable in a partition",
+        "local reads aren't linearizable in a partition", .enabled(if: Tier.isAll),
         arguments: ["etcd[reads=serializable]", "zookeeper[jvm-warm-up-s=0]"])
     func localReads(_ system: String) async throws { try await expectStaleReads(system) }
 
-    @Test("the followers of ZooKeeper elect a new leader through the relay")
+    @Test("the followers of ZooKeeper elect a new leader through the relay", .enabled(if: Tier.isAll))
     func election() async throws {
         let line =
             "zookeeper[jvm-warm-up-s=0,tick-ms=300] --clients 2 --mix put --think 10ms --key-count 2 --timeout 1s"
-        _ = try await RealRun.until("\(line) --warm-up 0s --fault '500ms partition leader|rest'", from: 5) {
+        try await RealRun.showing("\(line) --warm-up 0s --fault '500ms partition leader|rest'", seconds: 10) {
             $0.faults[0].failure == nil && $0.availability.last?.kinds.contains { $0.answered > 20 } == true
         }
     }
@@ -51,6 +52,7 @@ struct KnownResultTests {
 
     @Test(
         "in a partition Consul's consistent reads stay linearizable, and its stale reads don't",
+        .enabled(if: Tier.isAll),
         .enabled(if: RealRun.hasConsul, "consul isn't installed"))
     func consul() async throws {
         #expect(try await partitioned("consul").verdicts.map(\.property) == ["linearizable"])
@@ -58,26 +60,28 @@ struct KnownResultTests {
     }
 
     @Test(
-        "a failover by Sentinel loses acknowledged writes, and grants a lock twice",
+        "a failover by Sentinel loses acknowledged writes, and grants a lock twice", .enabled(if: Tier.isAll),
         arguments: [
             ("redis", "--population '1 mix put think 5ms' --population '1 mix get think 5ms'", "linearizable"),
             ("redis-server-lock", "--clients 2 --hold 20ms --lease 500ms", "mutual-exclusion"),
         ])
     func sentinel(_ system: String, _ load: String, _ property: String) async throws {
         let line = "\(system)[mode=sentinel,failure-ms=500] \(load) --key-count 1 --timeout 1s --warm-up 0s"
-        let run = try await RealRun.until(line + " --fault '500ms partition leader,c0|rest'", from: 5) {
+        let run = try await RealRun.showing(line + " --fault '500ms partition leader,c0|rest'", seconds: 10) {
             $0.verdict.isViolated
         }
         run.result.expect(status: 4, error: "a failover can lose acknowledged writes")
         #expect(run.records[0].verdicts.map(\.property) == [property])
     }
 
-    @Test("a holder of etcd's lock that pauses overlaps the next holder, which breaks no promise")
+    @Test(
+        "a holder of etcd's lock that pauses overlaps the next holder, which breaks no promise",
+        .enabled(if: Tier.isAll))
     func pausedHolder() async throws {
         let users =
             "--population '1 mix acquire=1,release=1 hold 4s' --population '3 mix acquire=1,release=1 hold 20ms'"
-        _ = try await RealRun.until(
-            "etcd-lock --nodes 1 \(users) --key-count 1 --lease 1s --timeout 20s --warm-up 0s", from: 5
+        try await RealRun.showing(
+            "etcd-lock --nodes 1 \(users) --key-count 1 --lease 1s --timeout 20s --warm-up 0s", seconds: 10
         ) { $0.verdict.isCorrect && $0.extra("lock_overlaps") ?? 0 > 0 }
     }
 }

@@ -2,6 +2,7 @@ import Foundation
 import Glibc
 import Records
 import Testing
+import Tier
 
 @Suite("Managed clusters of real systems", .serialized, .timeLimit(.minutes(20)))
 struct ManagedClusterTests {
@@ -9,7 +10,7 @@ struct ManagedClusterTests {
 
     @Test("systems that are named together get one durability, and their records say what ran")
     func together() async throws {
-        let run = try await RealRun.until("etcd postgresql redis unreplicated --nodes 1 \(Self.light)", from: 1)
+        let run = try await RealRun.showing("etcd postgresql redis unreplicated --nodes 1 \(Self.light)")
         #expect(run.records.map(\.plan.durability) == [.synced, .synced, .synced, .synced])
         for record in run.records.prefix(3) {
             #expect(record.subjectVersion?.hasPrefix(record.plan.variant + " ") == true)
@@ -21,12 +22,15 @@ struct ManagedClusterTests {
 
     @Test(
         "clients go on after a member is killed, restarted, paused and resumed",
-        arguments: [
-            "etcd[election-ms=500] --mix get=2,put=1,cas=1,delete=1", "postgresql-2pc --mix transfer=9,overdraft=1",
-        ])
+        arguments: Tier.sample(
+            1,
+            of: [
+                "etcd[election-ms=500] --mix get=2,put=1,cas=1,delete=1", "postgresql-2pc --mix transfer=9,overdraft=1",
+            ]))
     func faults(_ system: String) async throws {
         let faults = ["500ms kill leader", "1s restart", "3s pause 0", "3500ms resume 0"].map { "--fault '\($0)'" }
-        _ = try await RealRun.until("\(system) \(Self.light) --timeout 2s \(faults.joined(separator: " "))", from: 5) {
+        try await RealRun.showing("\(system) \(Self.light) --timeout 2s \(faults.joined(separator: " "))", seconds: 10)
+        {
             $0.verdict.isCorrect && $0.faults.allSatisfy { $0.failure == nil } && $0.incidents == nil
                 && $0.serverErrors != nil && $0.availability.last?.kinds.contains { $0.answered > 0 } == true
         }
@@ -38,9 +42,9 @@ struct ManagedClusterTests {
             "redis[mode=cluster,failure-ms=10000] --mix get=2,put=1,cas=1,delete=1,increment=1,append=1",
             "redis-server-redlock --nodes 3 --hold 10ms",
         ])
-    func redis(_ system: String) async throws { _ = try await RealRun.until("\(system) \(Self.light)", from: 1) }
+    func redis(_ system: String) async throws { try await RealRun.showing("\(system) \(Self.light)") }
 
-    @Test("no server outlives the command, not even a paused one", arguments: [SIGINT, SIGKILL])
+    @Test("no server outlives the command, not even a paused one", arguments: Tier.sample(1, of: [SIGINT, SIGKILL]))
     func leftBehind(_ signal: Int32) async throws {
         try await TemporaryFolder.with { folder in
             @Sendable func states() -> [Substring] {
@@ -100,9 +104,11 @@ struct ManagedClusterTests {
 
     @Test(
         "writes to etcd's watchers go on while a follower is silent, or cut off with a watcher",
-        arguments: ["pause follower", "partition follower,c0|rest"])
+        .enabled(if: Tier.isAll),
+        arguments: Tier.sample(1, of: ["pause follower", "partition follower,c0|rest"]))
     func watchersBesideFault(fault: String) async throws {
-        let run = try await RealRun("etcd-watch --fault '200ms \(fault)' --timeout 500ms --duration 5s --warm-up 100ms")
+        let run = try await RealRun(
+            "etcd-watch --fault '200ms \(fault)' --timeout 1s --think 50ms --duration 10s --warm-up 100ms")
         let record = try #require(run.records.first, "\(run.result.testDescription)")
         let answered = record.sides.first?.last?.kinds.first?.answered ?? 0
         // Each of the 16 users may get one answer as the fault strikes, and one after the window.

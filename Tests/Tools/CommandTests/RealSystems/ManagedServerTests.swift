@@ -2,6 +2,7 @@ import Foundation
 import Glibc
 import Records
 import Testing
+import Tier
 
 @Suite("Access, logs and disks of the servers that a trial starts", .serialized, .timeLimit(.minutes(20)))
 struct ManagedServerTests {
@@ -40,11 +41,11 @@ struct ManagedServerTests {
     func mutualTLS() async throws {
         let line =
             "etcd[mutual-tls=on] \(Self.light) --timeout 20s --fault '100ms partition follower|rest' --fault '200ms heal'"
-        let record = try await RealRun.until(line, from: 1).records[0]
+        let record = try await RealRun.showing(line, seconds: 4).records[0]
         #expect(record.serverSettings?.contains(TrialRecord.tlsSetting) == true)
     }
 
-    @Test("a distribution of ZooKeeper with logback logs only errors")
+    @Test("a distribution of ZooKeeper with logback logs only errors", .enabled(if: Tier.isAll))
     func logback() async throws {
         try await TemporaryFolder.with { folder in
             let jars = "zookeeper logback-classic logback-core slf4j-api"
@@ -65,11 +66,13 @@ struct ManagedServerTests {
         .enabled("only root may mount a small disk") {
             try await Command.run([], shell: "unshare -m mount -t tmpfs none /tmp").status == 0
         },
-        arguments: [
-            ("20m", "postgresql"), ("8m", "redis --durability synced --value-size 16k"),
-            ("12m", "redis --durability synced --value-size 500k --key-count 4 --duration 10s --timeout 1s"),
-            ("100m", "unreplicated --durability synced --value-size 128k --timeout 1s"),
-        ])
+        arguments: Tier.sample(
+            1,
+            of: [
+                ("20m", "postgresql"), ("8m", "redis --durability synced --value-size 16k"),
+                ("12m", "redis --durability synced --value-size 500k --key-count 4 --duration 10s --timeout 1s"),
+                ("100m", "unreplicated --durability synced --value-size 128k --timeout 1s"),
+            ]))
     func fullDisk(size: String, load: String) async throws {
         try await TemporaryFolder.with { folder in
             let shell = """

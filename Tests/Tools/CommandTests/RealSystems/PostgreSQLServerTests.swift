@@ -1,6 +1,7 @@
 import Foundation
 import Records
 import Testing
+import Tier
 
 @Suite("PostgreSQL as people run it", .serialized, .timeLimit(.minutes(20)))
 struct PostgreSQLServerTests {
@@ -42,10 +43,13 @@ struct PostgreSQLServerTests {
             (SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid());
         """
 
-    @Test("an application with a subscriber notices no load, whether direct or through a pooler in any mode")
+    @Test(
+        "an application with a subscriber notices no load, whether direct or through a pooler in any mode",
+        .enabled(if: Tier.isAll))
     func bystander() async throws {
         try await OwnServers.with { own in
-            let server = try await OwnPostgreSQL(own, settings: ["wal_level=logical", "max_prepared_transactions=20"])
+            let server = try await OwnPostgreSQL(
+                own, settings: ["wal_level=logical", "max_prepared_transactions=20", "deadlock_timeout=20ms"])
             try await server.run(
                 """
                 CREATE TABLE orders (id serial PRIMARY KEY); CREATE PUBLICATION shop FOR TABLE orders;
@@ -160,7 +164,9 @@ struct PostgreSQLServerTests {
         }
     }
 
-    @Test("a load stops when its table is too large, and its sessions don't pile up when writes hang")
+    @Test(
+        "a load stops when its table is too large, and its sessions don't pile up when writes hang",
+        .enabled(if: Tier.isAll))
     func bounds() async throws {
         try await OwnServers.with { own in
             let server = try await OwnPostgreSQL(own)
@@ -186,7 +192,7 @@ struct PostgreSQLServerTests {
         }
     }
 
-    @Test("clients follow a switchover, and the table is dropped on the new primary")
+    @Test("clients follow a switchover, and the table is dropped on the new primary", .enabled(if: Tier.isAll))
     func switchover() async throws {
         try await OwnServers.with { own in
             let primary = try await OwnPostgreSQL(own)

@@ -27,23 +27,19 @@ struct RealRun {
         }
     }
 
-    /// Repeats a run with longer windows until it shows something, since a busy machine delays failovers.
-    static func until(
-        _ line: String, from seconds: Int = 2, in folder: URL? = nil, environment: [String: String] = [:],
-        _ shows: (TrialRecord) -> Bool = { $0.verdict.isCorrect }
+    /// Runs once, and requires every record to show something.
+    ///
+    /// - Parameter seconds: the window of a run whose events have fixed times, with room for a slow failover. Without it,
+    ///   the run has a number of operations, so a busy machine gives the same evidence.
+    @discardableResult
+    static func showing(
+        _ line: String, seconds: Int? = nil, requests: Int = 300, in folder: URL? = nil,
+        environment: [String: String] = [:], _ shows: (TrialRecord) -> Bool = { $0.verdict.isCorrect }
     ) async throws -> RealRun {
-        var seconds = seconds
-        while true {
-            let run = try await RealRun("\(line) --duration \(seconds)s", in: folder, environment: environment)
-            let isShown = !run.records.isEmpty && run.records.allSatisfy(shows)
-            let canImprove = !run.records.isEmpty && !run.records.contains { $0.verdict.isViolated } && seconds < 30
-            guard isShown || !canImprove else {
-                seconds *= 3
-                continue
-            }
-            try #require(isShown, "\(run.result.testDescription)")
-            return run
-        }
+        let length = seconds.map { "--duration \($0)s" } ?? "--requests \(requests) --duration 120s"
+        let run = try await RealRun("\(line) \(length)", in: folder, environment: environment)
+        try #require(!run.records.isEmpty && run.records.allSatisfy(shows), "\(run.result.testDescription)")
+        return run
     }
 }
 

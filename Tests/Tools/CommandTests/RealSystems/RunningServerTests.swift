@@ -1,6 +1,7 @@
 import Foundation
 import Records
 import Testing
+import Tier
 
 @Suite("Real systems that run already", .serialized, .timeLimit(.minutes(20)))
 struct RunningServerTests {
@@ -14,10 +15,12 @@ struct RunningServerTests {
 
     /// Expects a violation with the default load.
     private func expectCaught(_ line: String) async throws {
-        _ = try await RealRun.until("\(line) --warm-up 0s", from: 1) { $0.verdict.isViolated }
+        try await RealRun.showing("\(line) --warm-up 0s") { $0.verdict.isViolated }
     }
 
-    @Test("etcd takes TLS and a login, keeps its data and its quota, and is caught with a split brain")
+    @Test(
+        "etcd takes TLS and a login, keeps its data and its quota, and is caught with a split brain",
+        .enabled(if: Tier.isAll))
     func etcd() async throws {
         try await OwnServers.with { own in
             for name in ["right", "wrong"] { try await own.makeCertificate(name) }
@@ -35,7 +38,7 @@ struct RunningServerTests {
             }
             let right = address("sesame", "right")
             for load in ["etcd \(Self.store)", "etcd-lock \(Self.locks)", "etcd-watch[watchers=3] \(Self.light)"] {
-                _ = try await RealRun.until("\(load) \(right)", from: 1, in: own.folder)
+                try await RealRun.showing("\(load) \(right)", in: own.folder)
             }
             try await expectRefusal(address("other", "right"), "it refuses the login", own)
             try await expectRefusal(address("sesame", "wrong"), "certificate isn't accepted", own)
@@ -62,7 +65,7 @@ struct RunningServerTests {
             for load in [
                 "zookeeper[reads=sync] \(Self.store)", "zookeeper-lock \(Self.locks)",
                 "zookeeper-watch[watchers=3] \(Self.light)",
-            ] { _ = try await RealRun.until("\(load) \(address)", from: 1) }
+            ] { try await RealRun.showing("\(load) \(address)") }
             try await expectRefusal("\(address)/none", "lacks the parent of /none/", own)
             #expect(try await own.shell(OwnServers.nodeCount(port)) == before)
         }
@@ -75,8 +78,8 @@ struct RunningServerTests {
         try await OwnServers.with { own in
             let (first, second) = (try await own.consul("first"), try await own.consul("second"))
             for load in ["consul \(Self.store)", "consul-lock \(Self.locks)"] {
-                _ = try await RealRun.until(
-                    "\(load) --connect 127.0.0.1:\(first)", from: 1, environment: ["CONSUL_HTTP_TOKEN": "sesame"])
+                try await RealRun.showing(
+                    "\(load) --connect 127.0.0.1:\(first)", environment: ["CONSUL_HTTP_TOKEN": "sesame"])
             }
             #expect(
                 try await own.shell("consul kv get -http-addr 127.0.0.1:\(first) -token sesame -recurse") == "mine:kept"
@@ -100,7 +103,7 @@ struct RunningServerTests {
                 OwnServers.psql(port), "--connect postgresql://ann:sesame@127.0.0.1:\(port)/postgres"
             )
             for load in ["postgresql \(Self.store)", "postgresql-lock \(Self.locks)"] {
-                _ = try await RealRun.until("\(load) \(address)", from: 1)
+                try await RealRun.showing("\(load) \(address)")
             }
             #expect(
                 try await own.shell("\(psql) \"SELECT tablename FROM pg_tables WHERE schemaname = 'public'\"") == "mine"
@@ -128,7 +131,9 @@ struct RunningServerTests {
         }
     }
 
-    @Test("a Redis Cluster is found from one address over TLS, and its clients follow slots that move")
+    @Test(
+        "a Redis Cluster is found from one address over TLS, and its clients follow slots that move",
+        .enabled(if: Tier.isAll))
     func redisCluster() async throws {
         try await OwnServers.with { own in
             try await own.makeCertificate("right")
@@ -164,7 +169,7 @@ struct RunningServerTests {
             let moves = { try await Int(own.shell("wc -l <moves")) ?? 0 }
             let before = try await moves()
             repeat {
-                let record = try await RealRun.until("\(address) --key-prefix {b} \(Self.store)", in: own.folder)
+                let record = try await RealRun.showing("\(address) --key-prefix {b} \(Self.store)", in: own.folder)
                     .records[0]
                 #expect(record.serverSettings == ["mode cluster"])
                 #expect(record.allOperations.errorCount == 0)

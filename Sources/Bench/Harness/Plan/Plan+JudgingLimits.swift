@@ -1,0 +1,39 @@
+import LoadGeneration
+import Records
+
+extension Plan {
+    /// Returns a warning for each trial whose history may outgrow the memory, saying how long it can be judged.
+    ///
+    /// - Parameter room: how many operations of a trial memory has room for.
+    package func judgingLimits(
+        catalogue: SystemCatalogue, room: ((PlannedTrial) -> Int)? = nil
+    ) throws -> [String] {
+        var limits: [String] = []
+        for trial in trials where trial.isJudged && trial.subject.hasConnections {
+            guard let entry = try catalogue.entry(named: trial.systemName).client else { continue }
+            if trial.canRest, try entry.canSettle(trial) { continue }
+            let limit = trial.judgingLimit(operations: (room ?? HistoryBound.room(for:))(trial))
+            if let limit, !limits.contains(limit) { limits.append(limit) }
+        }
+        return limits
+    }
+}
+
+extension PlannedTrial {
+    /// The assumed maximum rate of a closed loop, in operations per second.
+    private static let highestRate = 1_000_000.0
+
+    /// A sentence on how long the trial can be judged; nil if that is longer than its window.
+    fileprivate func judgingLimit(operations: Int) -> String? {
+        if let requests, requests < operations { return nil }
+        if case .trace = arrival, offeredPerSecond == nil { return nil }
+        // The simulator's limit of steps comes first.
+        if runsInSimulator, offeredPerSecond == nil { return nil }
+        let rate = offeredPerSecond ?? Self.highestRate
+        let nanoseconds = UInt64(min(1e18, Double(operations) / rate * 1e9))
+        guard nanoseconds < windowNanoseconds else { return nil }
+        return "\(variant): memory has room for the history of \(operations) operations, "
+            + "\(Quantity.describe(nanoseconds: nanoseconds)) at \(Int(rate))/s; "
+            + "past that the verdict is unknown"
+    }
+}

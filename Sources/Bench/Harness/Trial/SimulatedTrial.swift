@@ -1,0 +1,118 @@
+import LoadGeneration
+import Measurement
+import ProtocolKit
+import Records
+import Simulation
+import Verification
+
+/// One trial of one of our algorithms in virtual time. It gives the same record as a trial on sockets, without the
+/// figures of processors and memory.
+enum SimulatedTrial {
+    /// Runs a trial on the calling thread; nil if it was stopped.
+    static func run(_ entry: ClusterEntry, _ plan: PlannedTrial, _ environment: TrialEnvironment) throws -> TrialRecord?
+    {
+        let variant = try plan.pacedVariant().options
+        let roles = try entry.faultRoles(variant, plan.nodes)
+        let load = VirtualLoad(
+            plan, kinds: entry.load.allKinds, roles: roles, trace: try TraceFile.trace(of: plan),
+            interruption: environment.interruption)
+        var record = TrialRecord(
+            plan: plan, programVersion: ProgramVersion.current, started: .now(),
+            windowNanoseconds: plan.windowNanoseconds)
+        let simulation = try Simulation(entry.simulated, options: options(of: plan, variant, entry, load))
+        guard let result = StoppableWork.result(environment.interruption, of: { simulation.run() }),
+            !environment.interruption.isRequested
+        else { return nil }
+        guard load.phase >= .window else {
+            throw DeploymentError("the simulated \(plan.variant) didn't reach its window: \(cause(of: result))")
+        }
+        load.cutShort()
+        fill(&record, from: load)
+        if roles.hasLeader { countElections(of: load, in: &record) }
+        record.floor = floor
+        record.costs = try entry.costs(variant, plan.nodes)
+        judge(&record, result, hasEnded: load.phase == .epilogue)
+        record.promise = try entry.promise(variant).name(shownBy: result.verdicts)
+        try TrialAssumptions(entry.faultModel(variant, plan.nodes), entry, of: plan).review(&record)
+        if let warning = roles.warning(about: plan, firstLeader: load.firstLeader) { record.warnings.append(warning) }
+        TrialValidity.judge(&record)
+        return record
+    }
+
+    private static func options(
+        of plan: PlannedTrial, _ variant: VariantOptions, _ entry: ClusterEntry, _ load: VirtualLoad
+    ) -> SimulationOptions {
+        var options = SimulationOptions(for: entry.simulated, seed: plan.seed)
+        (options.variant, options.nodes, options.durability) = (variant, plan.nodes, plan.durability)
+        (options.clients, options.usersPerClient, options.workload) = (plan.clients, plan.inFlight, plan.workload)
+        options.operationTimeoutNanoseconds = plan.timeoutNanoseconds
+        options.judgeBudgetNanoseconds = .seconds(20)
+        options.measure(with: load)
+        return options
+    }
+
+    private static func cause(of result: SimulationResult) -> String {
+        if result.violation == nil, case .notChecked = result.liveness, result.steps < MeasuredMachine.stepLimit {
+            return "no leader was elected"
+        }
+        return "\(result.outcome)"
+    }
+
+    /// The simulated machine's typical round trip and sync.
+    private static var floor: MachineFloor {
+        func cost(_ range: ClosedRange<UInt64>, times: Double = 1) -> MachineFloor.Cost {
+            let (least, most) = (Double(range.lowerBound) * times, Double(range.upperBound) * times)
+            return MachineFloor.Cost(medianNanoseconds: (least + most) / 2, p99Nanoseconds: most, samples: 0)
+        }
+        let (sync, free) = (cost(MeasuredMachine.syncNanoseconds), cost(0...0))
+        return MachineFloor(
+            loopbackRoundTrip: cost(MeasuredMachine.messageNanoseconds, times: 2), sync: sync, syncAmongThree: sync,
+            clockRead: free, timerLateness: free, threadHandOver: free)
+    }
+
+    private static func fill(_ record: inout TrialRecord, from load: VirtualLoad) {
+        var recorder = load.recorder
+        recorder.figures().fill(&record)
+        let end = recorder.windowEnd
+        record.availability = recorder.availability?.records(windowEnd: end) ?? []
+        record.faults = load.faults?.records ?? []
+        record.note(snapshots: load.snapshots, windowStart: recorder.windowStart)
+        guard let first = load.counts[.window], let last = load.counts[.drain] else { return }
+        record.counters = TrafficCounters(
+            messages: last.coverage.messagesSent - first.coverage.messagesSent,
+            logBytes: last.logBytes - first.logBytes,
+            syncs: record.plan.durability == .synced ? last.coverage.syncs - first.coverage.syncs : 0)
+        var events = last.coverage.ownEvents.merging(first.coverage.ownEvents) { $0 - $1 }
+        for event in ProtocolEvent.allCases { events["\(event)"] = last.coverage[event] - first.coverage[event] }
+        record.events = NamedCount.sorted(events.filter { $0.value > 0 })
+    }
+
+    private static func countElections(of load: VirtualLoad, in record: inout TrialRecord) {
+        guard let first = load.countsWithLeader?.coverage, let last = load.counts[.epilogue]?.coverage else { return }
+        record.setExtra("elections", Double(last[.leaderElected] - first[.leaderElected]))
+        record.setExtra("leader_step_downs", Double(last[.leaderSteppedDown] - first[.leaderSteppedDown]))
+    }
+
+    /// Takes the verdicts on the history, and adds that on the invariants if one was broken.
+    private static func judge(_ record: inout TrialRecord, _ result: SimulationResult, hasEnded: Bool) {
+        record.verdicts = result.verdicts
+        (record.consistency, record.breach) = (result.consistency, result.breach)
+        for figure in result.figures { record.setExtra(figure.name, figure.value) }
+        let halts = result.halts.map { IncidentRecord(node: Int($0.node.rawValue), end: "it halted: \($0.reason)") }
+        if !halts.isEmpty { record.incidents = halts }
+        if let broken = result.violation {
+            record.verdicts.append(
+                JudgedProperty(
+                    property: broken.name, verdict: .violated(Counterexample(summary: broken.message)),
+                    basis: "the nodes' states after step \(broken.step)"))
+        }
+        if hasEnded, result.violation == nil, case .notChecked(let reason) = result.liveness {
+            record.note(brokenAssumption: reason)
+        }
+        guard !hasEnded else { return }
+        let reason =
+            result.violation == nil
+            ? "the simulation reached its limit of \(MeasuredMachine.stepLimit) steps" : "an invariant was broken"
+        record.validity.refuse(.interrupted, reason)
+    }
+}

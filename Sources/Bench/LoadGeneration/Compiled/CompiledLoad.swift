@@ -1,0 +1,27 @@
+import LoopbackRuntime
+import ProtocolKit
+import Records
+
+/// The generator of a system's load, specialised in the module that creates this value.
+@usableFromInline
+package struct CompiledLoad: Sendable {
+    private let make: @Sendable (VariantOptions, LoadSeat, DriverSettings) throws -> LoadSession
+
+    /// - Parameter driver: creates the driver on its loop, and says what the system promises with these options.
+    @usableFromInline @inline(never)
+    package init<ProvidedService: Service, SystemDriver: Driver>(
+        _: ProvidedService.Type,
+        driver: @escaping @Sendable (VariantOptions, DriverSettings) throws -> (SystemDriver, ProvidedService.Promise)
+    ) where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result == ProvidedService.Result {
+        make = { options, seat, settings in
+            let (driver, promise) = try driver(options, settings)
+            return ServiceSession<ProvidedService>.make(driver, promise: promise, seat, loop: settings.loop)
+        }
+    }
+
+    /// Creates one generator with its driver.
+    package func makeSession(_ seat: LoadSeat, _ settings: DriverSettings) throws -> LoadSession {
+        let options = try seat.plan.pacedVariant().options
+        return try settings.loop.queue.sync { try make(options, seat, settings) }
+    }
+}

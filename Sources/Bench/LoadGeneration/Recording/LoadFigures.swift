@@ -1,0 +1,107 @@
+import Measurement
+import ProtocolKit
+import Records
+
+/// What generators have measured. Counts and histograms are added, so the sum is what one generator would have recorded.
+package struct LoadFigures: Sendable, Codable {
+    /// What a later block's recorder needs of the earlier ones.
+    package struct Continuation: Sendable, Codable {
+        var windowNanoseconds: UInt64 = 0
+        /// The time that a user took for one served operation.
+        var pace: UInt64?
+
+        package init(windowNanoseconds: UInt64 = 0, pace: UInt64? = nil) {
+            (self.windowNanoseconds, self.pace) = (windowNanoseconds, pace)
+        }
+    }
+
+    var names: [String]
+    package var kinds: [LoadRecorder.Kind]
+    package var account: ArrivalAccount
+    /// By the numbers of the clients, from `firstClient`.
+    var completedPerClient: [UInt64]
+    var firstClient: Int
+    var wakeLateness: LatencyHistogram
+    var backPressureWait: LatencyHistogram
+    package var continuation: Continuation
+    var furtherAttempts: UInt64 = 0
+
+    /// The windows of all turns and blocks so far, in nanoseconds.
+    package var windowNanoseconds: UInt64 { continuation.windowNanoseconds }
+
+    /// Adds the figures of another generator, or of earlier blocks. The window is the longer one.
+    package mutating func add(_ other: LoadFigures) {
+        for (place, kind) in other.kinds.enumerated() { kinds[place].add(kind) }
+        account.add(other.account)
+        furtherAttempts &+= other.furtherAttempts
+        if other.firstClient < firstClient {
+            completedPerClient.insert(contentsOf: repeatElement(0, count: firstClient - other.firstClient), at: 0)
+            firstClient = other.firstClient
+        }
+        for (place, count) in zip((other.firstClient - firstClient)..., other.completedPerClient) {
+            while completedPerClient.count <= place { completedPerClient.append(0) }
+            completedPerClient[place] &+= count
+        }
+        wakeLateness.add(other.wakeLateness)
+        backPressureWait.add(other.backPressureWait)
+        continuation.windowNanoseconds = max(windowNanoseconds, other.windowNanoseconds)
+        continuation.pace = continuation.pace ?? other.continuation.pace
+    }
+
+    /// The figures by kind; kinds that never occurred are left out.
+    func operationRecords() -> [OperationRecord] {
+        zip(names, kinds).compactMap { name, kind in
+            let errors =
+                (OperationError.allCases.map { NamedCount(name: $0.name, count: kind.errors[Int($0.rawValue)]) }
+                + [
+                    NamedCount(name: "dropped", count: kind.dropped),
+                    NamedCount(name: "in_flight_at_end", count: kind.leftOver),
+                ]).filter { $0.count > 0 }
+            guard kind.completed > 0 || kind.completedInWindow > 0 || !errors.isEmpty || !kind.unserved.isEmpty
+            else { return nil }
+            var record = OperationRecord(
+                kind: name, completed: kind.completed, completedInWindow: kind.completedInWindow, errors: errors,
+                latency: kind.latency, service: kind.service, declined: kind.declined.isEmpty ? nil : kind.declined,
+                unserved: kind.unserved.isEmpty ? nil : kind.unserved,
+                effectiveSamples: EffectiveSample.sizes(of: kind.timeline))
+            record.usefulInWindow = kind.completedInWindow - kind.declinedInWindow
+            record.isFollowUp = kind.isFollowUp
+            return record
+        }
+    }
+
+    func timeline() -> Timeline {
+        var sum = Timeline()
+        for kind in kinds { sum.add(kind.timeline) }
+        return sum
+    }
+
+    /// Puts the figures into a trial's record.
+    package func fill(_ record: inout TrialRecord) {
+        record.windowNanoseconds = windowNanoseconds
+        record.arrivals = account
+        if record.plan.retry != nil { record.furtherAttempts = furtherAttempts }
+        record.operations = operationRecords()
+        record.timeline = timeline()
+        // The clients of a rank that was lost have completed nothing that is known.
+        let before = [UInt64](repeating: 0, count: firstClient)
+        let after = repeatElement(UInt64(0), count: record.plan.clients - firstClient - completedPerClient.count)
+        record.setCompletedPerClient(before + completedPerClient + after)
+        guard !record.plan.isClosedLoop else { return }
+        record.generator.wakeLateness = wakeLateness.packed
+        record.generator.backPressureWait = backPressureWait.packed
+    }
+}
+
+extension LoadRecorder.Kind {
+    fileprivate mutating func add(_ other: Self) {
+        for field in [\Self.completed, \.completedInWindow, \.declinedInWindow, \.dropped, \.leftOver] {
+            self[keyPath: field] &+= other[keyPath: field]
+        }
+        for (place, count) in other.errors.enumerated() { errors[place] &+= count }
+        for field in [\Self.latency, \.service, \.declined, \.unserved] {
+            self[keyPath: field].add(other[keyPath: field])
+        }
+        timeline.add(other.timeline)
+    }
+}

@@ -1,0 +1,231 @@
+import Measurement
+import ProtocolKit
+import Records
+
+enum Ending {
+    case answered
+    /// The reply says that the operation had no effect, as when a transaction aborts.
+    case declined
+    case failed(OperationError)
+    case indeterminate(OperationError)
+
+    /// Whether the operation certainly had no effect.
+    var hasFailed: Bool { if case .failed = self { true } else { false } }
+}
+
+extension Completion {
+    @inline(__always)
+    var ending: Ending {
+        switch self {
+        case .answered: .answered
+        case .failed(let error): .failed(error)
+        case .indeterminate(let error): .indeterminate(error)
+        }
+    }
+}
+
+/// Records a trial's figures while it runs, without allocating once it is warm.
+package struct LoadRecorder {
+    package struct Kind: Sendable, Codable {
+        package var isFollowUp = false
+        var completed: UInt64 = 0
+        package var completedInWindow: UInt64 = 0
+        var declinedInWindow: UInt64 = 0
+        var errors = ContiguousArray<UInt64>(repeating: 0, count: OperationError.allCases.count)
+        var latency = LatencyHistogram()
+        var service = LatencyHistogram()
+        /// The part of ``latency`` that was declined.
+        var declined = LatencyHistogram()
+        /// The latencies of all answers, and the count of those that add to the throughput of all kinds.
+        var timeline = Timeline()
+        /// Operations that were never sent, and those that were still in flight when the drain ended.
+        var dropped: UInt64 = 0
+        var leftOver: UInt64 = 0
+        /// Lower bounds of the latencies of operations that were never served.
+        var unserved = LatencyHistogram()
+    }
+
+    private let names: [String]
+    var kinds: ContiguousArray<Kind>
+    var account = ArrivalAccount()
+    /// The retries and hedges of the offered operations.
+    private var furtherAttempts: UInt64 = 0
+    var completedPerClient: [UInt64]
+    var wakeLateness = LatencyHistogram()
+    var backPressureWait = LatencyHistogram()
+    /// Operations that users of a closed loop didn't start while they waited for operations that were never served.
+    var missing = MissingOperations()
+    /// Operations that were given up, until their users are served again.
+    private var givenUp = UnservedOperations()
+    /// Successes inside the windows of earlier turns.
+    private var servedBefore: UInt64 = 0
+    /// Availability between faults; nil in a trial without faults.
+    package var availability: AvailabilityLedger?
+    package var windowStart = UInt64.max
+    package var windowEnd = UInt64.max
+    /// Whether operations that end now belong to the current turn. False once the turn's unfinished operations have
+    /// been counted.
+    private var isOpen = true
+    /// The total length of earlier turns' windows.
+    private var nanosecondsBefore: UInt64 = 0
+
+    /// The part of it that earlier blocks have measured.
+    private(set) var earlierNanoseconds: UInt64 = 0
+
+    /// The windows of all turns together, in nanoseconds.
+    var windowNanoseconds: UInt64 { nanosecondsBefore &+ (windowEnd &- windowStart) }
+
+    mutating func beginWindow(at start: UInt64, nanoseconds: UInt64) {
+        nanosecondsBefore = windowNanoseconds
+        availability?.begin(at: start)
+        windowStart = start
+        windowEnd = start + nanoseconds
+        isOpen = true
+        givenUp.beginWindow(nanoseconds: nanoseconds)
+    }
+
+    /// All operations of the turn are accounted for; one that ends later doesn't count.
+    mutating func closeAccounts() {
+        isOpen = false
+        let length = windowEnd &- min(windowStart, windowEnd)
+        let served = kinds.reduce(UInt64(0)) { $0 &+ $1.completedInWindow }
+        let end = windowEnd
+        var missing = missing
+        missing.take(windowNanoseconds: length, served: served &- servedBefore) { count, kind, start, servedAt in
+            let until = servedAt ?? end
+            kinds[kind].unserved.record(until &- min(until, start), count: count)
+        }
+        self.missing = missing
+        servedBefore = served
+        for run in givenUp.takeAll() { charge(run, until: end) }
+    }
+
+    private mutating func charge(_ run: UnservedOperations.Run, until end: UInt64) {
+        kinds[run.kind].unserved.record(end &- min(end, run.latestStart), count: run.count)
+    }
+
+    /// The unit whose next answer ends an unserved operation's wait. In a closed loop it is the user. An open loop has
+    /// no lasting users, so it is all clients on one side of a partition.
+    private func party(client: Int, user: Int) -> Int {
+        missing.users > 0 ? user : availability?.side(ofClient: client) ?? 0
+    }
+
+    /// Ends the waits of a party that has got an answer.
+    private mutating func served(_ party: Int, at received: UInt64) {
+        for run in givenUp.take(of: party) { charge(run, until: received) }
+        missing.serve(party, at: received)
+    }
+
+    init(clients: Int, kinds names: [String], followUpKinds: [String] = []) {
+        completedPerClient = Array(repeating: 0, count: clients)
+        self.names = names
+        kinds = ContiguousArray(names.map { Kind(isFollowUp: followUpKinds.contains($0)) })
+    }
+
+    /// The measured time elapsed at `time`, excluding the gaps between turns.
+    func sinceStart(_ time: UInt64) -> UInt64 { nanosecondsBefore &+ (time &- windowStart) }
+
+    /// Whether an intended start lies in the window.
+    func isCounted(_ intended: UInt64) -> Bool {
+        isOpen && intended >= windowStart && intended < windowEnd
+    }
+
+    @inline(__always)
+    mutating func ended(
+        kind: Int, client: Int, user: Int = 0, ending: Ending, intended: UInt64, sent: UInt64, received: UInt64
+    ) {
+        availability?.ended(kind: kind, client: client, ending: ending, sent: sent, received: received)
+        let isInWindow = received >= windowStart && received < windowEnd
+        let isCounted = isCounted(intended)
+        noteDemand(kind: kind, user: user, ending: ending, intended: intended, at: received)
+        switch ending {
+        case .answered, .declined:
+            if !givenUp.isEmpty || missing.isAnyWaiting { served(party(client: client, user: user), at: received) }
+            if isInWindow {
+                let (offset, latency) = (sinceStart(received), received &- intended)
+                kinds[kind].completedInWindow &+= 1
+                if case .declined = ending { kinds[kind].declinedInWindow &+= 1 }
+                if case .answered = ending, !kinds[kind].isFollowUp {
+                    completedPerClient[client] &+= 1
+                    kinds[kind].timeline.recordCompletion(atNanoseconds: offset, latencyNanoseconds: latency)
+                } else {
+                    kinds[kind].timeline.recordLatency(atNanoseconds: offset, latencyNanoseconds: latency)
+                }
+            }
+            guard isCounted else { return }
+            kinds[kind].completed &+= 1
+            account.completed &+= 1
+            kinds[kind].latency.record(received &- intended)
+            if case .declined = ending { kinds[kind].declined.record(received &- intended) }
+            kinds[kind].service.record(received &- sent)
+        case .failed(let error), .indeterminate(let error):
+            if isInWindow { kinds[kind].timeline.recordError(atNanoseconds: sinceStart(received)) }
+            guard isCounted else { return waited(kind: kind, user: user, since: intended, until: received) }
+            kinds[kind].errors[Int(error.rawValue)] &+= 1
+            if error == .timedOut { account.timedOut &+= 1 } else { account.failed &+= 1 }
+            notServed(kind: kind, client: client, user: user, intended: intended, at: received)
+        }
+    }
+
+    @inline(__always)
+    private mutating func noteDemand(kind: Int, user: Int, ending: Ending, intended: UInt64, at now: UInt64) {
+        guard isOpen else { return }
+        let (end, isFollowUp) = (windowEnd, kinds[kind].isFollowUp)
+        availability?.noteDemand(
+            user: user, isFollowUp: isFollowUp, ending: ending, intended: intended, at: now, windowEnd: end)
+    }
+
+    mutating func noteFurtherAttempt(intended: UInt64) {
+        if isCounted(intended) { furtherAttempts &+= 1 }
+    }
+
+    /// Records an arrival that is never sent, because no user was free for it.
+    mutating func dropped(kind: Int, intended: UInt64, at now: UInt64) {
+        guard isCounted(intended) else { return }
+        account.dropped &+= 1
+        kinds[kind].dropped &+= 1
+        // Any client could have got the arrival, so they are charged in turn.
+        let client = Int(account.dropped % UInt64(completedPerClient.count))
+        noteDemand(kind: kind, user: client, ending: .failed(.overloaded), intended: intended, at: now)
+        notServed(kind: kind, client: client, user: client, intended: intended, at: now)
+    }
+
+    /// Records an operation that is still in flight when the drain ends.
+    mutating func leftOver(kind: Int, client: Int = 0, user: Int = 0, intended: UInt64, at now: UInt64) {
+        noteDemand(kind: kind, user: user, ending: .indeterminate(.timedOut), intended: intended, at: now)
+        guard isCounted(intended) else { return waited(kind: kind, user: user, since: intended, until: now) }
+        account.inFlightAtEnd &+= 1
+        kinds[kind].leftOver &+= 1
+        notServed(kind: kind, client: client, user: user, intended: intended, at: now)
+    }
+
+    /// Records that an operation started before the window blocked its user during the window.
+    private mutating func waited(kind: Int, user: Int, since intended: UInt64, until end: UInt64) {
+        guard isOpen, intended < windowStart else { return }
+        missing.add(kind: kind, user: user, from: windowStart, to: min(end, windowEnd), isCounted: false)
+    }
+
+    private mutating func notServed(kind: Int, client: Int, user: Int, intended: UInt64, at now: UInt64) {
+        if now >= windowEnd {
+            kinds[kind].unserved.record(now &- intended)
+        } else {
+            givenUp.add(kind: kind, party: party(client: client, user: user), start: intended)
+        }
+        missing.add(kind: kind, user: user, from: intended, to: min(now, windowEnd), isCounted: true)
+    }
+
+    /// Goes on where the recorders of earlier blocks have ended, without their figures.
+    mutating func follow(_ earlier: LoadFigures.Continuation) {
+        (nanosecondsBefore, earlierNanoseconds) = (earlier.windowNanoseconds, earlier.windowNanoseconds)
+        missing.pace = earlier.pace
+    }
+
+    /// - Parameter firstClient: the number of its first client among those of all generators.
+    package func figures(firstClient: Int = 0) -> LoadFigures {
+        LoadFigures(
+            names: names, kinds: Array(kinds), account: account, completedPerClient: completedPerClient,
+            firstClient: firstClient, wakeLateness: wakeLateness, backPressureWait: backPressureWait,
+            continuation: .init(windowNanoseconds: windowNanoseconds, pace: missing.pace),
+            furtherAttempts: furtherAttempts)
+    }
+}

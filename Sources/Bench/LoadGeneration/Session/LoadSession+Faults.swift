@@ -1,0 +1,65 @@
+import Measurement
+import ProtocolKit
+
+extension LoadSession {
+    /// Applies a fault to the clients, and begins a new period of the ledger.
+    package func strike(_ fault: Fault) {
+        loop.perform { [self] in
+            switch fault {
+            case .partition(let nodes, let named):
+                let inside = nodes.map { Int($0.rawValue) }
+                for client in 0..<clientCount {
+                    let isInside = named.contains(firstClient + client)
+                    cut(client, from: (0..<plan.nodes).filter { inside.contains($0) != isInside })
+                }
+            case .client(let client, let fault) where share.clients.contains(client):
+                apply(fault, toClient: client - firstClient)
+            case .heal: heal()
+            default: break
+            }
+            recorder.availability?.strike(fault, at: MonotonicClock.now())
+            beginProbes()
+        }
+    }
+
+    private func beginProbes() {
+        guard probes.isEmpty, probingDriver != nil, let ledger = recorder.availability else { return }
+        let patience = OutageProbes.usualPatienceNanoseconds + 4 * plan.paceOfSurroundings.nanoseconds
+        probes = Dictionary(grouping: 0..<clientCount, by: ledger.side).mapValues {
+            OutageProbes(clients: $0, patienceNanoseconds: patience)
+        }
+        probe(at: MonotonicClock.now())
+    }
+
+    private func probe(at now: UInt64) {
+        guard phase <= .window else { return probes = [:] }
+        loop.alarms.set(at: now + OutageProbes.tickNanoseconds) { [unowned self] in probe(at: $0) }
+        for side in probes.keys {
+            let own = users.filter { recorder.availability?.side(ofClient: $0.client) == side }
+            // An idle user's next operation is a probe by itself.
+            guard own.allSatisfy(\.isBusy), let latest = own.map(\.sent).max(),
+                let client = probes[side]?.prober(stalledSince: latest, at: now)
+            else { continue }
+            probingDriver?.probe(by: client, at: now) { [unowned self] served in
+                guard phase == .window else { return }
+                probes[side]?.noteService()
+                recorder.availability?.noteProbe(on: side, servedAt: served)
+            }
+        }
+    }
+
+    /// Pauses the next client that is about to renew or end its hold of a lock.
+    package func pauseHolder() { loop.perform { [self] in (awaitsHolder, pausedHolder) = (true, nil) } }
+
+    package func reconnect() {
+        loop.perform { [self] in
+            awaitsHolder = false
+            heal()
+            reviveClients()
+        }
+    }
+
+    private func heal() {
+        for client in 0..<clientCount { cut(client, from: []) }
+    }
+}

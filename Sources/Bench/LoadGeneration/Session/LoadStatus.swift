@@ -1,0 +1,95 @@
+import Records
+
+/// The state of some generators.
+package struct LoadStatus: Sendable, Codable {
+    /// A client that was paused while it held a lock.
+    package struct Holder: Sendable, Codable {
+        package var client: Int
+        package var time: UInt64
+    }
+
+    /// The state of no generator.
+    package static let empty = LoadStatus()
+
+    package var failure: TrialError?
+    /// Why the servers can't take more load, as far as these generators have found.
+    package var obstacle: String?
+    package var windowStart: UInt64 = 0
+    package var windowNanoseconds: UInt64 = 0
+    /// The rest of a window that was closed for the judge.
+    package var nanosecondsLeft: UInt64 = 0
+    package var isIdle = true
+    package var isBacklogged = false
+    /// The records that judges and journals hold; nil if nothing is judged.
+    package var heldRecords: Int?
+    /// The operations that have ended in windows, without their follow-ups.
+    package var ended: UInt64 = 0
+    var issued = 0
+    package var mayHaveWritten = false
+    package var serverErrors: [ServerErrorRecord] = []
+    /// The servers that no client has turned to; nil without generators.
+    var unusedServers: [Int]?
+    package var pausedHolder: Holder?
+    /// Whether the load has ended with reads of which none was answered.
+    package var lacksFinalState = false
+
+    package mutating func add(_ other: LoadStatus) {
+        (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
+        windowStart = max(windowStart, other.windowStart)
+        windowNanoseconds = max(windowNanoseconds, other.windowNanoseconds)
+        nanosecondsLeft = max(nanosecondsLeft, other.nanosecondsLeft)
+        (isIdle, isBacklogged) = (isIdle && other.isIdle, isBacklogged || other.isBacklogged)
+        if let held = other.heldRecords { heldRecords = (heldRecords ?? 0) + held }
+        pausedHolder = pausedHolder ?? other.pausedHolder
+        lacksFinalState = lacksFinalState || other.lacksFinalState
+        ended += other.ended
+        issued += other.issued
+        mayHaveWritten = mayHaveWritten || other.mayHaveWritten
+        serverErrors =
+            serverErrors.isEmpty ? other.serverErrors : ServerErrorRecord.joined(serverErrors + other.serverErrors)
+        if let unused = other.unusedServers { unusedServers = (unusedServers ?? unused).filter(unused.contains) }
+    }
+
+    /// A warning for each setting that didn't have the effect that it asks for, once the load has ended.
+    package func unmetSettings(of plan: PlannedTrial) -> [String] {
+        var warnings: [String] = []
+        if let wanted = plan.requests, issued < wanted {
+            warnings.append("the window ended after \(issued) of \(wanted) requests; raise --duration to measure all")
+        }
+        let unused = (unusedServers ?? []).filter(plan.connect.indices.contains).map { plan.connect[$0] }
+        if !unused.isEmpty {
+            warnings.append(
+                "\(unused.joined(separator: ", ")) got no load: the addresses of --connect are the nodes of one "
+                    + "system, and its clients needed only the others")
+        }
+        if plan.generators > 1, plan.requests != nil, plan.population != nil {
+            warnings.append(
+                "each generator makes its share of --requests, so fast groups of clients stop before slow ones; use --duration"
+            )
+        }
+        if plan.generators > 1, !plan.isClosedLoop,
+            plan.faults.contains(where: { $0.separatedClients?.isEmpty == false })
+        {
+            warnings.append(
+                "arrivals wait only for the users of their own generator, so what each side of the partition was served "
+                    + "depends on the number of generators")
+        }
+        if plan.isDurabilityUnknown == true, plan.durability != .memory {
+            warnings.append(
+                "--durability has no effect: it can't be set on servers that run elsewhere, nor checked here")
+        }
+        return warnings
+    }
+}
+
+extension LoadSession {
+    package var status: LoadStatus {
+        LoadStatus(
+            failure: failure, windowStart: recorder.windowStart, windowNanoseconds: recorder.windowNanoseconds,
+            nanosecondsLeft: nanosecondsLeft, isIdle: isIdle, isBacklogged: isBacklogged,
+            heldRecords: recording == .own ? history.heldRecords : recording == .packed ? journal.count : nil,
+            ended: recorder.kinds.reduce(0) { $0 + ($1.isFollowUp ? 0 : $1.completedInWindow) }, issued: issued,
+            mayHaveWritten: mayHaveWritten, serverErrors: serverErrors, unusedServers: unusedServers,
+            pausedHolder: pausedHolder, lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers))
+    }
+}
