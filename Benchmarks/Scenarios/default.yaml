@@ -1,26 +1,22 @@
 name: default
-description: A few systems of each of the four families, in under three minutes. The scenario 'full' has more.
+description: A few systems of each of the four families, in about two minutes. The scenario 'full' has more.
 
+# Each of a ranking's eight blocks starts its nodes anew, and a synced node first fills its log with zeros. So only one
+# ranking is synced.
 defaults:
-  duration: 2s
-  warm-up: 800ms
+  duration: 1200ms
+  warm-up: 400ms
 
 trials:
-  # Replicated logs and the unreplicated upper bound, with 1 and 256 operations in flight.
-  - group: one write at a time
-    systems: [unreplicated, raft]
-    durability: synced
-    mix: put
-    clients: 1
-
+  # Replicated logs and the unreplicated upper bound.
   - group: 256 writes at a time
-    systems: [unreplicated, raft, multi-paxos, zab]
+    systems: [unreplicated, raft, zab]
     durability: synced
     mix: put
     clients: 16
     in-flight: 16
     key-count: 10k
-    duration: 3s
+    duration: 2s
 
   # The latency that users see when they arrive independently (open loop).
   - group: open loop
@@ -31,12 +27,12 @@ trials:
     in-flight: 16
     rate: 5k/s
     arrival: poisson
-    duration: 4s
+    duration: 2s
 
   # The cost of locks that survive a server failure or have no fencing tokens. Scenarios/lock-services.yaml has more.
   - group: lock services
     systems: [lock-server, raft-lock, redis-lock]
-    durability: synced
+    durability: memory
     mix: acquire=1,release=1
     clients: 16
     key-count: 8
@@ -52,13 +48,13 @@ trials:
   - group: locks among threads
     systems: [ttas, mcs, spin-then-park, malthusian, pthread]
     clients: [2, 8]
-    duration: 1s
-    warm-up: 200ms
+    duration: 800ms
+    warm-up: 160ms
 
   - group: placement
     systems: [modulo, ring, jump, rendezvous, maglev, anchor]
     nodes: 100
-    key-count: 100k
+    key-count: 30k
     duration: 200ms
     warm-up: 50ms
 
@@ -69,6 +65,7 @@ trials:
     arrival: poisson
     clients: 1
     in-flight: 512
+    duration: 2s
     warm-up: 300ms
 
   - group: a node joins
@@ -77,6 +74,7 @@ trials:
     durability: synced
     value-size: 4096
     rate: 1000/s
+    duration: 2s
     warm-up: 300ms
 
   - group: hash tables
@@ -86,7 +84,7 @@ trials:
 
   - group: transactions
     systems: [2pc, saga]
-    durability: synced
+    durability: memory
     mix: local=25,transfer=75
     clients: 16
     key-count: 1000
@@ -95,7 +93,7 @@ trials:
   - group: isolation levels
     systems: ["mvcc[level=read-committed]", "mvcc[level=snapshot-isolation]", "mvcc[level=serializable]", 2pl]
     nodes: 1
-    durability: synced
+    durability: memory
     clients: 16
     duration: 1s
     warm-up: 300ms
