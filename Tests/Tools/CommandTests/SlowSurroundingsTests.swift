@@ -185,9 +185,10 @@ struct SlowSurroundingsTests {
         #expect(outcome == .passed)
     }
 
-    @Test("a window of a few operations for each user gives no valid throughput", arguments: [5, 60])
+    @Test("a window of a few operations for each user gives no valid throughput", arguments: [5, 40])
     func fewWaves(seconds: Int) async throws {
-        let run = try await RealRun("raft --runtime simulator --seed 1 --rtt 1s --duration \(seconds)s")
+        let run = try await RealRun(
+            "raft --runtime simulator --seed 1 --rtt 1s --duration \(seconds)s --warm-up \(seconds / 4)s")
         #expect(
             run.records.first?.validity.has(.notSteady) == (seconds == 5), "\(run.result.testDescription)")
     }

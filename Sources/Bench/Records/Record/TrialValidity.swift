@@ -258,7 +258,9 @@ package enum TrialValidity {
                 return record.validity.note(.tooFewSamples, "steadiness needs \(advice)")
             }
             return record.validity.refuse(
-                .notSteady, "a user ends fewer than \(leastWaves) operations in the window; throughput needs \(advice)")
+                .notSteady,
+                "a user ends fewer than \(leastWaves) operations in the window; throughput needs \(advice), "
+                    + "and a quarter of that as --warm-up")
         }
         let whole = Int(record.windowNanoseconds / timeline.intervalNanoseconds)
         let intervals = timeline.completedPerInterval.prefix(whole).map { Double($0) }
