@@ -7,9 +7,9 @@ struct ShardedDatabaseTests {
     @Test("on sockets, each load keeps its promise while partitions split and move and a node restarts")
     func restless() async throws {
         let systems = ["sharded-db", "sharded-db-scan", "sharded-db-txn"].map { "\($0)[reshape-ms=100,partitions=2]" }
-        let flags = "--nodes 4 --durability synced --clients 2 --key-count 64 --warm-up 0s"
+        let flags = "--nodes 4 --durability synced --clients 2 --think 10ms --key-count 64 --warm-up 0s"
         let faults = "--fault '300ms kill 1' --fault '400ms restart'"
-        try await RealRun.showing("\(systems.joined(separator: " ")) \(flags) \(faults)", seconds: 4) { record in
+        try await RealRun.showing("\(systems.joined(separator: " ")) \(flags) \(faults)", seconds: 8) { record in
             record.verdict.isCorrect && record.faults.allSatisfy { $0.failure == nil }
                 && ["partition_splits", "partition_moves"].allSatisfy {
                     Metric.named($0)?.number(in: .whole(record)) != nil

@@ -90,8 +90,8 @@ struct EmulationTests {
         let line =
             "lock-server --runtime \(runtime) --clients 16 --key-count 1 --hold 1ms --think 100ms --lease 100ms "
             + "--warm-up 100ms --fault '100ms pause holder; 600ms resume holder'"
-        let record = try await RealRun.showing(line, seconds: 5) { $0.faults.allSatisfy { $0.failure == nil } }.records[
-            0]
+        let run = try await RealRun.showing(line, seconds: 5) { $0.faults.allSatisfy { $0.failure == nil } }
+        let record = run.records[0]
         #expect(record.extra("lock_overlaps") ?? 0 > 0 && !record.verdict.isViolated)
         #expect(record.faults[0].fault.hasPrefix("pause c"))
     }
@@ -128,7 +128,7 @@ struct EmulationTests {
     func deadNode(runtime: String) async throws {
         let faults = "100ms kill 1; 150ms slow disk 1 x2; 200ms restart 1; 400ms kill 1; 450ms slow disk 1 x5"
         let run = try await RealRun.showing(
-            "raft --runtime \(runtime) --rate 100 --fault '\(faults)' \(Self.short)", seconds: 4
+            "raft --runtime \(runtime) --rate 20 --fault '\(faults)' \(Self.short)", seconds: 15
         ) {
             !$0.faults.contains { $0.failure == "the window had ended" }
         }

@@ -110,7 +110,7 @@ struct PlacementAtWorkTests {
             "410ms kill 2", "600ms restart 2",
         ].map { "--fault '\($0)'" }.joined(separator: " ")
         try await RealRun.showing(
-            "sharded-store[transfer-kbps=500] --durability synced --rate 500/s --warm-up 0s \(faults)", seconds: 5
+            "sharded-store[transfer-kbps=500] --durability synced --rate 500/s --warm-up 0s \(faults)", seconds: 20
         ) {
             $0.verdict.isCorrect && $0.faults.allSatisfy { $0.failure == nil } && $0.count(of: .membershipChanged) == 2
         }

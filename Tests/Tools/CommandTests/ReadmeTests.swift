@@ -67,12 +67,14 @@ struct ReadmeTests {
         }
         for example in examples {
             let words = Command.arguments(of: example.command)
-            // A trial of a debug build is never valid, and a quick comparison decides nothing. Verdicts still count.
+            // A trial of a debug build is never valid, and a quick comparison or search decides nothing. Verdicts still count.
             let excuse =
                 words[0] == "run" && example.status != 5 && !words.contains("--allow-invalid")
                 ? ["--allow-invalid"] : []
             let result = try await Command.run(words + excuse, in: folder, environment: ["COORDBENCH_QUICK": "1"])
-            let isUndecided = words[0] == "compare" && result.status == 5 && !result.output.contains("unproved")
+            let isUndecided =
+                (words[0] == "compare" || words.contains("--find-max")) && result.status == 5
+                && !result.output.contains("unproved")
             #expect(result.status == example.status || isUndecided, "\(example.command): \(result.testDescription)")
             #expect(!result.output.isEmpty, "\(example.command)")
         }

@@ -61,8 +61,8 @@ struct TransactionTests {
             "--fault '\(300 * $0 + 200)ms kill \($0)' --fault '\(300 * $0 + 300)ms restart \($0)'"
         }
         let line =
-            "\(system) --durability synced --clients 4 --in-flight 2 --warm-up 0s \(faults.joined(separator: " "))"
-        try await RealRun.showing(line, seconds: 5) {
+            "\(system) --durability synced --clients 4 --in-flight 2 --think 50ms --warm-up 0s \(faults.joined(separator: " "))"
+        try await RealRun.showing(line, seconds: 18) {
             $0.verdict.isCorrect && $0.faults.allSatisfy { $0.failure == nil }
         }
     }

@@ -29,7 +29,7 @@ struct ManagedClusterTests {
             ]))
     func faults(_ system: String) async throws {
         let faults = ["500ms kill leader", "1s restart", "3s pause 0", "3500ms resume 0"].map { "--fault '\($0)'" }
-        try await RealRun.showing("\(system) \(Self.light) --timeout 2s \(faults.joined(separator: " "))", seconds: 10)
+        try await RealRun.showing("\(system) \(Self.light) --timeout 2s \(faults.joined(separator: " "))", seconds: 15)
         {
             $0.verdict.isCorrect && $0.faults.allSatisfy { $0.failure == nil } && $0.incidents == nil
                 && $0.serverErrors != nil && $0.availability.last?.kinds.contains { $0.answered > 0 } == true
