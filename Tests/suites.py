@@ -21,7 +21,7 @@ PROCESSORS = len(os.sched_getaffinity(0))
 MOST_AT_ONCE = 4 * PROCESSORS
 LOOK_SECONDS = 0.25
 LIMIT_SECONDS = 3600
-# These modules have the long suites, which start first. Any other module counts as one suite, since a start takes 0.3 s.
+# These modules have the long suites, which start first. Any other counts as one suite, since a start takes 0.3 s.
 FIRST_MODULES = ("CommandTests.", "HarnessTests.", "LoopbackRuntimeTests.")
 
 
