@@ -251,9 +251,9 @@ package enum TrialValidity {
     private static func judgeSteadiness(_ record: inout TrialRecord) {
         guard let timeline = record.timeline else { return }
         let needed = leastRoundTrips * record.plan.paceOfSurroundings.nanoseconds
+        let median = record.allOperations.latency.value(atPercentile: 50) ?? 0
         guard record.windowNanoseconds >= needed else {
             let advice = "a --duration of \(leastRoundTrips) round trips, \(Quantity.describe(nanoseconds: needed))"
-            let median = record.allOperations.latency.value(atPercentile: 50) ?? 0
             guard record.plan.isClosedLoop, record.windowNanoseconds < leastWaves &* median else {
                 return record.validity.note(.tooFewSamples, "steadiness needs \(advice)")
             }
@@ -264,7 +264,10 @@ package enum TrialValidity {
         }
         let whole = Int(record.windowNanoseconds / timeline.intervalNanoseconds)
         let intervals = timeline.completedPerInterval.prefix(whole).map { Double($0) }
-        let steadiness = Steadiness.judge(Array(intervals), tolerance: 0.15)
+        // Most intervals between two waves are empty, so those of one wave are joined.
+        let size = needed > 0 && record.plan.isClosedLoop ? Int(median / timeline.intervalNanoseconds) + 1 : 1
+        let waves = (0..<intervals.count / size).map { intervals[($0 * size)...].prefix(size).reduce(0, +) }
+        let steadiness = Steadiness.judge(waves, tolerance: 0.15)
         record.steadiness = steadiness
         switch steadiness.verdict {
         case .steady: break
