@@ -258,6 +258,7 @@ extension ClusterTrial {
         surround(false)
         shared?.watch.endLooking()
         if let danger = shared?.watch.danger { record.warnings.append(danger) }
+        (deployment as? any RedirectingDeployment)?.redirectClients()
         load.finish()
         let status = load.status()
         record.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors

@@ -24,6 +24,7 @@ final class RedisClient {
     private var targets: [Route<RedisConnection>] = []
     private lazy var guide = servers.route(seat, toGuides: topology.guides)
     private var isRefreshing = false
+    private var isRedirected = false
 
     /// - Parameter only: the one server to use; nil to follow the topology.
     init(_ seat: Seat, of servers: RedisNodes, only: Int? = nil) {
@@ -34,7 +35,6 @@ final class RedisClient {
 
     private func route(to node: RedisNode) -> Route<RedisConnection> {
         if let route = routes[node.endpoint.address] { return route }
-        servers.usedNodes.withLock { _ = $0.insert(node.endpoint.address) }
         let route = servers.route(seat, to: node, for: topology.mode == .sentinel ? .primary : .data)
         route.givesUp = true
         routes[node.endpoint.address] = route
@@ -45,19 +45,29 @@ final class RedisClient {
         guard !topology.guides.isEmpty, !isRefreshing else { return }
         isRefreshing = true
         let work = seat.hub.background { [self] _ in isRefreshing = false }
-        servers.askForMap(topology, guide, work) { [self] new in
+        servers.askForMap(topology, guide, work) { [self, wasRedirected = isRedirected] new in
             work.finish()
-            let former = targets
-            (map, isRefreshing, targets) = (new, false, new.primaries.map(route))
-            // Commands that wait for a former primary begin again.
-            for route in former where route.current?.isReady == false && !targets.contains(where: { $0 === route }) {
-                route.current?.close()
-            }
+            isRefreshing = false
+            // An answer from before the redirection may name the deposed primary.
+            if isRedirected == wasRedirected { adopt(new) }
+        }
+    }
+
+    private func adopt(_ new: RedisMap) {
+        let former = targets
+        (map, targets) = (new, new.primaries.map(route))
+        // Commands that wait for a former primary begin again.
+        for route in former where route.current?.isReady == false && !targets.contains(where: { $0 === route }) {
+            route.current?.close()
         }
     }
 
     /// Sends a command about a key. `then` gets its answer unless that is an error.
     func send(_ key: Bytes, _ work: Pending, _ command: @escaping Command, then: @escaping (RESPValue) -> Void) {
+        if !isRedirected, servers.isRedirected.load(ordering: .acquiring) {
+            isRedirected = true
+            adopt(servers.topology.value.map)
+        }
         let route = targets[map.place(of: key)]
         if route.current?.isReady != true { refresh() }
         send(on: route, redirections: 0, isAsking: false, work, command, then)

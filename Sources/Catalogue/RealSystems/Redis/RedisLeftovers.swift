@@ -2,7 +2,6 @@ import ByteCoding
 import Harness
 import KeyValue
 import LoopbackRuntime
-import Measurement
 import ProtocolKit
 import RESP
 import UserText
@@ -53,36 +52,6 @@ extension RedisNodes: SharedServers {
     }
 
     func removeHeartbeat(_ control: Control) { _ = perform(.delete(key: heartbeat), control) }
-
-    /// After a failover by Sentinel, the former primary takes writes for some seconds, and then discards them. The load's
-    /// deletions may have been among those.
-    func finishRemoval(_ control: Control) throws {
-        let (found, former) = (topology.value, Set(holders.map(\.endpoint.address)))
-        guard !found.guides.isEmpty else { return }
-        let patience = Patience(nanoseconds: .seconds(10), isCancelled: control.isCancelled)
-        while found.mode == .sentinel {
-            guard let isUnderWay = isFailingOver(control) else {
-                // Sentinel looks at a promoted replica once a second, and names it from then on.
-                Pause.milliseconds(2_500)
-                break
-            }
-            guard isUnderWay else { break }
-            guard !patience.isOver else { throw DeploymentError("a failover is under way") }
-            Pause.milliseconds(200)
-        }
-        try askForPrimaries(control)
-        hasFailedOver.value = !former.isSubset(of: holders.map(\.endpoint.address))
-        if hasFailedOver.value, found.mode == .sentinel { try remove(ownPrefix, control) }
-    }
-
-    /// Returns nil if no Sentinel says.
-    private func isFailingOver(_ control: Control) -> Bool? {
-        let flags = topology.value.guides.compactMap { sentinel in
-            let answer = try? ask(["SENTINEL", "MASTER", topology.value.name ?? ""], of: sentinel, control)
-            return answer.flatMap { ServerState.pairs($0)["flags"] }
-        }
-        return flags.isEmpty ? nil : flags.contains { $0.contains("failover_in_progress") }
-    }
 
     private static func isOwn(_ shape: String) -> Bool {
         ["k#", "c#", "l#", "lock:#", "room#", SignOfLife.heartbeatName].contains(shape)

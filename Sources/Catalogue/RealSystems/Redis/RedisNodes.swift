@@ -35,10 +35,12 @@ final class RedisNodes: ServerGroup {
     private let allowsEviction: Bool
     /// The watches over the memory of running primaries.
     let rooms = Guarded<[WatchedRoom]>([])
-    /// Whether a running primary was replaced during the trial.
+    /// Whether a primary was replaced during the trial.
     let hasFailedOver = Guarded(false)
-    /// The nodes that clients have taken for primaries.
-    let usedNodes = Mutex<Set<SocketAddress>>([])
+    /// The primary that the Sentinels named for the final reads; nil if they didn't agree on one.
+    let finalPrimary = Guarded<SocketAddress?>(nil)
+    /// Whether the clients must take the topology's map in place of their own.
+    let isRedirected = Atomic(false)
     /// The `run_id` of each running primary before the load.
     private let runs = Guarded<[SocketAddress: String]>([:])
     private let hasReplicas = Guarded(false)
@@ -271,17 +273,6 @@ final class RedisNodes: ServerGroup {
 
     func removeData(_ control: Control) {}
 
-    /// Whether a Sentinel names a primary that no client has turned to. A deposed one goes on serving for some seconds.
-    private func hasMissedFailover(_ control: Control) -> Bool {
-        let (found, used) = (topology.value, usedNodes.withLock { $0 })
-        guard found.mode == .sentinel, !used.isEmpty else { return false }
-        let maps: [Result<RedisMap, Failure>] = control.askEach(Array(found.guides.indices), within: .seconds(2)) {
-            [self] place, seat, call in
-            askForMap(found, route(seat, toGuides: [found.guides[place]]), call, then: call.answer)
-        }
-        return maps.compactMap { try? $0.get() }.contains { !used.contains($0.primaries[0].endpoint.address) }
-    }
-
     /// Notes the evictions and restarts of running primaries.
     private func reviewLosses(_ record: inout TrialRecord, _ control: Control) {
         guard let before = evictionsBefore.value, let states = try? states(control) else { return }
@@ -302,12 +293,12 @@ final class RedisNodes: ServerGroup {
             record.promise? += hasReplicas.value ? ", asynchronous replicas" : ", no replicas"
         }
         reviewLosses(&record, control)
-        if record.verdict.isCorrect, hasMissedFailover(control) {
-            record.withdrawProof(
-                "the load ended on a primary that Sentinel had replaced, whose last writes are discarded; a longer "
-                    + "--duration shows what the new one has")
+        if record.verdict.isCorrect, let doubt = doubtAboutFinalReads(of: record, control) {
+            record.withdrawProof(doubt)
         }
-        if hasFailedOver.value { record.warnings.append("a primary was replaced during the trial") }
+        if hasFailedOver.value, plan.faults.isEmpty {
+            record.warnings.append("a primary was replaced during the trial")
+        }
         guard record.verdict.isViolated, !plan.faults.isEmpty || hasFailedOver.value else { return }
         let isReplicated = [.sentinel, .cluster].contains(topology.value.mode) && hasReplicas.value
         guard isReplicated || plan.durability == .memory else { return }

@@ -92,6 +92,8 @@ protocol ServerGroup: AnyObject, Sendable {
     func removeData(_ control: Control) throws
     /// Throws if the trial must not go on.
     func check() throws
+    /// See `RedirectingDeployment`.
+    func redirectClients(_ control: Control)
     /// Adds what is known about the finished trial.
     func review(_ record: inout TrialRecord, _ control: Control)
     /// The verdicts that this process's drivers have reached by themselves.
@@ -103,6 +105,7 @@ extension ServerGroup {
     var findings: [JudgedProperty] { [] }
     func join(_ control: Control) throws {}
     func check() throws {}
+    func redirectClients(_ control: Control) {}
     func review(_ record: inout TrialRecord, _ control: Control) {}
 
     /// All servers, beginning with the one that a client asks first.

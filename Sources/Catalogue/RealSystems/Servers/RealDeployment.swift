@@ -245,6 +245,10 @@ final class RealDeployment<Program: Product>: SlowableDeployment, InvitingDeploy
     }
 }
 
+extension RealDeployment: RedirectingDeployment {
+    func redirectClients() { servers.redirectClients(control) }
+}
+
 extension RealDeployment: SharedDeployment {
     var isSweepable: Bool { true }
 

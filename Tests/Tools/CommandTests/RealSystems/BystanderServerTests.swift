@@ -229,14 +229,7 @@ struct BystanderServerTests {
         arguments: Tier.sample(1, of: ["", "-sentinel|master"]))
     func switchover(denied: String) async throws {
         try await OwnServers.with { own in
-            let old = try await redis(own, "--repl-diskless-sync-delay 0").port
-            let (new, sentinel) = (try await redis(own, "--replicaof 127.0.0.1 \(old)").port, try own.port())
-            try await own.shell("until redis-cli -p \(old) info | grep -q state=online; do sleep 0.1; done")
-            try await own.start(
-                """
-                printf '%s\\n' 'port \(sentinel)' 'bind 127.0.0.1' 'sentinel monitor shop 127.0.0.1 \(old) 1' >sentinel.conf
-                exec redis-server ./sentinel.conf --sentinel
-                """, until: "redis-cli -p \(sentinel) sentinel replicas shop | grep -qx ok")
+            let (_, new, sentinel) = try await watchedPair(own)
             if !denied.isEmpty { try await own.shell("redis-cli -e -p \(sentinel) acl setuser default '\(denied)'") }
             let result = try await Command.run(
                 [], in: own.folder,
@@ -252,6 +245,42 @@ struct BystanderServerTests {
             #expect(result.errors.contains("a primary was replaced"), "\(result.testDescription)")
             #expect(!result.output.contains("1 correct"), "\(result.testDescription)")
             #expect(try await own.shell("redis-cli -p \(new) dbsize") == "0")
+        }
+    }
+
+    /// Starts a primary, its replica and a Sentinel, and returns their ports.
+    private func watchedPair(_ own: OwnServers) async throws -> (old: UInt16, new: UInt16, sentinel: UInt16) {
+        let old = try await redis(own, "--repl-diskless-sync-delay 0").port
+        let (new, sentinel) = (try await redis(own, "--replicaof 127.0.0.1 \(old)").port, try own.port())
+        try await own.shell("until redis-cli -p \(old) info | grep -q state=online; do sleep 0.1; done")
+        try await own.start(
+            """
+            printf '%s\\n' 'port \(sentinel)' 'bind 127.0.0.1' 'sentinel monitor shop 127.0.0.1 \(old) 1' >sentinel.conf
+            exec redis-server ./sentinel.conf --sentinel
+            """, until: "redis-cli -p \(sentinel) sentinel replicas shop | grep -qx ok")
+        return (old, new, sentinel)
+    }
+
+    @Test(
+        "writes that only a deposed primary took are lost, or in doubt once Sentinel is gone", arguments: [false, true])
+    func deposedPrimary(isSentinelGone: Bool) async throws {
+        try await OwnServers.with { own in
+            let (old, new, sentinel) = try await watchedPair(own)
+            // The old primary can't be demoted, and holds the load's writes back until the failover is over.
+            try await own.shell("redis-cli -e -p \(old) acl setuser default -slaveof -replicaof")
+            try await own.start(
+                """
+                await() { until eval "$1"; do sleep 0.05; done; }
+                await "redis-cli -p \(new) keys '*:alive' | grep -q ."
+                redis-cli -p \(old) client pause 600000 write
+                await 'redis-cli -p \(sentinel) sentinel failover shop | grep -qx OK'
+                await 'redis-cli -p \(sentinel) sentinel get-master-addr-by-name shop | grep -qx \(new)'
+                if \(isSentinelGone); then redis-cli -p \(sentinel) shutdown; fi
+                redis-cli -p \(old) client unpause; exec sleep 3600
+                """, until: "true")
+            try await RealRun.showing(
+                "--connect redis://127.0.0.1:\(sentinel) --clients 1 --think 10ms --key-count 20 --warm-up 0s --timeout 60s"
+            ) { isSentinelGone ? "\($0.verdict)".contains("named no primary") : $0.verdict.isViolated }
         }
     }
 
