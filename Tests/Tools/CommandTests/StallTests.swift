@@ -14,21 +14,26 @@ import Testing
 struct StallTests {
     private static let gapNanoseconds = 4e6
 
-    /// Runs 300 operations on one connection, and returns their figures with the actual length of the stall.
-    private func load(_ arrival: String) async throws -> (all: OperationRecord, stall: Double, window: Double) {
+    /// Runs 300 operations on one connection, and returns their figures with the actual length of the stall and the
+    /// latest times of their answers.
+    private func load(_ arrival: String) async throws -> (
+        all: OperationRecord, stall: Double, window: Double, answers: [UInt64]
+    ) {
         let server = try StallingServer(afterOperations: 60, nanoseconds: 400_000_000)
         defer { server.stop() }
         let record = try await RealRun.showing(
-            "--connect 127.0.0.1:\(server.port) --clients 1 --key-count 10 --warm-up 0s --timeout 60s --no-judge \(arrival)"
+            "--connect 127.0.0.1:\(server.port) --clients 1 --key-count 10 --warm-up 0s --timeout 60s --no-judge "
+                + "--mix get \(arrival)"
         ) { $0.arrivals.completed == 300 }.records[0]
-        return (record.allOperations, Double(try #require(server.stalledNanoseconds)), Double(record.windowNanoseconds))
+        let stall = Double(try #require(server.stalledNanoseconds))
+        return (record.allOperations, stall, Double(record.windowNanoseconds), try server.latestAnswers(count: 300))
     }
 
     private func sum(_ histogram: LatencyHistogram?) -> Double { (histogram?.mean ?? .nan) * 300 }
 
     @Test("in an open loop, each arrival during the stall has its rest as latency, and only one as service time")
     func openLoop() async throws {
-        let (all, stall, _) = try await load("--rate 250 --arrival constant")
+        let (all, stall, _, answers) = try await load("--rate 250 --arrival constant")
         for share in [0.25, 0.5, 0.75] {
             let arrivals = min(200, (1 - share) * stall / Self.gapNanoseconds)
             #expect(Double(all.latency.count(above: UInt64(share * stall))) >= arrivals - 2, "\(share)")
@@ -36,11 +41,15 @@ struct StallTests {
         // One user serves the arrivals in turn, so its service times fit between the first arrival and the last answer.
         let span = 300 * Self.gapNanoseconds + Double(try #require(all.latency.max))
         #expect((stall...1.01 * span).contains(sum(all.service)))
+        // The first arrival isn't due before the window begins, the next ones follow a gap apart, and each is answered
+        // before the server sees the command after it.
+        let longest = answers.enumerated().map { Double($1) - Double($0) * Self.gapNanoseconds }
+        #expect(sum(all.latency) <= 1.01 * longest.reduce(0, +))
     }
 
     @Test("a closed loop meets the stall once, and its latencies and pauses fit into the window")
     func closedLoop() async throws {
-        let (all, stall, window) = try await load("--think 2ms")
+        let (all, stall, window, _) = try await load("--think 2ms")
         #expect(Double(try #require(all.latency.max)) >= 0.99 * stall)
         let pauses = 299 * 2e6
         #expect(sum(all.latency) + pauses <= 1.01 * window)
@@ -53,6 +62,8 @@ private final class StallingServer: Sendable {
     let port: UInt16
     private let stopper: Int32
     private let stalled = Atomic<UInt64>(0)
+    /// When each command on a key of the load arrived.
+    private let arrivals = Mutex<[(isRead: Bool, time: UInt64)]>([])
 
     /// The measured length of the stall, or nil if it hasn't happened yet.
     var stalledNanoseconds: UInt64? {
@@ -81,6 +92,14 @@ private final class StallingServer: Sendable {
     }
 
     func stop() { close(stopper) }
+
+    /// For each of the first reads, the time from the last write of the preload to the command after that read.
+    func latestAnswers(count: Int) throws -> [UInt64] {
+        let all = arrivals.withLock { $0 }
+        let first = try #require(all.firstIndex { $0.isRead })
+        try #require(first > 0 && first + count < all.count)
+        return all[first + 1...first + count].map { $0.time - all[first - 1].time }
+    }
 
     private func serve(_ listener: Int32, _ stop: Int32, _ count: Int, _ nanoseconds: UInt64) {
         var sockets: [Int32] = []
@@ -138,6 +157,9 @@ private final class StallingServer: Sendable {
                     if command.matches("INFO") {
                         reply = "$20\r\nredis_version:stall\n\r\n"
                     } else {
+                        if String(decoding: region.prefix(consumed), as: UTF8.self).contains(/:k\d+\r\n/) {
+                            arrivals.withLock { $0.append((command.matches("GET"), MonotonicClock.now())) }
+                        }
                         taken(true)
                         reply = command.matches("GET") ? "$-1\r\n" : "+OK\r\n"
                     }
