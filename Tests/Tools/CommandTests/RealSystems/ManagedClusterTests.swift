@@ -114,4 +114,11 @@ struct ManagedClusterTests {
         // Each of the 16 users may get one answer as the fault strikes, and one after the window.
         #expect(answered > 32 && !record.verdict.isViolated, "\(run.result.testDescription)")
     }
+
+    @Test("Redis that restarts without a log isn't blamed for its lost keys")
+    func restartWithoutLog() async throws {
+        let line =
+            "redis --durability memory --clients 2 --think 10ms --warm-up 0s --fault '500ms kill 0; 600ms restart 0'"
+        try await RealRun.showing(line, seconds: 3) { $0.breach?.contains("--durability synced") == true }
+    }
 }
