@@ -105,7 +105,7 @@ struct TransactionJudgeTests {
     }
 
     @Test(
-        "a balance or a list's length that nobody wrote is a violation at every level", arguments: [0, 2],
+        "a balance or a list's length that was never written is a violation at every level", arguments: [0, 2],
         IsolationLevel.allCases)
     func invented(mix: Int, level: IsolationLevel) throws {
         var run = try SerialRun(Self.mixes[mix], level: level)

@@ -8,7 +8,7 @@ package protocol ProbingDriver {
 
 /// Decides when the clients on one side probe their servers.
 ///
-/// A user whose request was lost waits for its timeout. If all do, nobody would notice that the servers are back.
+/// A user whose request was lost waits for its timeout. If all do, no user would notice that the servers are back.
 struct OutageProbes {
     /// The time between two looks. It is shorter than any outage that is reported.
     static let tickNanoseconds: UInt64 = 20_000_000

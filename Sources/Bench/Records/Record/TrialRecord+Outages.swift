@@ -1,3 +1,5 @@
+import Measurement
+
 /// The time without service after one fault.
 package struct Outage: Sendable, Hashable {
     package var nanoseconds: UInt64
@@ -58,9 +60,7 @@ extension TrialRecord {
             let median = allOperations.latency.value(atPercentile: 50)
         else { return nil }
         let whole = Int(clamping: windowNanoseconds / timeline.intervalNanoseconds)
-        let answered = (0..<min(whole, timeline.count)).filter {
-            !timeline.histogram(ofInterval: $0).isEmpty || timeline[$0].completed > 0
-        }
+        let answered = (0..<min(whole, timeline.count)).filter(timeline.hasAnswers)
         let empty = zip([-1] + answered, answered + [whole]).map { $1 - $0 - 1 }.max() ?? 0
         let stall = min(longestWait, UInt64(empty) * timeline.intervalNanoseconds)
         return stall >= max(least, 20 &* median) ? stall : nil
@@ -130,5 +130,11 @@ extension TrialRecord {
             nanoseconds: sorted[low].nanoseconds + (sorted[high].nanoseconds - sorted[low].nanoseconds) / 2,
             isUnended: sorted[...high].contains(where: \.isUnended),
             isLowerBound: sorted[...high].contains(where: \.isLowerBound))
+    }
+}
+
+extension Timeline {
+    func hasAnswers(in interval: Int) -> Bool {
+        self[interval].completed > 0 || !histogram(ofInterval: interval).isEmpty
     }
 }

@@ -216,9 +216,7 @@ package enum TrialValidity {
     /// Failures are expected under faults, but a trial whose system never recovers is invalid.
     private static func finalSilence(_ record: TrialRecord) -> UInt64? {
         guard let timeline = record.timeline, endsInOutage(record) else { return nil }
-        let answered = (0..<timeline.count).last {
-            timeline[$0].completed > 0 || !timeline.histogram(ofInterval: $0).isEmpty
-        }
+        let answered = (0..<timeline.count).last(where: timeline.hasAnswers)
         let last = answered.map { UInt64($0) + 1 } ?? 0
         let served = min(record.windowNanoseconds, last * timeline.intervalNanoseconds)
         let silence = record.windowNanoseconds - served
