@@ -35,6 +35,7 @@ extension RealSystem {
 
     func hasLinks(among members: Int) -> Bool { product.hasLinks(among: members) }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func checkPrograms(for plan: PlannedTrial) throws {
         try product.requireLibraries()
         if plan.hasSlowSyncs { try SyncBrake.requireKernel() }
@@ -48,6 +49,7 @@ extension RealSystem {
 
     func ownObjection(to plan: PlannedTrial) -> String? { nil }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func objection(to plan: PlannedTrial) -> String? {
         for timed in plan.faults {
             switch try? timed.fault(leader: NodeID(0)) {
@@ -72,26 +74,31 @@ extension RealSystem {
         return ownObjection(to: plan)
     }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func deploy(_ request: DeploymentRequest) throws -> any Deployment {
         try RealDeployment(starting: product, request)
     }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func connect(_ request: DeploymentRequest) throws -> any Deployment {
         try RealDeployment(connecting: product, request, demand(of: request.plan))
     }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func objection(toRanksOf plan: PlannedTrial, isOpen: Bool) -> String? {
         if plan.hasCuts { return "links between its servers can be cut only in a run without MPI" }
         guard !isOpen, product.defence(among: plan.nodes) == .none else { return nil }
         return "its servers would let anyone on the network in; allow that with --open-servers"
     }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func makeMember(
         _ member: Int, _ request: DeploymentRequest, at host: String, tell: @escaping RankExchange.News
     ) throws -> any RankService {
         try RankMember(product, member, request, at: host, tell: tell)
     }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func join(_ request: DeploymentRequest, invitation: String) throws -> any Deployment {
         try JoinedDeployment(product, request, invitation: invitation)
     }

@@ -132,6 +132,7 @@ extension SystemOptions {
     /// Reads the options that a user chose.
     ///
     /// - Throws: ``OptionError`` naming the valid options if one is unknown or out of range.
+    @inline(never) @_semantics("optimize.no.crossmodule")
     public init(
         _ chosen: VariantOptions, mutation: String? = nil, for descriptor: SystemDescriptor
     ) throws(OptionError) {
@@ -141,6 +142,7 @@ extension SystemOptions {
     }
 
     /// The defaults.
+    @inline(never) @_semantics("optimize.no.crossmodule")
     public init() {
         var reader = OptionReader()
         self.init(&reader)
@@ -161,9 +163,14 @@ public protocol PlantedFault: RawRepresentable, CaseIterable, Sendable, Equatabl
 
 extension PlantedFault {
     /// The name on the command line.
-    public var name: String { String(rawValue.prefix { $0 != ":" }) }
+    public var name: String { parts(ofPlantedFault: rawValue).name }
     /// The rule that it breaks.
-    public var breaks: String { String(rawValue.drop { $0 != ":" }.dropFirst(2)) }
+    public var breaks: String { parts(ofPlantedFault: rawValue).rule }
+}
+
+@inline(never) @_semantics("optimize.no.crossmodule")
+private func parts(ofPlantedFault text: String) -> (name: String, rule: String) {
+    (String(text.prefix { $0 != ":" }), String(text.drop { $0 != ":" }.dropFirst(2)))
 }
 
 extension SystemDescriptor {

@@ -29,6 +29,12 @@ final class ServiceSession<ProvidedService: Service>: LoadSession, @unchecked Se
         var received: UInt64
     }
 
+    /// If these were arguments, the optimiser would copy the initialiser for each driver.
+    private struct ErasedDriver {
+        let driver: any Driver
+        let invoke: Invoke
+    }
+
     private let driver: any Driver
     /// The driver's own method. A call through the protocol wouldn't be specialised.
     private let invoke: Invoke
@@ -45,7 +51,8 @@ final class ServiceSession<ProvidedService: Service>: LoadSession, @unchecked Se
         _ driver: SystemDriver, promise: ProvidedService.Promise, _ seat: LoadSeat, loop: EventLoop
     ) -> LoadSession
     where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result == ProvidedService.Result {
-        let session = ServiceSession(driver, promise: promise, seat, loop: loop) { driver.invoke($0, $1, $2, at: $3) }
+        let erased = ErasedDriver(driver: driver) { driver.invoke($0, $1, $2, at: $3) }
+        let session = ServiceSession(erased, promise: promise, seat, loop: loop)
         // The session owns the driver, and this is called for every operation.
         driver.onComplete = { [unowned(unsafe) session] in session.ended(client: $0, $1, $2, at: $3) }
         return session
@@ -53,13 +60,9 @@ final class ServiceSession<ProvidedService: Service>: LoadSession, @unchecked Se
 
     /// Call only on the loop's queue.
     @inline(never)
-    private init(
-        _ driver: any Driver, promise: ProvidedService.Promise, _ seat: LoadSeat, loop: EventLoop,
-        invoke: @escaping Invoke
-    ) {
+    private init(_ erased: ErasedDriver, promise: ProvidedService.Promise, _ seat: LoadSeat, loop: EventLoop) {
         let plan = seat.plan
-        self.driver = driver
-        self.invoke = invoke
+        (driver, invoke) = (erased.driver, erased.invoke)
         judged =
             seat.history as? ServiceHistory
             ?? ServiceHistory(

@@ -34,6 +34,7 @@ final class Control: Sendable {
     }
 
     /// Asks one server. An error names it.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func ask<Value: Sendable>(
         _ server: Int, within limit: UInt64 = .seconds(10), _ body: @escaping @Sendable (Seat, Call<Value>) -> Void
     ) throws -> Value {
@@ -67,6 +68,7 @@ final class Control: Sendable {
     }
 
     /// Tries the servers in turn until one succeeds.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func askAny<Value>(of servers: some ServerGroup, _ attempt: (_ server: Int) throws -> Value) throws -> Value {
         for server in servers.endpoints.indices.dropLast() {
             if let value = try? attempt(server) { return value }
@@ -74,12 +76,14 @@ final class Control: Sendable {
         return try attempt(servers.endpoints.count - 1)
     }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func explained<Value>(_ outcome: Result<Value, Failure>, of server: Int) throws -> Value {
         try outcome.mapError { DeploymentError("\(names[server]): \(Printable.line(String($0.text.prefix(400))))") }
             .get()
     }
 
     /// Asks servers at the same time, each on new connections. A request to stop shortens the limit to a second.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func askEach<Value: Sendable>(
         _ servers: [Int], within limit: UInt64, _ body: @escaping @Sendable (_ server: Int, Seat, Call<Value>) -> Void
     ) -> [Result<Value, Failure>] {

@@ -111,8 +111,10 @@ extension RealSystem {
         return Demand(service: service, connections: connections(of: plan), plan: plan)
     }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func footprint(of plan: PlannedTrial) -> Footprint { product.footprint(of: demand(of: plan)) }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func sweeper(_ request: DeploymentRequest) throws -> any Sweeper {
         ProductSweeper(
             servers: try product.servers(at: try request.servers(), request),

@@ -69,25 +69,29 @@ extension ClientHost: Driver {
     @_documentation(visibility: internal)
     public static func driver<System: ClusterSystem>(of system: System, _ settings: DriverSettings) -> ClientHost
     where System.Client == Client {
-        driver(of: System.self, settings) {
+        let erased = ErasedSystem(type: System.self) {
             system.makeClient(number: $0, members: $1, preferred: $2, timeoutNanoseconds: $3, keyPrefix: $4)
         }
+        return driver(of: erased, settings)
+    }
+
+    /// If these were arguments, the optimiser would copy the function below for each system.
+    private struct ErasedSystem {
+        let type: any ClusterSystem.Type
+        let makeClient: (Int, [NodeID], _ preferred: NodeID, _ timeout: UInt64, _ prefix: String?) -> Client
     }
 
     /// This part is compiled once for all systems with the same client.
     @inline(never)
-    private static func driver(
-        of system: any ClusterSystem.Type, _ settings: DriverSettings,
-        makeClient: @escaping (Int, [NodeID], _ preferred: NodeID, _ timeout: UInt64, _ prefix: String?) -> Client
-    ) -> ClientHost {
+    private static func driver(of system: ErasedSystem, _ settings: DriverSettings) -> ClientHost {
         let host = ClientHost(loop: settings.loop, addresses: settings.addresses)
         host.activate()
         let members = settings.addresses.indices.map { NodeID(UInt32($0)) }
         host.distrustsErrors = settings.distrustsErrors
         let (first, preferred) = (settings.firstClient, settings.preferred)
         let (timeout, prefix) = (settings.timeoutNanoseconds, settings.keyPrefix)
-        let seat = { system.seat(ofClient: $0, nodes: members.count) ?? preferred }
-        let make = { (own: Int) in makeClient(first + own, members, seat(first + own), timeout, prefix) }
+        let seat = { system.type.seat(ofClient: $0, nodes: members.count) ?? preferred }
+        let make = { (own: Int) in system.makeClient(first + own, members, seat(first + own), timeout, prefix) }
         host.setFactory(make)
         for number in first..<first + settings.clients {
             host.connect(

@@ -51,6 +51,7 @@ enum BoundedTrial {
         return (PlacementOwners(hashes.map { loads.place($0) }), loads)
     }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     private static func checks<Function: PlacementFunction>(
         _ owners: PlacementOwners, _ loads: BoundedLoads<Function>
     ) -> [PlacementCheck] {

@@ -48,5 +48,6 @@ struct ChangeTimes {
         return (value, monotonicNanoseconds() - start)
     }
 
+    @inline(never)
     private static func median(_ times: [UInt64]) -> UInt64 { times.sorted()[times.count / 2] }
 }

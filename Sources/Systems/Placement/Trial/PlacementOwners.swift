@@ -9,6 +9,7 @@ struct PlacementOwners {
     init(_ ids: [PlacementNodeID]) { self.ids = ids }
 
     /// Keys on each of `nodes`, in their order.
+    @inline(never)
     func count(by nodes: [PlacementNode]) -> [Int] {
         var places: [PlacementNodeID: Int] = [:]
         for (place, node) in nodes.enumerated() { places[node.id] = place }
@@ -20,12 +21,14 @@ struct PlacementOwners {
     }
 
     /// Keys on a node that isn't one of `nodes`.
+    @inline(never)
     func strangers(to nodes: [PlacementNode]) -> Int {
         let members = Set(nodes.map(\.id))
         return ids.count { !members.contains($0) }
     }
 
     /// Keys that are elsewhere in `other`.
+    @inline(never)
     func differences(to other: PlacementOwners) -> Int { zip(ids, other.ids).count { $0 != $1 } }
 }
 
@@ -36,6 +39,7 @@ struct PlacementMoves {
     private(set) var stray = 0
     private(set) var fromLeavers = 0
 
+    @inline(never)
     init(
         from before: PlacementOwners, to after: PlacementOwners, gainer: PlacementNodeID? = nil,
         leavers: [PlacementNodeID] = []

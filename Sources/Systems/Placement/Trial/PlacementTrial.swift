@@ -81,24 +81,33 @@ public enum PlacementTrial {
         let keys = try PlacementKeys(plan, count: min(plan.keys, function.mostKeys))
         let times = LookupTimes(plan, keys.lookups) { function.node(forKeyHash: $0) }
         let owners = PlacementOwners(function, keys.hashes)
+        let replicas = ReplicaAudit(function, keyHashes: keys.hashes, owners: owners, count: plan.replicas)
+        let cold = ColdLookups.nanoseconds(plan, keys.hashes) { function.node(forKeyHash: $0) }
+        return (try result(function, configuration, order, keys, owners, replicas, changes, times, cold: cold), times)
+    }
+
+    /// Checks the function's promises, and adds what was timed.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    private static func result<Function: PlacementFunction>(
+        _ function: Function, _ configuration: Function.Configuration, _ order: Order, _ keys: PlacementKeys,
+        _ owners: PlacementOwners, _ replicas: ReplicaAudit, _ changes: ChangeTimes, _ times: LookupTimes, cold: Double?
+    ) throws(PlacementError) -> PlacementResult {
+        let plan = order.plan
         let balance = PlacementBalance(
             keysByNode: owners.count(by: function.nodes), weights: function.nodes.map(\.weight),
             shares: function.shares, seed: plan.seed)
-        let replicas = ReplicaAudit(function, keyHashes: keys.hashes, owners: owners, count: plan.replicas)
         let movement = try PlacementMovement(function, configuration, plan, keys.hashes, owners)
         let membership = PlacementCheck(
             property: .membership, measured: Double(owners.strangers(to: function.nodes)), bound: 0)
-        let result = PlacementResult(
+        return PlacementResult(
             function: order.name, nodes: plan.nodes, keys: keys.hashes.count, lookupNanosecondsMean: times.mean,
-            lookupNanosecondsMedian: times.median,
-            coldLookupNanoseconds: ColdLookups.nanoseconds(plan, keys.hashes) { function.node(forKeyHash: $0) },
+            lookupNanosecondsMedian: times.median, coldLookupNanoseconds: cold,
             clockNanoseconds: LookupTimes.clockNanoseconds(), replicaLookupNanosecondsMean: replicas.nanosecondsMean,
             buildNanoseconds: changes.build, addNanoseconds: changes.add, removeNanoseconds: changes.remove,
             memoryBytes: function.memoryBytes, buildAllocations: changes.allocations?.count,
             buildAllocatedBytes: changes.allocations?.bytes, balance: balance, add: movement.add,
             remove: movement.remove, removals: movement.removals, weight: movement.weight,
             checks: [membership, balance.check] + movement.checks + replicas.checks, checksum: times.checksum)
-        return (result, times)
     }
 }
 

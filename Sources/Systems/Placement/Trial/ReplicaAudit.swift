@@ -23,6 +23,14 @@ struct ReplicaAudit {
             checksum &+= UInt64(replicas.last?.rawValue ?? 0)
         }
         nanosecondsMean = Double(monotonicNanoseconds() - start) / Double(sample.count)
+        check(function, sample, owners, count: count)
+    }
+
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    private mutating func check(
+        _ function: some PlacementFunction, _ sample: ArraySlice<UInt64>, _ owners: PlacementOwners, count: Int
+    ) {
+        var replicas: [PlacementNodeID] = []
         let expected = min(count, function.nodes.count)
         let zones = function.roster.zones
         for (index, hash) in sample.enumerated() {

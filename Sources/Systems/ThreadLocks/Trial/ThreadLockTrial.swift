@@ -34,6 +34,15 @@ public enum ThreadLockTrial {
     static func execute<Lock: ThreadLock>(
         _ locks: [Lock], name: String, load: ThreadLockLoad, drains: [LatencyDrain]
     ) throws(ThreadLockError) -> ThreadLockResult {
+        try conduct(locks, name: name, load: load, drains: drains) { $0.run() }
+    }
+
+    /// - Parameter work: a thread's loop. Only that is compiled for each lock.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    private static func conduct<Lock: ThreadLock>(
+        _ locks: [Lock], name: String, load: ThreadLockLoad, drains: [LatencyDrain],
+        work: @escaping @Sendable (TrialWorker<Lock>) -> Void
+    ) throws(ThreadLockError) -> ThreadLockResult {
         // The threads refer to the locks without counting references.
         defer { withExtendedLifetime(locks) {} }
         let roundsPerNanosecond = SpinWork.calibrate()
@@ -57,7 +66,7 @@ public enum ThreadLockTrial {
         }
         let isStalled: Bool
         do throws(ThreadLockError) {
-            let threads = try TrialThread.start(workers.map { worker in { worker.run() } }, control)
+            let threads = try TrialThread.start(workers.map { worker in { work(worker) } }, control)
             control.start()
             isStalled = control.conduct()
             for thread in threads { thread.join() }

@@ -299,6 +299,7 @@ final class TrialWorker<Lock: ThreadLock>: @unchecked Sendable {
         return true
     }
 
+    @inline(never)
     private func noteTransition(from old: TrialPhase, to new: TrialPhase, _ local: inout ThreadLockThreadResult) {
         if old == .window, let start = usageAtStart { local.note(since: start) }
         if new == .window { usageAtStart = .now() }
