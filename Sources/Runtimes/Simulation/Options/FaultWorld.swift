@@ -19,7 +19,6 @@ public struct FaultWorld: Sendable, Hashable {
     @usableFromInline var linksOnDemand = false
 
     /// The faults that a system of the given size tolerates.
-    @inline(never) @_semantics("optimize.no.crossmodule")
     public init<System: ClusterSystem>(_ system: System, nodes: Int, durability: Durability) {
         self.init(
             system.faultModel(nodes: nodes), nodes: nodes, durability: durability, crashPoints: System.crashPoints)

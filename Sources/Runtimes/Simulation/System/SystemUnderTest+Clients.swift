@@ -4,16 +4,16 @@ import RESP
 
 extension SystemUnderTest {
     /// Steps a client and performs its effects.
-    @inlinable
+    @inlinable @inline(never)
     func step(client index: Int, _ event: ClientEvent, cause: Cause, in engine: Engine) {
         do {
             let input = try input(event, of: index, engine)
             engine.steps &+= 1
-            if engine.trace.isOn { engine.note("c\(index)", input) }
+            if engine.trace.isOn { engine.note(input, ofClient: index) }
             let now = engine.time(ofClient: index)
             clients[index].step(consume input, at: now, effects: &clientEffects)
         } catch {
-            return engine.violate("codec", "client \(index) can't read \(event): \(error)")
+            return engine.violate(unreadable: event, at: "client", index, error)
         }
         while let server = clientEffects.disconnections.popLast() { engine.disconnect(client: index, from: server) }
         guard !clientEffects.list.isEmpty else { return }
@@ -41,7 +41,7 @@ extension SystemUnderTest {
         switch event {
         case .start(let seed):
             // A restarted client has no state.
-            clients[index] = Self.makeClient(index, system, options)
+            clients[index] = makeClient(index)
             return .start(seed: seed)
         case .invoke(let next, let user): return .invoke(engine.users[user].operation, begin(next, user, engine))
         case .response(let bytes, let id, let server): return .response(try response(bytes), to: id, from: server)
@@ -101,7 +101,7 @@ extension SystemUnderTest {
         judge.record(
             client: client, user: user, note: note, completion: completion, sent: engine.users[user].sent,
             received: engine.now)
-        if engine.trace.isOn { engine.note("c\(client) user \(user):", "\(operation) -> \(completion)") }
+        if engine.trace.isOn { engine.note(end: completion, of: operation, client: client, user: user) }
         var pause: UInt64?
         if engine.takesFollowUps, let (next, delay) = users[user].source.followUp(note, completion) {
             users[user].followUp = next

@@ -1,18 +1,16 @@
 import ByteCoding
 import ProtocolKit
-import RESP
 import Verification
 import Workload
 
 /// The part of a simulated run that knows a system's types: its nodes, clients, operations, judge and invariants. It
 /// turns the ``Engine``'s bytes into values, and back, as the real runtimes do.
 ///
-/// It is compiled for each system, so code that needs no types belongs in the engine.
+/// Its steps are compiled for each pair of client and service, so code that needs no types belongs in the engine.
 @usableFromInline
-final class SystemUnderTest<System: ClusterSystem> {
-    @usableFromInline typealias Node = System.Node
-    @usableFromInline typealias Client = System.Client
-    @usableFromInline typealias ProvidedService = System.ProvidedService
+final class SystemUnderTest<Client: ProtocolClient, ProvidedService: Service>
+where ProvidedService.Operation == Client.Operation, ProvidedService.Result == Client.Result {
+    @usableFromInline typealias Node = Client.Node
 
     @usableFromInline
     struct Activity {
@@ -26,56 +24,60 @@ final class SystemUnderTest<System: ClusterSystem> {
         init(_ source: ProvidedService.Source) { self.source = source }
     }
 
-    @usableFromInline let system: System
     @usableFromInline let options: SimulationOptions
-    @usableFromInline let nodes: NodeStore<Node>
-    @exclusivity(unchecked) @usableFromInline var effects: [Effects<Node>]
+    @usableFromInline let world: FaultWorld
+    @usableFromInline let servers: NodesUnderTest<Node>
+    /// Creates an unstarted client, attached to the node that the system assigns to it.
+    @usableFromInline let makeClient: (_ number: Int) -> Client
+    private let replicaState: (Int) -> ReplicaState?
     @exclusivity(unchecked) @usableFromInline var clients: [Client]
     @exclusivity(unchecked) @usableFromInline var clientEffects = ClientEffects<Client>()
     @exclusivity(unchecked) @usableFromInline var users: [Activity]
     @exclusivity(unchecked) @usableFromInline var judge: ProvidedService.Judge
     @usableFromInline let prologue: [ProvidedService.Operation]
     @exclusivity(unchecked) @usableFromInline var epilogue: [ProvidedService.Operation]
-    @usableFromInline let invariants: InvariantChain<Node>?
     @exclusivity(unchecked) @usableFromInline var writer = ByteWriter(capacity: 4096)
-    @usableFromInline let parser = RESPCommandParser()
+
+    var nodes: NodeStore<Node> { servers.nodes }
 
     @inlinable
-    init(_ system: System, options: SimulationOptions) {
-        self.system = system
+    convenience init<System: ClusterSystem>(_ system: System, options: SimulationOptions)
+    where System.Client == Client, System.ProvidedService == ProvidedService {
+        self.init(system, options: options, invariants: System.invariants)
+    }
+
+    /// - Parameter invariants: listed by the caller, which knows the types that they are compiled for.
+    @usableFromInline @inline(never) @_semantics("optimize.no.crossmodule")
+    init<System: ClusterSystem>(_ system: System, options: SimulationOptions, invariants: [InvariantCheck<Node>])
+    where System.Client == Client, System.ProvidedService == ProvidedService {
         self.options = options
-        nodes = NodeStore(count: options.nodes)
-        effects = Array(repeating: Effects(), count: options.nodes)
-        let workload = options.seededWorkload
-        clients = (0..<options.clients).map { Self.makeClient($0, system, options) }
+        world = FaultWorld(system, nodes: options.nodes, durability: options.durability)
+        servers = NodesUnderTest(options: options, invariants: invariants, makeNode: system.makeNode)
+        replicaState = { [servers] in System.replicaState(of: servers.nodes[$0]) }
+        let (workload, members) = (options.seededWorkload, options.members)
+        makeClient = { number in
+            let seat = System.seat(ofClient: number, nodes: members.count).map { Int($0.rawValue) }
+            return system.makeClient(
+                number: number, members: members,
+                preferred: members[seat ?? options.preferredNode ?? number % members.count],
+                timeoutNanoseconds: options.operationTimeoutNanoseconds)
+        }
+        clients = (0..<options.clients).map(makeClient)
         let total = options.clients * options.usersPerClient
         users = (0..<total).map { Activity(ProvidedService.Source(user: $0, users: total, options: workload)) }
         judge = ProvidedService.Judge(options: workload, promise: system.promise)
         prologue = ProvidedService.Source.prologue(options: workload)
         epilogue = ProvidedService.Source.epilogue(options: workload)
-        invariants = InvariantChain(System.invariants)
-    }
-
-    /// Creates an unstarted client, attached to the node that the system assigns to it.
-    @inlinable
-    static func makeClient(_ number: Int, _ system: System, _ options: SimulationOptions) -> Client {
-        let members = options.members
-        let seat = System.seat(ofClient: number, nodes: members.count).map { Int($0.rawValue) }
-        return system.makeClient(
-            number: number, members: members,
-            preferred: members[seat ?? options.preferredNode ?? number % members.count],
-            timeoutNanoseconds: options.operationTimeoutNanoseconds)
     }
 
     /// The engine that runs the system. The steps are closures that are formed here, where the types are known, and so
     /// compiled for this system. A method that is called through a protocol or a base class would be the unspecialised one,
     /// which takes several times as long.
-    @inlinable
+    @inlinable @inline(never)
     func engine() -> Engine {
         Engine(
-            options: options, world: FaultWorld(system, nodes: options.nodes, durability: options.durability),
-            system: self,
-            stepNode: { engine, node, event, cause in self.step(node, event, cause: cause, in: engine) },
+            options: options, world: world, system: self,
+            stepNode: { [servers] engine, node, event, cause in servers.step(node, event, cause: cause, in: engine) },
             stepClient: { engine, client, event, cause in self.step(client: client, event, cause: cause, in: engine) })
     }
 }
@@ -122,17 +124,17 @@ extension SystemUnderTest: AnySystemUnderTest {
     @usableFromInline
     func stopNode(_ node: Int) {
         nodes.stop(node)
-        effects[node] = Effects()
+        servers.effects[node] = Effects()
     }
 
     @usableFromInline
-    func await(pointAt node: Int) { effects[node].isAwaitedAtPoints = true }
+    func await(pointAt node: Int) { servers.effects[node].isAwaitedAtPoints = true }
 
     @usableFromInline
     func status(of node: Int) -> NodeStatus { nodes[node].status }
 
     @usableFromInline
-    func replicaState(of node: Int) -> ReplicaState? { System.replicaState(of: nodes[node]) }
+    func replicaState(of node: Int) -> ReplicaState? { replicaState(node) }
 
     @usableFromInline
     func abandon(operationOf user: Int, _ error: OperationError, in engine: Engine) {
@@ -145,7 +147,7 @@ extension SystemUnderTest: AnySystemUnderTest {
     }
 
     private var goals: [InvariantCheck<Node>] {
-        guard let invariants else { return [] }
+        guard let invariants = servers.invariants else { return [] }
         return sequence(first: invariants) { $0.rest }.map { $0.first }.filter { $0.atRest != nil }
     }
 

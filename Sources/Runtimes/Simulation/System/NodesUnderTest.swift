@@ -2,9 +2,29 @@ import ByteCoding
 import ProtocolKit
 import RESP
 
-extension SystemUnderTest {
+/// The nodes of a simulated run, with their invariants. Systems with the same type of node share this code.
+@usableFromInline
+final class NodesUnderTest<Node: ProtocolNode> {
+    @usableFromInline let makeNode: (NodeID, _ members: [NodeID]) -> Node
+    @usableFromInline let options: SimulationOptions
+    @usableFromInline let nodes: NodeStore<Node>
+    @exclusivity(unchecked) @usableFromInline var effects: [Effects<Node>]
+    @usableFromInline let invariants: InvariantChain<Node>?
+    @exclusivity(unchecked) @usableFromInline var writer = ByteWriter(capacity: 4096)
+    @usableFromInline let parser = RESPCommandParser()
+
+    init(
+        options: SimulationOptions, invariants: [InvariantCheck<Node>],
+        makeNode: @escaping (NodeID, _ members: [NodeID]) -> Node
+    ) {
+        (self.options, self.makeNode) = (options, makeNode)
+        nodes = NodeStore(count: options.nodes)
+        effects = Array(repeating: Effects(), count: options.nodes)
+        self.invariants = InvariantChain(invariants)
+    }
+
     /// Steps a node, checks the invariants, and carries out the step's effects.
-    @inlinable
+    @inlinable @inline(never)
     func step(_ index: Int, _ event: NodeEvent, cause: Cause, in engine: Engine) {
         do {
             // Don't pass the input as an optional: that costs as much as a short step.
@@ -12,14 +32,14 @@ extension SystemUnderTest {
             if case .passEnded = event {
             } else {
                 engine.steps &+= 1
-                if engine.trace.isOn { engine.note("n\(index)", input) }
+                if engine.trace.isOn { engine.note(input, ofNode: index) }
                 if let observe = options.observesInput { observe(index, input) }
             }
             let allocated = options.countsCosts ? engine.meter.beforeStep() : 0
             nodes[index].step(input, at: engine.time(ofNode: index), effects: &effects[index])
             if options.countsCosts { engine.meter.countAllocatedBytes(since: allocated, cause) }
         } catch {
-            return engine.violate("codec", "node \(index) can't read \(event): \(error)")
+            return engine.violate(unreadable: event, at: "node", index, error)
         }
         if let invariants, let (name, message) = invariants.broken(nodes.states, changed: index) {
             return engine.violate(name, message)
@@ -32,8 +52,7 @@ extension SystemUnderTest {
         switch event {
         case .start(let recovery):
             let members = engine.members
-            nodes.start(
-                index, system.makeNode(members[index], members: members), incarnation: recovery.incarnation)
+            nodes.start(index, makeNode(members[index], members), incarnation: recovery.incarnation)
             return .start(recovery)
         case .message(let bytes, let peer): return .message(try message(bytes), from: peer)
         case .request(let bytes, let token): return .request(try request(bytes), token)
