@@ -13,7 +13,7 @@ extension ExactFigures {
     ///   option. Checks read from a gate file are already validated.
     package static func simulate(
         _ check: ExactCheck, catalogue: SystemCatalogue, allocatedBytes: AllocatedBytes? = nil,
-        interruption: Interruption? = nil
+        interruption: Interruption? = nil, memo: AuditMemo = AuditMemo()
     ) throws -> [ExactFigures] {
         let wanted = Set(check.conditions.map(\.metric.name))
         let needsCosts = !wanted.isDisjoint(with: ExactCheck.costMetrics)
@@ -21,7 +21,10 @@ extension ExactFigures {
         for system in check.systems {
             let nodes = check.nodes.map(\.value)
             if needsCosts {
-                for audit in try catalogue.audit(system.value, nodes: nodes, allocatedBytes: allocatedBytes) {
+                let audits = try memo.audits(of: system.value, nodes: nodes) {
+                    try catalogue.audit(system.value, nodes: nodes, allocatedBytes: allocatedBytes)
+                }
+                for audit in audits {
                     let figures = costs(audit)
                     if let last = all.last, last.variant == audit.variant, last.nodes == audit.nodes {
                         all[all.count - 1].figures += figures

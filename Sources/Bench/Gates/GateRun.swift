@@ -64,6 +64,7 @@ package struct GateRun {
     }
 
     private let instruments: Instruments
+    private let audits = AuditMemo()
 
     package init(_ instruments: Instruments) { self.instruments = instruments }
 
@@ -85,7 +86,7 @@ package struct GateRun {
         case .exact(let exact):
             let figures = try ExactFigures.simulate(
                 exact, catalogue: instruments.catalogue, allocatedBytes: instruments.allocatedBytes,
-                interruption: instruments.interruption)
+                interruption: instruments.interruption, memo: audits)
             return CheckReport(
                 name: check.name, kind: .exact,
                 findings: ExactJudge(baseline: instruments.baseline).findings(exact, figures))
