@@ -8,8 +8,8 @@ import ProtocolKit
 ///
 /// Staging happens on the node's loop; writing on a serial queue of the log's own, since a sync blocks.
 public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to the loop, `writer` to the log's queue
-    /// The default segment size.
-    public static let defaultSegmentBytes = 32 << 20
+    /// The default segment size. A debug build's is small, so that nodes start quickly and tests cross segments' ends.
+    public static let defaultSegmentBytes = _isDebugAssertConfiguration() ? 1 << 20 : 32 << 20
 
     private let segmentBytes: Int
     private let identity: LogFormat.Identity
