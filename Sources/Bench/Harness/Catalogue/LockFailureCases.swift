@@ -8,12 +8,12 @@ import Workload
 ///
 /// Clients contend for one lock, and nothing else goes wrong. Half of the holds end with a write to the guarded
 /// resource, if the locks have tokens.
-enum LockFailureCases {
-    private static let seeds: ClosedRange<UInt64> = 1...5
+struct LockFailureCases {
+    let seeds: ClosedRange<UInt64>
     private static let lease = UInt64.milliseconds(100)
 
     /// The results of a variant of a lock service in every case.
-    static func records(of entry: ClusterEntry, _ variant: Variant) throws(OptionError) -> [LockFailureRecord] {
+    func records(of entry: ClusterEntry, _ variant: Variant) throws(OptionError) -> [LockFailureRecord] {
         var records: [LockFailureRecord] = []
         for failure in LockFailureRecord.Case.allCases where entry.descriptor.defaultNodes > 1 || !failure.hasPartition
         {
@@ -24,18 +24,18 @@ enum LockFailureCases {
         return records
     }
 
-    private static func record(
+    private func record(
         of entry: ClusterEntry, _ variant: Variant, _ failure: LockFailureRecord.Case
     ) throws(OptionError) -> LockFailureRecord {
         var record = LockFailureRecord(variant: variant.description, failure: failure)
         for seed in seeds {
-            record.add(try Simulation(entry.simulated, options: options(entry, variant, failure, seed)).run())
+            record.add(try Simulation(entry.simulated, options: Self.options(entry, variant, failure, seed)).run())
         }
         return record
     }
 
     /// Tries the case with each other value of the system's choices, and records the options that exclusion depends on.
-    private static func addConditions(
+    private func addConditions(
         to record: inout LockFailureRecord, _ entry: ClusterEntry, _ variant: Variant
     ) throws(OptionError) {
         for option in entry.descriptor.options {
@@ -143,11 +143,11 @@ extension SystemCatalogue {
     /// clients are co-located with the nodes.
     ///
     /// - Throws: ``CatalogueError`` for a system without nodes, `OptionError` for options that it doesn't have.
-    package func lockFailures(_ variant: Variant) throws -> [LockFailureRecord] {
+    package func lockFailures(_ variant: Variant, seeds: ClosedRange<UInt64> = 1...5) throws -> [LockFailureRecord] {
         let entry = try cluster(named: variant.system)
         guard entry.load.loadDefaults.hasHolds,
             try entry.faultModel(variant.options, entry.descriptor.defaultNodes).includesClients
         else { return [] }
-        return try LockFailureCases.records(of: entry, variant)
+        return try LockFailureCases(seeds: seeds).records(of: entry, variant)
     }
 }

@@ -24,9 +24,10 @@ extension SystemCatalogue {
     ///
     /// - Parameters:
     ///   - nodes: the cluster sizes to use instead; each must be valid for the system and its options.
+    ///   - mostSizes: how many of the sizes to audit.
     ///   - allocatedBytes: reads the allocator, if its bytes are to be counted.
     package func audit(
-        _ variant: Variant, nodes: [Int] = [], allocatedBytes: AllocatedBytes? = nil
+        _ variant: Variant, nodes: [Int] = [], mostSizes: Int = .max, allocatedBytes: AllocatedBytes? = nil
     ) throws -> [CostAuditRecord] {
         let entry = try cluster(named: variant.system)
         var counts = nodes
@@ -37,7 +38,7 @@ extension SystemCatalogue {
             counts = CostAuditRecord.nodeCounts.filter(fitting.contains)
             if counts.isEmpty { counts = Array(fitting.prefix(1)) }
         }
-        return try entry.audit(variant.options, counts, allocatedBytes).map {
+        return try entry.audit(variant.options, Array(counts.prefix(mostSizes)), allocatedBytes).map {
             CostAuditRecord(variant: variant.description, $0)
         }
     }

@@ -100,9 +100,15 @@ package struct BenchmarkRun {
             results.setPlannedTrials(max(plan.trials.count, outcome.results.count + (isCut ? 1 : 0)))
         }
         let variants = isCut ? [] : try clusterVariants
-        try results.finish(
-            at: .now(), isInterrupted: isCut, audits: try variants.flatMap { try catalogue.audit($0) },
-            lockFailures: try variants.flatMap(catalogue.lockFailures))
+        #if DEBUG
+            // In a debug build, all of these would take longer than a short trial.
+            let audits = try variants.flatMap { try catalogue.audit($0, mostSizes: 1) }
+            let lockFailures = try variants.flatMap { try catalogue.lockFailures($0, seeds: 1...1) }
+        #else
+            let audits = try variants.flatMap { try catalogue.audit($0) }
+            let lockFailures = try variants.flatMap { try catalogue.lockFailures($0) }
+        #endif
+        try results.finish(at: .now(), isInterrupted: isCut, audits: audits, lockFailures: lockFailures)
         return Outcome(
             results: try results.loaded(), isInterrupted: outcome.isInterrupted,
             failure: outcome.failure)
