@@ -7,6 +7,7 @@ More suites start when a processor has time, so those that mostly wait still ove
 from __future__ import annotations
 
 import argparse
+import contextlib
 import os
 import re
 import shlex
@@ -36,7 +37,7 @@ class Suite:
     processor_seconds: float = 0
 
     def start(self) -> int:
-        """Returns the ID of its process, which leads a process group."""
+        """Returns the ID of its process, which leads a session."""
         self.started = time.monotonic()
         with self.log.open("w") as log, open(os.devnull) as nothing:
             streams = [(os.POSIX_SPAWN_DUP2, file.fileno(), number) for number, file in enumerate([nothing, log, log])]
@@ -45,7 +46,7 @@ class Suite:
                 self.command,
                 os.environ,
                 file_actions=streams,
-                setpgroup=0,
+                setsid=True,
                 setsigdef=[signal.SIGINT, signal.SIGPIPE, signal.SIGXFSZ],
             )
 
@@ -95,6 +96,14 @@ class Idleness:
         return share > 1 / 3
 
 
+def kill_session(leader: int) -> None:
+    """Ends a suite and the servers that it has started, which have process groups of their own."""
+    for name in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(ProcessLookupError):
+            if os.getsid(int(name)) == leader:
+                os.kill(int(name), signal.SIGKILL)
+
+
 def run(suites: list[Suite]) -> None:
     waiting, idleness = suites[::-1], Idleness()
     running: dict[int, Suite] = {}
@@ -107,16 +116,17 @@ def run(suites: list[Suite]) -> None:
             for process, suite in list(running.items()):
                 suite.seconds = time.monotonic() - suite.started
                 if suite.seconds > LIMIT_SECONDS:
-                    os.killpg(process, signal.SIGKILL)
+                    kill_session(process)
                 ended, status, usage = os.wait4(process, os.WNOHANG)
                 if ended:
                     del running[process]
+                    kill_session(process)
                     suite.status = os.waitstatus_to_exitcode(status)
                     suite.processor_seconds = usage.ru_utime + usage.ru_stime
                     print(f"{'passed' if suite.has_passed else 'FAILED'} {times(suite)}", flush=True)
     finally:
         for process in running:
-            os.killpg(process, signal.SIGKILL)
+            kill_session(process)
 
 
 def times(suite: Suite) -> str:
