@@ -42,9 +42,10 @@ require_packages() {
     # Word splitting is wanted: a list of packages, and no sudo where none is needed.
     # shellcheck disable=SC2086
     {
-        $as_root env DEBIAN_FRONTEND=noninteractive apt-get update -q >&2 &&
+        { [ -n "${lists_are_fresh-}" ] || $as_root env DEBIAN_FRONTEND=noninteractive apt-get update -q >&2; } &&
             $as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends $missing >&2
     } || fail "could not install$missing; install them by hand, then again"
+    lists_are_fresh=1
 }
 
 # Installs what building needs.
@@ -117,7 +118,7 @@ require_python() {
     shift
     [ "$(cat "$environment/installed" 2>/dev/null || true)" != "$*" ] || return 0
     echo "installing $* into $environment" >&2
-    python3 -m venv --clear "$environment" >&2 && "$environment/bin/pip" install --quiet --disable-pip-version-check "$@" >&2 ||
+    python3 -m venv --clear "$environment" >&2 && "$environment/bin/pip" install --quiet --no-compile --disable-pip-version-check "$@" >&2 ||
         fail "could not install $* from PyPI into $environment; check the network, then again"
     echo "$*" >"$environment/installed"
 }
@@ -125,6 +126,20 @@ require_python() {
 # Tests use these to check file formats independently of the code that wrote the files.
 require_witnesses() {
     require_python witnesses 'hdrhistogram>=0.10,<0.11' 'jsonschema>=4,<5' 'redis>=8,<9'
+}
+
+# Debian has no Consul. It comes from conda-forge where there is micromamba, and else its tests say that it is missing.
+offer_consul() {
+    if ! command -v consul >/dev/null && command -v micromamba >/dev/null; then
+        micromamba create --yes --quiet --prefix "$PWD/.build/consul" --channel conda-forge consul >&2
+    fi
+}
+
+# Waits for all jobs with these process IDs, and fails if one of them has.
+await() {
+    status=0
+    for job; do wait "$job" || status=$?; done
+    return "$status"
 }
 
 # Checks that this is Linux, with Swift 6.2 or newer.
