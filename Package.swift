@@ -222,10 +222,10 @@ let package = Package(
         .target(name: "Tier", path: "Tests/Tier"),
         .testTarget(name: "ByteCodingTests", dependencies: ["CLinux", "ByteCoding"]),
         .testTarget(name: "MeasurementTests", dependencies: ["Measurement"]),
-        .testTarget(name: "StatisticsTests", dependencies: ["Statistics", "Workload"], exclude: ["Reference"]),
+        .testTarget(name: "StatisticsTests", dependencies: ["Statistics", "Tier", "Workload"], exclude: ["Reference"]),
         .testTarget(name: "UserTextTests", dependencies: ["UserText"]),
         .testTarget(name: "WorkloadTests", dependencies: ["Workload"]),
-        .testTarget(name: "VerificationTests", dependencies: ["Verification", "Workload"]),
+        .testTarget(name: "VerificationTests", dependencies: ["Tier", "Verification", "Workload"]),
         .testTarget(name: "IsolationTests", dependencies: ["Isolation", "Verification", "Workload"]),
         .testTarget(name: "RESPTests", dependencies: ["ByteCoding", "RESP"]),
         .testTarget(name: "ProtocolKitTests", dependencies: ["ProtocolKit"]),
@@ -235,7 +235,7 @@ let package = Package(
         .testTarget(
             name: "FileSystemTests",
             dependencies: ["ByteCoding", "FileSystem", "ProtocolKit", "RESP", "Workload"]),
-        .testTarget(name: "ThreadLocksTests", dependencies: ["ProtocolKit", "ThreadLocks", "Workload"]),
+        .testTarget(name: "ThreadLocksTests", dependencies: ["ProtocolKit", "ThreadLocks", "Tier", "Workload"]),
         .testTarget(name: "PlacementTests", dependencies: ["Placement", "ProtocolKit", "Workload"]),
         .testTarget(
             name: "ConsensusTests",
@@ -246,8 +246,8 @@ let package = Package(
         .testTarget(
             name: "LocksTests",
             dependencies: [
-                "Workload", "RESP", "ByteCoding", "Locks", "LoopbackRuntime", "ProtocolKit", "Simulation",
-                "Verification",
+                "ByteCoding", "Locks", "LoopbackRuntime", "ProtocolKit", "RESP", "Simulation", "Tier", "Verification",
+                "Workload",
             ]),
         .testTarget(
             name: "LockServicesTests",
@@ -300,8 +300,8 @@ let package = Package(
         .testTarget(
             name: "ReportingTests",
             dependencies: [
-                "Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Reporting", "Statistics",
-                "Systems", "UserText", "Verification", "Workload",
+                "Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Reporting", "Statistics", "Systems",
+                "Tier", "UserText", "Verification", "Workload",
             ],
             exclude: ["Golden"]),
         .testTarget(
@@ -362,24 +362,28 @@ let untimed: Set = [
 let speed = ["-Xfrontend", "-O", "-cross-module-optimization", "-enforce-exclusivity=unchecked"]
 // The drivers of real systems spend their time in the kernel, and inlining their many closures would double their build.
 let compact = ["RealSystems": ["-Xfrontend", "-Osize", "-enforce-exclusivity=unchecked"]]
+// One LLVM module for each target saves copies of shared functions. The verifiers check the compiler, not the program.
+let quick = [
+    "-no-emit-module-separately-wmo", "-Xfrontend", "-enable-single-module-llvm-emission", "-Xfrontend",
+    "-disable-llvm-verify", "-Xfrontend", "-sil-verify-none",
+]
 for target in swiftTargets {
     let flags = untimed.contains(target.name) ? ["-Onone"] : compact[target.name] ?? speed
-    target.swiftSettings = [.unsafeFlags(flags + ["-no-emit-module-separately-wmo"], .when(configuration: .release))]
+    target.swiftSettings = [.unsafeFlags(flags + quick, .when(configuration: .release))]
 }
 
 // `Tests/run` optimises the algorithms and runtimes, but keeps assertions and the checks of exclusive access. So one build
 // serves the tests and the gates of `.ci/run`. This isn't the default, because it hinders a debugger.
 if Context.environment["COORDBENCH_TEST_BUILD"] == "1" {
-    let whole = [
-        "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2", "-no-emit-module-separately-wmo",
-        "-Xfrontend", "-enable-single-module-llvm-emission",
-    ]
+    let whole = ["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"] + quick
     let checked = ["-Osize", "-cross-module-optimization", "-assert-config", "Debug"]
     // Optimising these takes longer than it saves. The runtimes are specialised for one family, which a test looks at.
-    let plain = untimed.union(["Variants", "UserText", "Ranks", "ThreadLocks", "FuzzTargets", "RealSystems", "Systems"])
-        .union(swiftTargets.map(\.name).filter { $0.hasSuffix("Runtimes") && $0 != "FileSystemRuntimes" })
+    let plain = untimed.union(["Variants", "UserText", "Ranks", "ThreadLocks", "Isolation"])
+        .union(["FuzzTargets", "RealSystems", "Systems"])
+        .union(package.targets.map(\.name).filter { $0.hasSuffix("Runtimes") || $0.hasSuffix("Tests") })
+        .subtracting(["TransactionRuntimes", "SimulationTests"])
     for target in swiftTargets + package.targets.filter(\.isTest) {
-        let flags = whole + (target.isTest || plain.contains(target.name) ? [] : checked)
+        let flags = whole + (plain.contains(target.name) ? [] : checked)
         target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(flags, .when(configuration: .debug))]
     }
 }

@@ -1,6 +1,7 @@
 import Foundation
 import Statistics
 import Testing
+import Tier
 import Workload
 
 @Suite("Percentile intervals")
@@ -66,9 +67,11 @@ struct PercentileIntervalTests {
 
     @Test(
         "intervals cover the true percentile about 90 % of the time or more, even with correlated samples",
-        arguments: [
-            Dependence.autoregression(0), .autoregression(0.9), .autoregression(0.99), .batches(64),
-        ])
+        arguments: Tier.sample(
+            2,
+            of: [
+                Dependence.autoregression(0), .autoregression(0.9), .autoregression(0.99), .batches(64),
+            ]))
     func coverage(dependence: Dependence) {
         // With 95 % coverage, fewer than 52 of 60 has a probability of 1 in 200. The seeds are fixed.
         #expect(covered(dependence, effective: true) >= 52)

@@ -1,4 +1,5 @@
 import Testing
+import Tier
 import Verification
 import Workload
 
@@ -12,7 +13,8 @@ struct LinearizabilityPiecesTests {
         [.get, .put, .compareAndSet, .delete], [.get, .append],
     ]
 
-    @Test("random histories get the same verdict in pieces as whole", arguments: mixes, [true, false])
+    @Test(
+        "random histories get the same verdict in pieces as whole", arguments: Tier.sample(3, of: mixes), [true, false])
     func same(kinds: [Operation.Kind], hasDistinctValues: Bool) {
         var verdicts: [String: Int] = [:]
         var (kept, cuts) = (0, 0)

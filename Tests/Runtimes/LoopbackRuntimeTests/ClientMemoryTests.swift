@@ -4,6 +4,7 @@ import Glibc
 import ProtocolKit
 import RESP
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
@@ -123,7 +124,7 @@ struct ClientMemoryTests {
         #expect(count == 4_000)
     }
 
-    @Test("the node's total limit holds with many small clients", arguments: [false, true])
+    @Test("the node's total limit holds with many small clients", arguments: Tier.sample(1, of: [false, true]))
     func manyClients(sendsHalfRequests: Bool) async throws {
         var bounds = ClientMemoryBounds()
         bounds.bufferBytes = 2 << 20

@@ -1,6 +1,7 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import Locks
 
@@ -47,7 +48,7 @@ struct LockSimulationTests {
 
     static let seeds: ClosedRange<UInt64> = 1...40
 
-    @Test("every property holds under faults", arguments: Shape.allCases)
+    @Test("every property holds under faults", arguments: Tier.sample(2, of: Shape.allCases))
     func holds(shape: Shape) throws {
         let summary = try SimulationCampaign.run(
             LockServerSystem.self, seeds: Self.seeds, options: shape.options(), workers: 2)

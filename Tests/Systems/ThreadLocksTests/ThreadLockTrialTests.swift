@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import Tier
 
 @testable import ThreadLocks
 
@@ -60,7 +61,9 @@ struct ThreadLockTrialTests {
         return trial
     }
 
-    @Test("every lock provides mutual exclusion and its claimed order, and its counts add up", arguments: names)
+    @Test(
+        "every lock provides mutual exclusion and its claimed order, and its counts add up",
+        arguments: Tier.sample(5, of: names))
     func contended(name: String) throws {
         let (result, sinks) = try runUntilContended(name, .contended)
         #expect(!result.isStalled)

@@ -45,7 +45,7 @@ struct CompareTests {
         }
     }
 
-    @Test("a comparison in quick mode runs end to end and is inconclusive")
+    @Test("a comparison in quick mode runs end to end and is inconclusive", .enabled(if: Tier.isAll))
     func quickLook() async throws {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(

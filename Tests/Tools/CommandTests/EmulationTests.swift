@@ -85,7 +85,9 @@ struct EmulationTests {
         #expect(!run.records[0].verdict.isViolated)
     }
 
-    @Test("each pause of the holder hits a client that holds the lock", arguments: ["simulator", "sockets"])
+    @Test(
+        "each pause of the holder hits a client that holds the lock",
+        arguments: Tier.sample(1, of: ["simulator", "sockets"]))
     func aimedPause(runtime: String) async throws {
         let line =
             "lock-server --runtime \(runtime) --clients 16 --key-count 1 --hold 1ms --think 100ms --lease 100ms "

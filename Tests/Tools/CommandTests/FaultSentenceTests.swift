@@ -1,5 +1,6 @@
 import Records
 import Testing
+import Tier
 
 @Suite("What a run says about its faults", .timeLimit(.minutes(20)))
 struct FaultSentenceTests {
@@ -94,7 +95,7 @@ struct FaultSentenceTests {
         #expect(reshaped.extra("elections") == 0 && reshaped.extra("leader_step_downs") == 0)
     }
 
-    @Test("an order that its node refuses didn't happen")
+    @Test("an order that its node refuses didn't happen", .enabled(if: Tier.isAll))
     func refusedOrder() async throws {
         let (record, text) = try await run(
             "kademlia --nodes 8 --rate 200 --duration 3s --fault '1s partition 1|rest; 1100ms leave 1; 2s heal'")

@@ -63,7 +63,9 @@ struct FileSystemCommandTests {
         #expect(run.result.output.contains("a data-node was killed") && run.result.output.contains("restored after"))
     }
 
-    @Test("a run that loses every replica after its last read isn't correct", arguments: ["memory", "synced"])
+    @Test(
+        "a run that loses every replica after its last read isn't correct",
+        arguments: Tier.sample(1, of: ["memory", "synced"]))
     func allReplicasLost(durability: String) async throws {
         let kills = (3...6).map { "--fault '1s kill \($0)'" }.joined(separator: " ")
         let run = try await RealRun(

@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import Testing
+import Tier
 
 /// A private Redis server on a free port, holding data that no load may touch.
 final class RedisServer: Sendable {
@@ -94,7 +95,9 @@ struct ForeignDataTests {
         }
     }
 
-    @Test("locks run on real Redis servers and leave no key behind", arguments: [("redis-lock", 1), ("redlock", 3)])
+    @Test(
+        "locks run on real Redis servers and leave no key behind",
+        arguments: Tier.sample(1, of: [("redis-lock", 1), ("redlock", 3)]))
     func locks(system: String, count: Int) async throws {
         try await TemporaryFolder.with { folder in
             var servers: [RedisServer] = []

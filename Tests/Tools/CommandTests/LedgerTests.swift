@@ -8,7 +8,9 @@ struct LedgerTests {
         Metric.named(name)?.number(in: .whole(record)) ?? .nan
     }
 
-    @Test("with f twins the simulator finds no fork, and with f + 1 it finds one", arguments: ["pbft", "hotstuff"])
+    @Test(
+        "with f twins the simulator finds no fork, and with f + 1 it finds one",
+        arguments: Tier.sample(1, of: ["pbft", "hotstuff"]))
     func twins(system: String) async throws {
         let safe = try await Command.run(["simulate", "\(system)[twins=1]", "--nodes", "5", "--seeds", "1..4"])
         #expect(safe.status == 0, "\(safe.testDescription)")

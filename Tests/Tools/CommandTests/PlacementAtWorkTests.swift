@@ -47,7 +47,7 @@ struct PlacementAtWorkTests {
         #expect(ratio > 3)
     }
 
-    @Test("Chord's lookups take half the logarithm of its size, and every read is right")
+    @Test("Chord's lookups take half the logarithm of its size, and every read is right", .enabled(if: Tier.isAll))
     func hops() async throws {
         let records = try await simulated("chord --nodes 64,1024 --clients 64 --rate 2000/s --warm-up 0s --duration 1s")
         for record in records {

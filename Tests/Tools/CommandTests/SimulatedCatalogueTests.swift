@@ -14,7 +14,8 @@ import Tier
 struct SimulatedCatalogueTests {
     private static let descriptors = SystemCatalogue.all.entries.compactMap(\.cluster).map(\.descriptor)
     /// The number of seeds for each system without a planted fault.
-    private static let seeds = UInt64(ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"] ?? "") ?? 2
+    private static let seeds =
+        UInt64(ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"] ?? "") ?? (Tier.isAll ? 2 : 1)
 
     private static func request(_ arguments: [String]) throws -> SimulateRequest {
         let entry = try SystemCatalogue.all.cluster(named: arguments[0])
@@ -45,7 +46,7 @@ struct SimulatedCatalogueTests {
     @Test(
         "a planted fault is found, and the run that finds it breaks nothing without the fault",
         arguments: Tier.sample(
-            48, of: descriptors.flatMap { descriptor in descriptor.mutations.map { [descriptor.name, $0.name] } }))
+            24, of: descriptors.flatMap { descriptor in descriptor.mutations.map { [descriptor.name, $0.name] } }))
     func found(names: [String]) async throws {
         let (failure, control) = try await onThread { () -> (SimulationResult?, SimulationOutcome?) in
             let request = try Self.request([names[0], "--mutation", names[1]])

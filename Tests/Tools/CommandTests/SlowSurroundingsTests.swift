@@ -30,7 +30,7 @@ struct SlowSurroundingsTests {
 
     @Test(
         "no system is violated on long links or a slow disk, and at most 2 % have no verdict",
-        arguments: Tier.sample(4, of: systems))
+        arguments: Tier.sample(2, of: systems))
     func slow(system: String) async throws {
         for flags in Self.surroundings {
             let summary = try await Self.simulate([system] + flags, seeds: Self.seeds)
@@ -41,7 +41,7 @@ struct SlowSurroundingsTests {
 
     @Test(
         "a restart breaks a promise only outside the fault model, and the verdict says so",
-        arguments: Tier.sample(4, of: systems))
+        arguments: Tier.sample(2, of: systems))
     func restarted(system: String) async throws {
         let nodes = try SystemCatalogue.all.cluster(named: system).descriptor.defaultNodes
         let node = min(1, nodes - 1)
@@ -72,7 +72,7 @@ struct SlowSurroundingsTests {
         #expect(!outcome.isViolated && "\(outcome)".contains(reason), "\(outcome)")
     }
 
-    @Test("every system serves a trial at a round trip of 1 s with a slow disk", arguments: Tier.sample(4, of: systems))
+    @Test("every system serves a trial at a round trip of 1 s with a slow disk", arguments: Tier.sample(2, of: systems))
     func served(system: String) async throws {
         let disk = try SystemCatalogue.all.cluster(named: system).usesDisk ? "--sync-latency 200ms" : ""
         let run = try await RealRun(

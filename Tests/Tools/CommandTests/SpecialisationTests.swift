@@ -10,8 +10,8 @@ struct SpecialisationTests {
     func specialised() async throws {
         let symbols = try await Command.run(
             [],
-            shell: #"nm --defined-only "$(dirname "$0")"/FileSystemRuntimes.build/*.o | swift demangle --simplified"#)
-        let types = ["HostedNode", "ClientHost", "ServiceSession", "SystemUnderTest"]
+            shell: #"nm --defined-only "$(dirname "$0")"/TransactionRuntimes.build/*.o | swift demangle --simplified"#)
+        let types = ["HostedNode", "ClientHost", "ServiceSession", "SystemUnderTest", "NodesUnderTest"]
         #expect(types.filter { !symbols.output.contains("specialized \($0).") } == [], "\(symbols.errors)")
     }
 }

@@ -54,7 +54,7 @@ struct TransactionTests {
     }
 
     @Test(
-        "commits outlast a crash of each node with its real log",
+        "commits outlast a crash of each node with its real log", .enabled(if: Tier.isAll),
         arguments: Tier.sample(1, of: ["mvcc[checkpoint=100]", "percolator"]))
     func restarts(system: String) async throws {
         let faults = (0..<3).map {

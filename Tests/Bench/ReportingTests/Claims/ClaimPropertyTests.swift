@@ -2,6 +2,7 @@ import Measurement
 import ProtocolKit
 import Records
 import Testing
+import Tier
 import Workload
 
 @testable import Reporting
@@ -95,7 +96,9 @@ struct ClaimPropertyTests {
         }
     }
 
-    @Test("every figure is in its system's row of a table, with the same bound", arguments: seeds)
+    @Test(
+        "every figure is in its system's row of a table, with the same bound",
+        arguments: Tier.sample(20, of: Array(seeds)))
     func figures(seed: UInt64) throws {
         let records = try Self.draw(seed)
         let rows = Self.tables(in: RunDocument.document(of: records.results).blocks).flatMap(\.rows)

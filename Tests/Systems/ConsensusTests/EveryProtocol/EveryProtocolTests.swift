@@ -34,7 +34,8 @@ struct EveryProtocolTests {
     }
 
     @Test(
-        "every protocol has exactly the operation costs stated in its paper", arguments: Subject.all.flatMap(\.audits))
+        "every protocol has exactly the operation costs stated in its paper",
+        arguments: Tier.sample(14, of: Subject.all.flatMap(\.audits)))
     func costs(trial: Subject.Trial) throws {
         let variant = try Variant(parsing: trial.variant).options
         let rows = try CostAudit.run(trial.subject.system, variant: variant, nodes: trial.nodes)
@@ -56,7 +57,9 @@ struct EveryProtocolTests {
         #expect(Set(shown) == Set(subject.system.descriptor.mutations.map(\.name)))
     }
 
-    @Test("every protocol fails a check when a planted fault is enabled", arguments: Subject.all.flatMap(\.planted))
+    @Test(
+        "every protocol fails a check when a planted fault is enabled",
+        arguments: Tier.sample(27, of: Subject.all.flatMap(\.planted)))
     func caught(planted: Subject.Planted) throws {
         try planted.ordeal.expectCatch(of: planted.fault, by: planted.properties)
     }

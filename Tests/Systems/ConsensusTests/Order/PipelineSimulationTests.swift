@@ -1,6 +1,7 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import Consensus
 
@@ -42,12 +43,14 @@ struct PipelineSimulationTests {
 
     @Test(
         "a connection's order is kept under all faults",
-        arguments: [
-            "unreplicated", "raft", "raft[reads=log]", "raft[reads=lease]", "raft[batch=1,pipeline=1]",
-            "primary-backup", "primary-backup[reads=lease]", "multi-paxos", "multi-paxos[reads=read-index]",
-            "multi-paxos[reads=lease]", "paxos", "zab", "zab[reads=sync]", "zab[serves=followers]", "abd",
-            "abd[reads=one-phase]", "voting", "voting[write-back=on]",
-        ])
+        arguments: Tier.sample(
+            6,
+            of: [
+                "unreplicated", "raft", "raft[reads=log]", "raft[reads=lease]", "raft[batch=1,pipeline=1]",
+                "primary-backup", "primary-backup[reads=lease]", "multi-paxos", "multi-paxos[reads=read-index]",
+                "multi-paxos[reads=lease]", "paxos", "zab", "zab[reads=sync]", "zab[serves=followers]", "abd",
+                "abd[reads=one-phase]", "voting", "voting[write-back=on]",
+            ]))
     func survives(variant: String) throws {
         let summary = try run(variant, seeds: 1...4)
         #expect(summary.passed == 4, summary.explanation)

@@ -1,5 +1,6 @@
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import Locks
@@ -114,7 +115,7 @@ struct EntryCostTests {
         return Double(bench.messages) / Double(bench.entries.count)
     }
 
-    @Test("the cost stays within its bound under contention", arguments: 1...5 as ClosedRange<UInt64>)
+    @Test("the cost stays within its bound under contention", arguments: Tier.sample(2, of: [UInt64](1...5)))
     func contention(seed: UInt64) {
         for busy in [2, 5, 9] {
             func cost<Algorithm: MutualExclusion>(_ make: (Int) -> Algorithm) -> Double {

@@ -49,7 +49,7 @@ struct LyingProductTests {
         #expect(told > 0 && verdicts.contains(where: \.verdict.isViolated), "told \(told) times: \(verdicts)")
     }
 
-    @Test("resets, late answers and errors after a write are no violation", arguments: systems)
+    @Test("resets, late answers and errors after a write are no violation", arguments: Tier.sample(5, of: systems))
     func troubles(system: String) async throws {
         let (verdicts, told) = try await run(system, "troubled", flags: [(.timeout, ["200ms"])])
         #expect(told >= 3 && !verdicts.isEmpty && !verdicts.contains(where: \.verdict.isViolated), "\(verdicts)")
