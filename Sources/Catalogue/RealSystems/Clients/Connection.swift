@@ -6,6 +6,8 @@ class Connection {
     private(set) var isOpen = true
     private(set) var isReady = false
     private var isDirty = false
+    /// Names a server that isn't among those addresses, behind its errors.
+    var errorSuffix = ""
     var onReady: (() -> Void)?
     var onEnd: ((Failure) -> Void)?
 
@@ -44,7 +46,7 @@ class Connection {
 
     /// Counts a server's error, and fails the work with it.
     final func refuse(_ work: Pending, _ failure: Failure) {
-        seat.hub.note(failure.text, of: server)
+        seat.hub.note(failure.text + errorSuffix, of: server)
         work.fail(failure)
     }
 
@@ -52,7 +54,8 @@ class Connection {
     final func end(_ failure: Failure) {
         // What the server didn't say itself stands in parentheses.
         let isSilent = [.timedOut, .unreachable, .disconnected].contains(failure.error)
-        if isOpen { seat.hub.note(isSilent ? "(\(failure.text))" : failure.text, of: server) }
+        let text = failure.text + errorSuffix
+        if isOpen { seat.hub.note(isSilent ? "(\(text))" : text, of: server) }
         close(failure)
     }
 

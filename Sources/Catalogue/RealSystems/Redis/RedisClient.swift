@@ -35,6 +35,7 @@ final class RedisClient {
 
     private func route(to node: RedisNode) -> Route<RedisConnection> {
         if let route = routes[node.endpoint.address] { return route }
+        servers.usedNodes.withLock { _ = $0.insert(node.endpoint.address) }
         let route = servers.route(seat, to: node, for: topology.mode == .sentinel ? .primary : .data)
         route.givesUp = true
         routes[node.endpoint.address] = route

@@ -10,24 +10,27 @@ import Synchronization
 extension RedisNodes {
     private struct SentinelView {
         let map: RedisMap
-        /// Whether this Sentinel is replacing the primary; nil if the user may not ask.
-        let isFailingOver: Bool?
+        /// The answer to `SENTINEL MASTER`; empty if the user may not ask.
+        let facts: [String: String]
 
+        var isFailingOver: Bool { facts["flags"]?.contains("failover_in_progress") == true }
+        var otherSentinels: Int { facts["num-other-sentinels"].flatMap { Int($0) } ?? .max }
         var primary: SocketAddress { map.primaries[0].endpoint.address }
     }
 
     /// The views of the Sentinels that answer.
     private func views(_ control: Control) -> [SentinelView] {
         let found = topology.value
+        var asked: Set<SocketAddress> = []
+        let places = found.guides.indices.filter { asked.insert(found.guides[$0].endpoint.address).inserted }
         let outcomes: [Result<SentinelView, Failure>] = control.askEach(
-            Array(found.guides.indices), within: .seconds(2)
+            places, within: .seconds(2)
         ) { [self] place, seat, call in
             let sentinel = route(seat, toGuides: [found.guides[place]])
             sentinel.use(call) { connection in
                 connection.ask(["SENTINEL", "MASTER", found.name ?? ""], call) { answer in
-                    let isFailingOver = ServerState.pairs(answer)["flags"]?.contains("failover_in_progress")
                     self.askForMap(found, sentinel, call) {
-                        call.answer(SentinelView(map: $0, isFailingOver: isFailingOver))
+                        call.answer(SentinelView(map: $0, facts: ServerState.pairs(answer)))
                     }
                 }
             }
@@ -36,15 +39,30 @@ extension RedisNodes {
     }
 
     /// Waits until the Sentinels that answer name one primary, and none is replacing it.
-    private func agreedView(_ control: Control) throws(DeploymentError) -> SentinelView {
+    ///
+    /// - Returns: also whether all Sentinels of that primary have said so.
+    private func agreement(_ control: Control) throws(DeploymentError) -> (view: SentinelView, isOfAll: Bool) {
         let patience = Patience(nanoseconds: .seconds(10), isCancelled: control.isCancelled)
         while true {
             let views = views(control)
             guard let first = views.first else { throw DeploymentError("no Sentinel answers") }
-            if views.allSatisfy({ $0.primary == first.primary && $0.isFailingOver != true }) { return first }
+            if views.allSatisfy({ $0.primary == first.primary && !$0.isFailingOver }) {
+                return (first, views.allSatisfy { $0.otherSentinels < views.count })
+            }
             guard !patience.isOver else { throw DeploymentError("a failover is under way") }
             Pause.milliseconds(200)
         }
+    }
+
+    /// The primary once every failover that began during the trial has become known.
+    private func settledView(_ control: Control) throws(DeploymentError) -> SentinelView {
+        let (view, isOfAll) = try agreement(control)
+        guard !isOfAll, !hasAwaitedSentinels.value else { return view }
+        // Only the Sentinel that leads a failover shows it. It looks at the promoted replica once a second, and then
+        // tells the others.
+        Pause.milliseconds(2_500)
+        hasAwaitedSentinels.value = true
+        return try agreement(control).view
     }
 
     /// Runs a change of the map, and notes whether it has replaced a primary.
@@ -55,7 +73,10 @@ extension RedisNodes {
     }
 
     func redirectClients(_ control: Control) {
-        guard topology.value.mode == .sentinel, let view = try? agreedView(control) else { return }
+        guard topology.value.mode == .sentinel, let view = try? agreement(control).view else { return }
+        // A lock isn't read back, so its history says nothing about a primary that its clients haven't used.
+        let isFollowed = usedNodes.withLock { $0.contains(view.primary) }
+        isFinalPrimaryTested.value = isFollowed || !servesLocks.value
         notingFailover { topology.value.map = view.map }
         finalPrimary.value = view.primary
         isRedirected.store(true, ordering: .releasing)
@@ -65,12 +86,7 @@ extension RedisNodes {
     func finishRemoval(_ control: Control) throws {
         guard !topology.value.guides.isEmpty else { return }
         guard topology.value.mode == .sentinel else { return try notingFailover { try askForPrimaries(control) } }
-        var view = try agreedView(control)
-        if view.isFailingOver == nil {
-            // Sentinel looks at a promoted replica once a second, and names it from then on.
-            Pause.milliseconds(2_500)
-            view = try agreedView(control)
-        }
+        let view = try settledView(control)
         notingFailover { topology.value.map = view.map }
         if hasFailedOver.value { try remove(ownPrefix, control) }
     }
@@ -78,12 +94,12 @@ extension RedisNodes {
     /// Says why the final reads may not have seen the primary's data; nil if they have.
     func doubtAboutFinalReads(of record: TrialRecord, _ control: Control) -> String? {
         guard topology.value.mode == .sentinel else { return nil }
-        guard let read = finalPrimary.value, let view = try? agreedView(control) else {
+        guard let read = finalPrimary.value, let view = try? settledView(control) else {
             return "the Sentinels named no primary after the load, so a failover may have lost acknowledged writes"
         }
         // An interrupted trial has no final reads, and the clients of other ranks aren't redirected.
-        let isRead = !hasFailedOver.value || !record.isInterrupted && plan.ranks == nil
+        let isRead = !hasFailedOver.value || isFinalPrimaryTested.value && !record.isInterrupted && plan.ranks == nil
         if isRead, view.primary == read { return nil }
-        return "Sentinel replaced the primary, and the new one wasn't read back, so acknowledged writes may be lost"
+        return "Sentinel replaced the primary, and the trial didn't check the new one, so writes or locks may be lost"
     }
 }

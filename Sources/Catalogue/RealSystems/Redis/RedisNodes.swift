@@ -39,6 +39,12 @@ final class RedisNodes: ServerGroup {
     let hasFailedOver = Guarded(false)
     /// The primary that the Sentinels named for the final reads; nil if they didn't agree on one.
     let finalPrimary = Guarded<SocketAddress?>(nil)
+    /// Whether the history has operations on that primary.
+    let isFinalPrimaryTested = Guarded(false)
+    /// The nodes that clients have taken for primaries.
+    let usedNodes = Mutex<Set<SocketAddress>>([])
+    let servesLocks = Guarded(false)
+    let hasAwaitedSentinels = Guarded(false)
     /// Whether the clients must take the topology's map in place of their own.
     let isRedirected = Atomic(false)
     /// The `run_id` of each running primary before the load.
@@ -85,7 +91,11 @@ final class RedisNodes: ServerGroup {
     }
 
     private func connection(_ seat: Seat, to node: RedisNode, for purpose: RedisConnection.Purpose) -> RedisConnection {
-        RedisConnection(seat, to: node, login: purpose == .sentinel ? sentinelLogin ?? login : login, for: purpose)
+        let login = purpose == .sentinel ? sentinelLogin ?? login : login
+        let connection = RedisConnection(seat, to: node, login: login, for: purpose)
+        let address = node.endpoint.address
+        if address != endpoints[node.server].address { connection.errorSuffix = " at its node \(address)" }
+        return connection
     }
 
     /// How a node is asked about the topology.

@@ -45,6 +45,7 @@ extension RealRedisLock {
     func ownObjection(to plan: PlannedTrial) -> String? { product.objection(to: plan) }
 
     func makeClients(_ seats: [Seat], of servers: RedisNodes, _ settings: DriverSettings) -> [Client] {
+        servers.servesLocks.value = true
         let places: [Int?] = servers.topology.value.mode == .independent ? Array(servers.endpoints.indices) : [nil]
         return seats.map { seat in
             let client = model.makeClient(

@@ -231,21 +231,27 @@ struct BystanderServerTests {
         try await OwnServers.with { own in
             let (_, new, sentinel) = try await watchedPair(own)
             if !denied.isEmpty { try await own.shell("redis-cli -e -p \(sentinel) acl setuser default '\(denied)'") }
-            let result = try await Command.run(
-                [], in: own.folder,
-                shell: """
-                    "$0" run --connect redis://127.0.0.1:\(sentinel) --rate 100 --key-count 20 --duration 10m \
-                    --warm-up 0s --allow-debug & load=$!
-                    await() { until eval "$1"; do kill -0 $load || exit; sleep 0.1; done; }
-                    await "redis-cli -p \(new) keys '*:alive' | grep -q ."
-                    await 'redis-cli -p \(sentinel) sentinel failover shop | grep -qx OK'
-                    await 'redis-cli -p \(new) role | grep -qx master'
-                    kill -INT $load; wait $load
-                    """)
-            #expect(result.errors.contains("a primary was replaced"), "\(result.testDescription)")
-            #expect(!result.output.contains("1 correct"), "\(result.testDescription)")
-            #expect(try await own.shell("redis-cli -p \(new) dbsize") == "0")
+            try await interruptInFailover(own, at: sentinel, ledBy: sentinel, to: new)
         }
+    }
+
+    private func interruptInFailover(_ own: OwnServers, at sentinel: UInt16, ledBy leading: UInt16, to new: UInt16)
+        async throws
+    {
+        let result = try await Command.run(
+            [], in: own.folder,
+            shell: """
+                "$0" run --connect redis://127.0.0.1:\(sentinel) --rate 100 --key-count 20 --duration 10m \
+                --warm-up 0s --allow-debug & load=$!
+                await() { until eval "$1"; do kill -0 $load || exit; sleep 0.1; done; }
+                await "redis-cli -p \(new) keys '*:alive' | grep -q ."
+                await 'redis-cli -p \(leading) sentinel failover shop | grep -qx OK'
+                await 'redis-cli -p \(new) role | grep -qx master'
+                kill -INT $load; wait $load
+                """)
+        #expect(result.errors.contains("a primary was replaced"), "\(result.testDescription)")
+        #expect(!result.output.contains("1 correct"), "\(result.testDescription)")
+        #expect(try await own.shell("redis-cli -p \(new) dbsize") == "0")
     }
 
     /// Starts a primary, its replica and a Sentinel, and returns their ports.
@@ -262,8 +268,10 @@ struct BystanderServerTests {
     }
 
     @Test(
-        "writes that only a deposed primary took are lost, or in doubt once Sentinel is gone", arguments: [false, true])
-    func deposedPrimary(isSentinelGone: Bool) async throws {
+        "a load on a deposed primary has lost writes, or has no verdict if the new one can't be checked",
+        arguments: [("", "violated"), ("", "named no primary"), ("redis-server-lock", "didn't check the new one")])
+    func deposedPrimary(system: String, verdict: String) async throws {
+        let isSentinelGone = verdict == "named no primary"
         try await OwnServers.with { own in
             let (old, new, sentinel) = try await watchedPair(own)
             // The old primary can't be demoted, and holds the load's writes back until the failover is over.
@@ -279,8 +287,25 @@ struct BystanderServerTests {
                 redis-cli -p \(old) client unpause; exec sleep 3600
                 """, until: "true")
             try await RealRun.showing(
-                "--connect redis://127.0.0.1:\(sentinel) --clients 1 --think 10ms --key-count 20 --warm-up 0s --timeout 60s"
-            ) { isSentinelGone ? "\($0.verdict)".contains("named no primary") : $0.verdict.isViolated }
+                "\(system) --connect redis://127.0.0.1:\(sentinel) --clients 2 --think 20ms --key-count 1 --warm-up 0s "
+                    + "--timeout 60s \(system.isEmpty ? "" : "--hold 20ms")"
+            ) { "\($0.verdict)".contains(verdict) }
+        }
+    }
+
+    @Test("a failover at the end is noticed although another Sentinel leads it")
+    func otherSentinel() async throws {
+        try await OwnServers.with { own in
+            let (old, new, leading) = try await watchedPair(own)
+            let named = try own.port()
+            try await own.start(
+                """
+                printf '%s\\n' 'port \(named)' 'bind 127.0.0.1' 'sentinel monitor shop 127.0.0.1 \(old) 2' >named.conf
+                exec redis-server ./named.conf --sentinel
+                """,
+                until: "for port in \(named) \(leading); do redis-cli -p $port info | grep -q sentinels=2 || exit; done"
+            )
+            try await interruptInFailover(own, at: named, ledBy: leading, to: new)
         }
     }
 
