@@ -1,8 +1,8 @@
 name: default
 description: A few systems of each of the four families, in about two minutes. The scenario 'full' has more.
 
-# Each of a ranking's eight blocks starts its nodes anew, and a synced node first fills its log with zeros. So only one
-# ranking is synced.
+# Each of a ranking's eight blocks starts its nodes anew, and a synced node first fills its log with zeros. So the
+# rankings keep their logs in memory.
 defaults:
   duration: 1200ms
   warm-up: 400ms
@@ -11,7 +11,7 @@ trials:
   # Replicated logs and the unreplicated upper bound.
   - group: 256 writes at a time
     systems: [unreplicated, raft, zab]
-    durability: synced
+    durability: memory
     mix: put
     clients: 16
     in-flight: 16
@@ -39,7 +39,7 @@ trials:
     hold: 200us
 
   - group: locks by messages
-    systems: [ricart-agrawala, maekawa, suzuki-kasami, raymond]
+    systems: [ricart-agrawala, maekawa, suzuki-kasami]
     nodes: 4
     durability: memory
     clients: 8
