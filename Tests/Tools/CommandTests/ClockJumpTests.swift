@@ -17,10 +17,10 @@ struct ClockJumpTests {
             try await Command.run(
                 [
                     "run", system, "--isolation", isolation, "--clients", "3", "--key-count", "1", "--hold", "700ms",
-                    "--lease", "8s", "--duration", "4s", "--warm-up", "0", "--allow-debug",
+                    "--lease", "8s", "--duration", "4s", "--warm-up", "0", "--allow-debug", "--allow-invalid",
                 ] + jumps, in: folder)
         }
-        #expect((isBroken ? [4] : [0, 5]).contains(result.status), "\(result.testDescription)")
+        #expect(result.status == (isBroken ? 4 : 0), "\(result.testDescription)")
         #expect(result.errors.contains("assumes that clocks are steady"), "\(result.testDescription)")
     }
 }

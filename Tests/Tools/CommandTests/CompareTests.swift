@@ -61,7 +61,7 @@ struct CompareTests {
         }
     }
 
-    @Test("two builds starts each arm's nodes from a copy of its own program", .enabled(if: Tier.isAll))
+    @Test("two builds starts each arm's nodes from a copy of its own program")
     func builds() async throws {
         try await TemporaryFolder.with { folder in
             // A wrapper that logs its arguments and then executes the real program.

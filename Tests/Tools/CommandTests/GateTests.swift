@@ -195,17 +195,14 @@ struct GateTests {
             func isDisturbed(_ result: Command.Result) -> Bool {
                 result.status == 5 && result.output.contains("disturbed")
             }
-            // A busy machine makes the result inconclusive, so retry once.
-            func outcome(_ candidate: String) async throws -> Command.Result {
-                let result = try await gate(candidate)
-                return isDisturbed(result) ? try await gate(candidate) : result
-            }
-            let slowed = try await outcome("git:HEAD")
+            // A busy machine makes the result inconclusive, but the report still has the difference.
+            let slowed = try await gate("git:HEAD")
             #expect(slowed.status == 3 || isDisturbed(slowed), "\(slowed.testDescription)")
-            #expect(slowed.output.contains("beyond the margin of 50 %"), "\(slowed.testDescription)")
+            #expect(slowed.output.contains(", beyond the margin of 50 %"), "\(slowed.testDescription)")
             let report = repository.folder.appendingPathComponent("out/this-change/comparison.md").path
             #expect(FileManager.default.fileExists(atPath: report))
-            let unchanged = try await outcome("git:HEAD~1")
+            let unchanged = try await gate("git:HEAD~1")
+            #expect(!unchanged.output.contains(", beyond the margin"), "\(unchanged.testDescription)")
             #expect(unchanged.status == 0 || isDisturbed(unchanged), "\(unchanged.testDescription)")
         }
     }

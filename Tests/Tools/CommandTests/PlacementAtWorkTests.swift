@@ -17,7 +17,7 @@ struct PlacementAtWorkTests {
     }
 
     @Test(
-        "at load 0.7, the time in the system is that of queueing theory",
+        "at load 0.7, the time in the system is that of queueing theory", .enabled(if: Tier.isAll),
         arguments: Tier.sample(1, of: [("random-choice", 10.0 / 3), ("two-choices", 1.615)]))
     func theory(system: String, serviceTimes: Double) async throws {
         let records = try await simulated(

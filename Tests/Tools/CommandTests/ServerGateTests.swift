@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import Testing
+import Tier
 
 @Suite("A gate whose commands start the servers", .serialized, .timeLimit(.minutes(20)))
 struct ServerGateTests {
@@ -73,17 +74,22 @@ struct ServerGateTests {
 
     @Test(
         "a server that fails is named with its command and output, and no process is left",
-        arguments: [
-            ("echo no such flag; exit 3", "ended with exit code 3 before it answered", "no such flag"),
-            ("\(redis) --requirepass x", "wants a password", "requirepass"),
-            ("\(redis) --maxmemory 1", "didn't take the load", "maxmemory"),
-            ("no-such-server", "ended with exit code 127", "not found"),
-            ("\(noted)(setsid sh -c '\(noted)exec sleep 999' &); sleep 1", "must stay in the foreground", "sleep 999"),
-            (
-                "\(noted)(until redis-cli -p $PORT dbsize | grep -q '^[1-9]'; do sleep 0.01; done; kill -9 $$) & \(redis)",
-                "ended by signal 9 under load", "redis-server"
-            ),
-        ])
+        arguments: Tier.sample(
+            3,
+            of: [
+                ("echo no such flag; exit 3", "ended with exit code 3 before it answered", "no such flag"),
+                ("\(redis) --requirepass x", "wants a password", "requirepass"),
+                ("\(redis) --maxmemory 1", "didn't take the load", "maxmemory"),
+                ("no-such-server", "ended with exit code 127", "not found"),
+                (
+                    "\(noted)(setsid sh -c '\(noted)exec sleep 999' &); sleep 1", "must stay in the foreground",
+                    "sleep 999"
+                ),
+                (
+                    "\(noted)(until redis-cli -p $PORT dbsize | grep -q '^[1-9]'; do sleep 0.01; done; kill -9 $$) & \(redis)",
+                    "ended by signal 9 under load", "redis-server"
+                ),
+            ]))
     func fails(command: String, reason: String, shown: String) async throws {
         let result = try await gate(
             b: command,

@@ -30,7 +30,7 @@ struct TortureTests {
     }
 
     @Test(
-        "torture finds the writes that a log loses by skipping syncs, and keeps the evidence", .enabled(if: Tier.isAll))
+        "torture finds the writes that a log loses by skipping syncs, and keeps the evidence")
     func catchesSkippedSync() async throws {
         try await TemporaryFolder.with { folder in
             let output = folder.path + "/torture"

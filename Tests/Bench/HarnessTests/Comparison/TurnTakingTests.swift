@@ -4,6 +4,7 @@ import Measurement
 import ProtocolKit
 import Systems
 import Testing
+import Tier
 
 @testable import Harness
 @testable import LoadGeneration
@@ -32,10 +33,12 @@ struct TurnTakingTests {
 
     @Test(
         "trials are measured for their whole windows, judged over all turns, and cleaned up",
-        arguments: [
-            "warm-up: 20ms", "warm-up: 20ms, rate: 2000", "warm-up: 0s, rate: 2000",
-            "warm-up: 20ms, rate: 2000, arrival: poisson",
-        ])
+        arguments: Tier.sample(
+            2,
+            of: [
+                "warm-up: 20ms", "warm-up: 20ms, rate: 2000", "warm-up: 0s, rate: 2000",
+                "warm-up: 20ms, rate: 2000, arrival: poisson",
+            ]))
     func whole(load: String) async throws {
         let plans = try Self.plan("unreplicated, raft", "duration: 200ms, \(load)")
         let (records, left) = try await Self.run(plans)

@@ -112,7 +112,7 @@ struct DistributedTests {
 
     @Test(
         "a stale read that no single host can see is caught", .enabled(if: RankRun.hasHosts),
-        arguments: Tier.sample(1, of: ["honest", "stale"]))
+        arguments: ["honest", "stale"])
     func staleReads(flaw: String) async throws {
         let run = try await RankRun(
             "run --connect ADDRESS --requests 20000 --duration 2m --warm-up 0s --allow-invalid", ranks: 2, store: flaw)

@@ -45,7 +45,7 @@ struct KnownResultTests {
         }
     }
 
-    @Test("etcd's default reads stay linearizable in a partition", .enabled(if: Tier.isAll))
+    @Test("etcd's default reads stay linearizable in a partition")
     func etcd() async throws {
         #expect(try await partitioned("etcd").verdicts.map(\.property) == ["linearizable"])
     }

@@ -37,7 +37,7 @@ struct ManagedServerTests {
         #expect(answers.contains("NOAUTH") && !answers.contains("PONG"))
     }
 
-    @Test("etcd works with mutual TLS on loopback, also through the relay")
+    @Test("etcd works with mutual TLS on loopback, also through the relay", .enabled(if: Tier.isAll))
     func mutualTLS() async throws {
         let line =
             "etcd[mutual-tls=on] \(Self.light) --timeout 20s --fault '100ms partition follower|rest' --fault '200ms heal'"
