@@ -131,15 +131,20 @@ require_witnesses() {
 # Debian has no Consul. It comes from conda-forge where there is micromamba, and else its tests say that it is missing.
 offer_consul() {
     if ! command -v consul >/dev/null && command -v micromamba >/dev/null; then
-        micromamba create --yes --quiet --prefix "$PWD/.build/consul" --channel conda-forge consul >&2
+        micromamba create --yes --quiet --prefix "$PWD/.build/consul" --override-channels --channel conda-forge consul >&2 ||
+            fail "could not install Consul from conda-forge; check the network, or put consul into PATH"
     fi
 }
 
-# Waits for all jobs with these process IDs, and fails if one of them has.
+# Waits for jobs, each given as NAME:PID. It names those that have failed, and then fails too.
 await() {
-    status=0
-    for job; do wait "$job" || status=$?; done
-    return "$status"
+    outcome=0
+    for job; do
+        wait "${job##*:}" && continue
+        outcome=$?
+        echo "error: the step '${job%:*}' failed; its output is above" >&2
+    done
+    return "$outcome"
 }
 
 # Checks that this is Linux, with Swift 6.2 or newer.
@@ -160,9 +165,11 @@ require_swift() {
 
 # Runs `swift build` without debug information. The compiler is a tenth faster with jemalloc and huge pages.
 # Clang leaves the system's headers out of its dependencies, or each update of them by apt would rebuild everything.
+# With a cached plan, the program would keep its old revision and scenarios.
 swift_build() {
     allocator=$(pkg-config --variable=libdir jemalloc)/libjemalloc.so
     [ -f "$allocator" ] || allocator=
     CCC_OVERRIDE_OPTIONS='# s/^-MD$/-MMD/' \
-        LD_PRELOAD=${LD_PRELOAD:-$allocator} MALLOC_CONF=thp:always swift build -debug-info-format none "$@"
+        LD_PRELOAD=${LD_PRELOAD:-$allocator} MALLOC_CONF=thp:always \
+        swift build -debug-info-format none --disable-build-manifest-caching "$@"
 }

@@ -142,11 +142,14 @@ def report(suites: list[Suite]) -> bool:
     for suite in failed:
         lines = [line for line in suite.output.splitlines() if not line.startswith(("◇", "✔", "➜"))]
         first = next((place for place, line in enumerate(lines) if line.startswith("✘")), 0)
-        print(f"\n{suite.name} ended with status {suite.status}. All its output is in {suite.log}")
+        end = f"took over {LIMIT_SECONDS} s" if suite.seconds > LIMIT_SECONDS else f"ended with status {suite.status}"
+        print(f"\n{suite.name} {end}. All its output is in {suite.log}")
         print("\n".join(line[:1000] for line in lines[first : first + 60]))
     if failed:
         tier = " --all" if os.environ.get("COORDBENCH_ALL_TESTS") == "1" else ""
-        print(f"\nTo repeat them: Tests/run{tier} --filter {shlex.quote('|'.join(suite.name for suite in failed))}")
+        strict = "COORDBENCH_STRICT=1 " if os.environ.get("COORDBENCH_STRICT") == "1" else ""
+        names = shlex.quote("|".join(suite.name for suite in failed))
+        print(f"\nTo repeat them: {strict}Tests/run{tier} --filter {names}")
     print(f"suites: {len(suites) - len(failed)} passed, {len(failed)} failed")
     return bool(suites) and not failed
 
