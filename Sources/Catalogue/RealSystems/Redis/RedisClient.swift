@@ -18,6 +18,7 @@ final class RedisClient {
     private let seat: Seat
     private let servers: RedisNodes
     private let topology: RedisNodes.Topology
+    private let takesLocks: Bool
     private var map: RedisMap
     private var routes: [SocketAddress: Route<RedisConnection>] = [:]
     /// The routes to the map's primaries.
@@ -27,7 +28,8 @@ final class RedisClient {
     private var isRedirected = false
 
     /// - Parameter only: the one server to use; nil to follow the topology.
-    init(_ seat: Seat, of servers: RedisNodes, only: Int? = nil) {
+    init(_ seat: Seat, of servers: RedisNodes, only: Int? = nil, takesLocks: Bool = false) {
+        self.takesLocks = takesLocks
         (self.seat, self.servers, topology) = (seat, servers, servers.topology.value)
         map = only.map { RedisMap(primary: servers.node($0)) } ?? topology.map
         targets = map.primaries.map(route)
@@ -35,7 +37,6 @@ final class RedisClient {
 
     private func route(to node: RedisNode) -> Route<RedisConnection> {
         if let route = routes[node.endpoint.address] { return route }
-        servers.usedNodes.withLock { _ = $0.insert(node.endpoint.address) }
         let route = servers.route(seat, to: node, for: topology.mode == .sentinel ? .primary : .data)
         route.givesUp = true
         routes[node.endpoint.address] = route
@@ -81,7 +82,13 @@ final class RedisClient {
         route.use(work) { [self] connection in
             if isAsking { connection.ask(["ASKING"], nil) { _ in } }
             let take = { [self] (answer: RESPValue) in
-                guard case .error(let line) = answer else { return then(answer) }
+                guard case .error(let line) = answer else {
+                    if takesLocks, !isRedirected, !connection.hasServedLocks {
+                        connection.hasServedLocks = true
+                        servers.lockServers.withLock { _ = $0?.insert(connection.endpoint.address) }
+                    }
+                    return then(answer)
+                }
                 guard redirections < Self.mostRedirections, let (target, isAsk) = follow(line.text, from: connection)
                 else {
                     return fail(work, line, on: connection)

@@ -27,6 +27,8 @@ final class RedisConnection: StreamConnection {
 
     private let login: ServerLogin
     private let purpose: Purpose
+    /// Whether the server is among ``RedisNodes/lockServers``.
+    var hasServedLocks = false
     private var awaited = Fifo<Request>()
 
     init(_ seat: Seat, to node: RedisNode, login: ServerLogin, for purpose: Purpose) {

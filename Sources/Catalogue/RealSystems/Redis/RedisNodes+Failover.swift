@@ -8,16 +8,6 @@ import Synchronization
 // After a failover by Sentinel, the former primary goes on serving for some seconds, and then discards those writes.
 // Only the new primary shows that they are lost.
 extension RedisNodes {
-    private struct SentinelView {
-        let map: RedisMap
-        /// The answer to `SENTINEL MASTER`; empty if the user may not ask.
-        let facts: [String: String]
-
-        var isFailingOver: Bool { facts["flags"]?.contains("failover_in_progress") == true }
-        var otherSentinels: Int { facts["num-other-sentinels"].flatMap { Int($0) } ?? .max }
-        var primary: SocketAddress { map.primaries[0].endpoint.address }
-    }
-
     /// The views of the Sentinels that answer.
     private func views(_ control: Control) -> [SentinelView] {
         let found = topology.value
@@ -28,9 +18,13 @@ extension RedisNodes {
         ) { [self] place, seat, call in
             let sentinel = route(seat, toGuides: [found.guides[place]])
             sentinel.use(call) { connection in
-                connection.ask(["SENTINEL", "MASTER", found.name ?? ""], call) { answer in
-                    self.askForMap(found, sentinel, call) {
-                        call.answer(SentinelView(map: $0, facts: ServerState.pairs(answer)))
+                connection.ask(["SENTINEL", "MASTER", found.name ?? ""], call) { primary in
+                    connection.ask(["SENTINEL", "SENTINELS", found.name ?? ""], call) { others in
+                        var peers: [String]?
+                        if case .array(let list) = others { peers = list.map { ServerState.pairs($0)["flags"] ?? "" } }
+                        self.askForMap(found, sentinel, call) { [peers] in
+                            call.answer(SentinelView(map: $0, facts: ServerState.pairs(primary), peers: peers))
+                        }
                     }
                 }
             }
@@ -39,30 +33,30 @@ extension RedisNodes {
     }
 
     /// Waits until the Sentinels that answer name one primary, and none is replacing it.
-    ///
-    /// - Returns: also whether all Sentinels of that primary have said so.
-    private func agreement(_ control: Control) throws(DeploymentError) -> (view: SentinelView, isOfAll: Bool) {
+    private func agreement(_ control: Control) throws(DeploymentError) -> SentinelAgreement {
         let patience = Patience(nanoseconds: .seconds(10), isCancelled: control.isCancelled)
         while true {
             let views = views(control)
-            guard let first = views.first else { throw DeploymentError("no Sentinel answers") }
-            if views.allSatisfy({ $0.primary == first.primary && !$0.isFailingOver }) {
-                return (first, views.allSatisfy { $0.otherSentinels < views.count })
+            guard !views.isEmpty else { throw DeploymentError("no Sentinel names a primary") }
+            if let agreement = SentinelAgreement(views) { return agreement }
+            guard !patience.isOver else {
+                throw DeploymentError(
+                    views.contains(where: \.isFailingOver)
+                        ? "a Sentinel is still replacing the primary" : "the Sentinels name different primaries")
             }
-            guard !patience.isOver else { throw DeploymentError("a failover is under way") }
             Pause.milliseconds(200)
         }
     }
 
     /// The primary once every failover that began during the trial has become known.
-    private func settledView(_ control: Control) throws(DeploymentError) -> SentinelView {
-        let (view, isOfAll) = try agreement(control)
-        guard !isOfAll, !hasAwaitedSentinels.value else { return view }
+    private func settledView(_ control: Control) throws(DeploymentError) -> SentinelAgreement {
+        let view = try agreement(control)
+        guard !view.isOfAll, !hasAwaitedSentinels.value else { return view }
         // Only the Sentinel that leads a failover shows it. It looks at the promoted replica once a second, and then
         // tells the others.
         Pause.milliseconds(2_500)
         hasAwaitedSentinels.value = true
-        return try agreement(control).view
+        return try agreement(control)
     }
 
     /// Runs a change of the map, and notes whether it has replaced a primary.
@@ -73,10 +67,7 @@ extension RedisNodes {
     }
 
     func redirectClients(_ control: Control) {
-        guard topology.value.mode == .sentinel, let view = try? agreement(control).view else { return }
-        // A lock isn't read back, so its history says nothing about a primary that its clients haven't used.
-        let isFollowed = usedNodes.withLock { $0.contains(view.primary) }
-        isFinalPrimaryTested.value = isFollowed || !servesLocks.value
+        guard topology.value.mode == .sentinel, let view = try? agreement(control) else { return }
         notingFailover { topology.value.map = view.map }
         finalPrimary.value = view.primary
         isRedirected.store(true, ordering: .releasing)
@@ -89,16 +80,27 @@ extension RedisNodes {
         let view = try settledView(control)
         notingFailover { topology.value.map = view.map }
         if hasFailedOver.value { try remove(ownPrefix, control) }
+        if let doubt = view.doubt { throw DeploymentError(doubt) }
     }
 
     /// Says why the final reads may not have seen the primary's data; nil if they have.
     func doubtAboutFinalReads(of record: TrialRecord, _ control: Control) -> String? {
         guard topology.value.mode == .sentinel else { return nil }
-        guard let read = finalPrimary.value, let view = try? settledView(control) else {
-            return "the Sentinels named no primary after the load, so a failover may have lost acknowledged writes"
+        let consequence = "so a failover may have lost writes or locks unnoticed"
+        let view: SentinelAgreement
+        do {
+            view = try settledView(control)
+        } catch {
+            return "\(error), \(consequence)"
         }
+        if let doubt = view.doubt { return "\(doubt), \(consequence)" }
+        guard let read = finalPrimary.value else {
+            return "the Sentinels agreed on no primary for the final reads, \(consequence)"
+        }
+        // A lock isn't read back, so its history says nothing about a primary that its clients haven't used.
+        let isUsed = lockServers.withLock { $0?.contains(read) ?? true }
         // An interrupted trial has no final reads, and the clients of other ranks aren't redirected.
-        let isRead = !hasFailedOver.value || isFinalPrimaryTested.value && !record.isInterrupted && plan.ranks == nil
+        let isRead = !hasFailedOver.value || isUsed && !record.isInterrupted && plan.ranks == nil
         if isRead, view.primary == read { return nil }
         return "Sentinel replaced the primary, and the trial didn't check the new one, so writes or locks may be lost"
     }

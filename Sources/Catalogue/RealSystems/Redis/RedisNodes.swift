@@ -39,11 +39,8 @@ final class RedisNodes: ServerGroup {
     let hasFailedOver = Guarded(false)
     /// The primary that the Sentinels named for the final reads; nil if they didn't agree on one.
     let finalPrimary = Guarded<SocketAddress?>(nil)
-    /// Whether the history has operations on that primary.
-    let isFinalPrimaryTested = Guarded(false)
-    /// The nodes that clients have taken for primaries.
-    let usedNodes = Mutex<Set<SocketAddress>>([])
-    let servesLocks = Guarded(false)
+    /// The nodes that have answered a lock's clients during the load; nil for other services.
+    let lockServers = Mutex<Set<SocketAddress>?>(nil)
     let hasAwaitedSentinels = Guarded(false)
     /// Whether the clients must take the topology's map in place of their own.
     let isRedirected = Atomic(false)

@@ -45,13 +45,13 @@ extension RealRedisLock {
     func ownObjection(to plan: PlannedTrial) -> String? { product.objection(to: plan) }
 
     func makeClients(_ seats: [Seat], of servers: RedisNodes, _ settings: DriverSettings) -> [Client] {
-        servers.servesLocks.value = true
+        servers.lockServers.withLock { $0 = $0 ?? [] }
         let places: [Int?] = servers.topology.value.mode == .independent ? Array(servers.endpoints.indices) : [nil]
         return seats.map { seat in
             let client = model.makeClient(
                 number: seat.number, members: places.indices.map { NodeID(UInt32($0)) }, preferred: NodeID(0),
                 timeoutNanoseconds: settings.timeoutNanoseconds, keyPrefix: settings.keyPrefix)
-            let clients = places.map { RedisClient(seat, of: servers, only: $0) }
+            let clients = places.map { RedisClient(seat, of: servers, only: $0, takesLocks: true) }
             return HostedRedlock(client, on: clients, seat, seed: settings.seed).perform
         }
     }

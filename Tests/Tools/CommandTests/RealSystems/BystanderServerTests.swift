@@ -269,9 +269,9 @@ struct BystanderServerTests {
 
     @Test(
         "a load on a deposed primary has lost writes, or has no verdict if the new one can't be checked",
-        arguments: [("", "violated"), ("", "named no primary"), ("redis-server-lock", "didn't check the new one")])
+        arguments: [("", "violated"), ("", "no Sentinel names"), ("redis-server-lock", "didn't check the new one")])
     func deposedPrimary(system: String, verdict: String) async throws {
-        let isSentinelGone = verdict == "named no primary"
+        let isSentinelGone = verdict == "no Sentinel names"
         try await OwnServers.with { own in
             let (old, new, sentinel) = try await watchedPair(own)
             // The old primary can't be demoted, and holds the load's writes back until the failover is over.
@@ -306,6 +306,31 @@ struct BystanderServerTests {
                 until: "for port in \(named) \(leading); do redis-cli -p $port info | grep -q sentinels=2 || exit; done"
             )
             try await interruptInFailover(own, at: named, ledBy: leading, to: new)
+        }
+    }
+
+    @Test(
+        "Sentinels prove nothing if those out of their reach could elect another primary",
+        arguments: [
+            (2, "", "2 of the 3 Sentinels are out of reach"), (1, "", "correct"),
+            (2, "-sentinel|sentinels", "+sentinel|sentinels"),
+        ])
+    func sentinelMinority(absent: Int, denied: String, verdict: String) async throws {
+        try await OwnServers.with { own in
+            let (primary, port) = (try await redis(own, "").port, try own.port())
+            let others = try (1...absent).map {
+                "'sentinel known-sentinel shop 127.0.0.1 \(try own.port()) \(String(repeating: "\($0)", count: 40))'"
+            }
+            try await own.start(
+                """
+                printf '%s\\n' 'port \(port)' 'bind 127.0.0.1' 'sentinel monitor shop 127.0.0.1 \(primary) 2' \
+                'user default on nopass ~* &* +@all \(denied)' \(others.joined(separator: " ")) >sentinel.conf
+                exec redis-server ./sentinel.conf --sentinel
+                """, until: "redis-cli -p \(port) ping")
+            try await RealRun.showing("--connect redis://127.0.0.1:\(port) --key-count 4 --warm-up 0s") {
+                "\($0.verdict)".contains(verdict)
+            }
+            #expect(try await own.shell("redis-cli -p \(primary) dbsize") == "0")
         }
     }
 
