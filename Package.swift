@@ -372,20 +372,18 @@ for target in swiftTargets {
     target.swiftSettings = [.unsafeFlags(flags + quick, .when(configuration: .release))]
 }
 
-// `Tests/run` optimises the modules in which tests spend more time than the optimiser does. It keeps assertions and the
-// checks of exclusive access. This isn't the default, because it hinders a debugger.
+// `Tests/run` optimises the algorithms and runtimes, but keeps assertions and the checks of exclusive access. So one build
+// serves the tests and the gates of `.ci/run`. This isn't the default, because it hinders a debugger.
 if Context.environment["COORDBENCH_TEST_BUILD"] == "1" {
     let whole = ["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"] + quick
     let checked = ["-Osize", "-cross-module-optimization", "-assert-config", "Debug"]
-    // The gate on allocations in `.ci/run` needs `Consensus`, and `SpecialisationTests` needs `TransactionRuntimes` with
-    // all below it.
-    let busy: Set = [
-        "ByteCoding", "Measurement", "Statistics", "Workload", "RESP", "ProtocolKit", "Placement", "Simulation",
-        "Verification", "KeyValue", "Replication", "Consensus", "Ledgers", "Transactions", "TransactionRuntimes",
-        "LoopbackRuntime", "LoadGeneration", "SimulationTests",
-    ]
+    // Optimising these takes longer than it saves. The runtimes are specialised for one family, which a test looks at.
+    let plain = untimed.union(["Variants", "UserText", "Ranks", "ThreadLocks", "Isolation"])
+        .union(["FuzzTargets", "RealSystems", "Systems"])
+        .union(package.targets.map(\.name).filter { $0.hasSuffix("Runtimes") || $0.hasSuffix("Tests") })
+        .subtracting(["TransactionRuntimes", "SimulationTests"])
     for target in swiftTargets + package.targets.filter(\.isTest) {
-        let flags = whole + (busy.contains(target.name) ? checked : [])
+        let flags = whole + (plain.contains(target.name) ? [] : checked)
         target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(flags, .when(configuration: .debug))]
     }
 }
