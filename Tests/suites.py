@@ -22,8 +22,10 @@ PROCESSORS = len(os.sched_getaffinity(0))
 MOST_AT_ONCE = 4 * PROCESSORS
 LOOK_SECONDS = 0.25
 LIMIT_SECONDS = 3600
-# These modules have the long suites, which start first. Any other counts as one suite, since a start takes 0.3 s.
-FIRST_MODULES = ("CommandTests.", "HarnessTests.", "LoopbackRuntimeTests.")
+# Any other module counts as one suite, since a start takes 0.3 s.
+SPLIT_MODULE = "CommandTests."
+# The long suites start first.
+FIRST_MODULES = ("HarnessTests", "LoopbackRuntimeTests", SPLIT_MODULE)
 
 
 @dataclass
@@ -63,10 +65,10 @@ class Suite:
 def find_suites(program: Path, logs: Path, pattern: str) -> list[Suite]:
     command = [str(program), "--testing-library", "swift-testing"]
     tests = subprocess.check_output([*command, "--list-tests"], text=True).splitlines()
-    names = {test.split("/" if test.startswith(FIRST_MODULES) else ".")[0] for test in tests}
+    names = {test.split("/" if test.startswith(SPLIT_MODULE) else ".")[0] for test in tests}
     return [
         Suite(name, [*command, "--no-parallel", "--filter", f"^{re.escape(name)}[./]"], logs / f"{name}.log")
-        for name in sorted(names, key=lambda name: (not name.startswith(FIRST_MODULES), name))
+        for name in sorted(names, key=lambda name: ([not name.startswith(first) for first in FIRST_MODULES], name))
         if re.search(pattern, name)
     ]
 
