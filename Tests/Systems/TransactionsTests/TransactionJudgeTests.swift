@@ -101,7 +101,8 @@ struct TransactionJudgeTests {
         }
         honest.finish()
         forgetful.finish()
-        #expect(honest.verdict == .correct && !forgetful.verdict.isCorrect)
+        #expect(honest.verdict == .correct)
+        #expect(forgetful.verdict.isViolated, "\(forgetful.verdict)")
     }
 
     @Test(

@@ -2,7 +2,6 @@ import Foundation
 import Harness
 import LoadGeneration
 import Testing
-import Tier
 
 @Suite("Builds", .serialized)
 struct BuildTests {
@@ -16,7 +15,7 @@ struct BuildTests {
             note: { notes.all.append($0) })
     }
 
-    @Test("builds of revisions and folders run nodes, are cached, and report build failures", .enabled(if: Tier.isAll))
+    @Test("builds of revisions and folders run nodes, are cached, and report build failures")
     func revisions() async throws {
         try await TemporaryFolder.with { scratch in
             let repository = try Repository(in: scratch)

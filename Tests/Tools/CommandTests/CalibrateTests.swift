@@ -12,7 +12,7 @@ struct CalibrateTests {
     private static let quick = ["COORDBENCH_QUICK": "1"]
 
     @Test(
-        "calibrate records a pool and real gates, adds to an existing folder, and reports", .enabled(if: Tier.isAll),
+        "calibrate records a pool and real gates, adds to an existing folder, and reports",
         .timeLimit(.minutes(20)))
     func records() async throws {
         try await TemporaryFolder.with { folder in
@@ -26,6 +26,7 @@ struct CalibrateTests {
             let rows = try text("pool.tsv").split(separator: "\n")
             #expect(rows.count > 6 && rows.count % 6 == 1, "whole blocks of six trials, and the titles")
             #expect(try text("README.md") == first.output)
+            guard Tier.isAll else { return }
 
             let second = try await Command.run(
                 Self.load + ["--gates", "1", "--gate-time", "3s"], in: folder, environment: Self.quick)

@@ -8,9 +8,8 @@ struct FigureTests {
     private func run(_ line: String) async throws -> (result: Command.Result, records: [TrialRecord]) {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
-                Command.arguments(of: "coordbench run \(line) --allow-debug --live off"), in: folder)
-            // The figures of a debug build aren't valid, which is exit code 5.
-            try #require([0, 5].contains(result.status), "\(result.testDescription)")
+                Command.arguments(of: "coordbench run \(line) --allow-debug --allow-invalid --live off"), in: folder)
+            try #require(result.status == 0, "\(result.testDescription)")
             return (result, try ResultsFolder.load(from: folder.appendingPathComponent("results/latest").path).records)
         }
     }
