@@ -5,19 +5,22 @@ import Testing
 /// Real runs whose figures must mean what their names say.
 @Suite("The figures of a run", .serialized, .timeLimit(.minutes(20)))
 struct FigureTests {
-    private func run(_ line: String) async throws -> (result: Command.Result, records: [TrialRecord]) {
+    private func run(_ line: String, status: Int32 = 0) async throws -> (result: Command.Result, records: [TrialRecord])
+    {
         try await TemporaryFolder.with { folder in
             let result = try await Command.run(
                 Command.arguments(of: "coordbench run \(line) --allow-debug --allow-invalid --live off"), in: folder)
-            try #require(result.status == 0, "\(result.testDescription)")
+            try #require(result.status == status, "\(result.testDescription)")
             return (result, try ResultsFolder.load(from: folder.appendingPathComponent("results/latest").path).records)
         }
     }
 
     @Test("a lock's throughput is its grants, without refusals and releases")
     func grants() async throws {
+        // No client waits, so the order of grants stays unproved.
         let record = try await run(
-            "lock-server --mix try-acquire=1,release=1 --key-count 1 --hold 1ms --requests 500 --warm-up 0 --duration 60s"
+            "lock-server --mix try-acquire=1,release=1 --key-count 1 --hold 1ms --requests 500 --warm-up 0 --duration 60s",
+            status: 5
         ).records[0]
         let tries = try #require(record.operations.first { $0.kind == "try-acquire" })
         let refused = try #require(tries.declined).totalCount
@@ -33,9 +36,10 @@ struct FigureTests {
 
     @Test("a fault's record says which role it hit, and whether its crash point was reached")
     func crashPoints() async throws {
+        // Without a coordinator, the final balances stay unread.
         let (result, records) = try await run(
             "2pc --clients 2 --warm-up 0 --duration 1500ms --timeout 300ms --fault '0s kill participant at decided' "
-                + "--fault '1ms kill coordinator at votes-in'")
+                + "--fault '1ms kill coordinator at votes-in'", status: 5)
         let faults = records[0].faults
         #expect(faults.map(\.fault) == ["kill 1 at decided", "kill 0 at votes-in"])
         #expect(faults.map(\.role) == ["participant", "coordinator"] && faults.map(\.wasReached) == [false, true])
