@@ -6,7 +6,8 @@ COPY . /coordbench
 RUN /coordbench/Packaging/build /packages
 
 FROM debian:bookworm-slim AS program
-RUN --mount=from=build,source=/packages,target=/packages dpkg --install /packages/*.deb
+RUN --mount=from=build,source=/packages,target=/packages apt-get update && \
+    apt-get install -y --no-install-recommends /packages/*.deb && rm -rf /var/lib/apt/lists
 WORKDIR /work
 ENTRYPOINT ["coordbench"]
 
