@@ -86,6 +86,12 @@ struct ServerProbe {
             // If the server has no password, any password is fine.
             guard !line.text.contains("without any password") else { continue }
             // A Sentinel has no databases, and the number is for its primary.
+            if command[0] == "SELECT",
+                (try? connection.ask(["HELLO", "2"])).map(ServerState.pairs)?["mode"] == "sentinel"
+            {
+                continue
+            }
+            // Before Redis 6 there is no `HELLO`.
             if command[0] == "SELECT", case .array? = try? connection.ask(["SENTINEL", "MASTERS"]) { continue }
             throw TrialError.refusesLogin(address: state.address, reason: shown(line.text))
         }
@@ -109,6 +115,12 @@ struct ServerProbe {
             state.hidesFacts = line.text.hasPrefix("NOPERM") || !state.speaksForItself || greeting["server"] != nil
         }
         state.facts = (try? ControlConnection.facts(answer)) ?? [:]
+        if greeting["mode"] == "sentinel" {
+            // It holds no data, so it hides nothing that matters.
+            state.hidesFacts = false
+            state.facts["redis_mode"] = "sentinel"
+            state.facts["\(greeting["server"] ?? "redis")_version"] = greeting["version"]
+        }
         guard state.facts["coordbench_wire_version"] == nil else { return }
         guard state.facts["cluster_enabled"] == "1" || greeting["mode"] == "cluster" else { return }
         let cluster = (try? connection.ask(["CLUSTER", "INFO"])).flatMap { try? ControlConnection.facts($0) }

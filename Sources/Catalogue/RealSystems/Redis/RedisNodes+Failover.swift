@@ -20,8 +20,8 @@ extension RedisNodes {
             sentinel.use(call) { connection in
                 connection.ask(["SENTINEL", "MASTER", found.name ?? ""], call) { primary in
                     connection.ask(["SENTINEL", "SENTINELS", found.name ?? ""], call) { others in
-                        var peers: [String]?
-                        if case .array(let list) = others { peers = list.map { ServerState.pairs($0)["flags"] ?? "" } }
+                        var peers: [[String: String]]?
+                        if case .array(let list) = others { peers = list.map(ServerState.pairs) }
                         self.askForMap(found, sentinel, call) { [peers] in
                             call.answer(SentinelView(map: $0, facts: ServerState.pairs(primary), peers: peers))
                         }

@@ -252,9 +252,12 @@ final class RedisNodes: ServerGroup {
     }
 
     private func onlyPrimary(_ control: Control) throws -> String {
-        let names = try ask(["SENTINEL", "MASTERS"], of: node(0), control).elements.compactMap {
-            $0.elements.dropFirst().first?.text
+        guard case .array(let primaries) = try ask(["SENTINEL", "MASTERS"], of: node(0), control) else {
+            throw DeploymentError(
+                "the Sentinel doesn't list its primaries for this login; name one, as in "
+                    + "'\(plan.systemName)[primary=mymaster]', or grant +sentinel|masters")
         }
+        let names = primaries.compactMap { $0.elements.dropFirst().first?.text }
         guard names.count == 1 else {
             let list = Printable.line(names.joined(separator: ", "))
             throw DeploymentError(

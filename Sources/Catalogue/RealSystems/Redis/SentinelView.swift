@@ -5,8 +5,8 @@ struct SentinelView {
     let map: RedisMap
     /// The answer to `SENTINEL MASTER`; empty if the user may not ask.
     let facts: [String: String]
-    /// The flags of the other Sentinels; nil if the user may not ask.
-    let peers: [String]?
+    /// The answer to `SENTINEL SENTINELS`; nil if the user may not ask.
+    let peers: [[String: String]]?
 
     var primary: SocketAddress { map.primaries[0].endpoint.address }
     var isFailingOver: Bool { facts["flags"]?.contains("failover_in_progress") == true }
@@ -17,7 +17,13 @@ struct SentinelView {
     }
 
     /// The number of Sentinels that this one reaches, with itself.
-    var reached: Int { 1 + (peers ?? []).count { !$0.contains("s_down") && !$0.contains("disconnected") } }
+    var reached: Int { 1 + (peers ?? []).count(where: Self.isReached) }
+
+    /// Sentinels ping each other every second. The flag `s_down` comes too late: by default after 30 s.
+    private static func isReached(_ peer: [String: String]) -> Bool {
+        peer["flags"]?.contains("disconnected") == false
+            && peer["last-ok-ping-reply"].flatMap { Int($0) } ?? .max < 2_000
+    }
 }
 
 /// The views of all Sentinels that answer, which name one primary.

@@ -309,28 +309,50 @@ struct BystanderServerTests {
         }
     }
 
+    /// Starts a primary and a Sentinel that knows others, and returns their ports. The others take connections and
+    /// answer no ping, as behind a cut.
+    private func loneSentinel(_ own: OwnServers, absent: Int, rights: String) async throws -> (UInt16, UInt16) {
+        let (primary, port) = (try await redis(own, "").port, try own.port())
+        var others = ""
+        for number in 0..<absent {
+            let other = try await redis(own, "").port
+            try await own.shell("redis-cli -e -p \(other) client pause 600000")
+            others += " 'sentinel known-sentinel shop 127.0.0.1 \(other) \(String(repeating: "\(number)", count: 40))'"
+        }
+        try await own.start(
+            """
+            printf '%s\\n' 'port \(port)' 'bind 127.0.0.1' 'sentinel monitor shop 127.0.0.1 \(primary) 2' \
+            'user default on nopass ~* &* +@all \(rights)' \(others) >sentinel.conf
+            exec redis-server ./sentinel.conf --sentinel
+            """, until: "redis-cli -p \(port) ping")
+        return (primary, port)
+    }
+
     @Test(
         "Sentinels prove nothing if those out of their reach could elect another primary",
         arguments: [
             (2, "", "2 of the 3 Sentinels are out of reach"), (1, "", "correct"),
             (2, "-sentinel|sentinels", "+sentinel|sentinels"),
         ])
-    func sentinelMinority(absent: Int, denied: String, verdict: String) async throws {
+    func sentinelMinority(absent: Int, rights: String, verdict: String) async throws {
         try await OwnServers.with { own in
-            let (primary, port) = (try await redis(own, "").port, try own.port())
-            let others = try (1...absent).map {
-                "'sentinel known-sentinel shop 127.0.0.1 \(try own.port()) \(String(repeating: "\($0)", count: 40))'"
-            }
-            try await own.start(
-                """
-                printf '%s\\n' 'port \(port)' 'bind 127.0.0.1' 'sentinel monitor shop 127.0.0.1 \(primary) 2' \
-                'user default on nopass ~* &* +@all \(denied)' \(others.joined(separator: " ")) >sentinel.conf
-                exec redis-server ./sentinel.conf --sentinel
-                """, until: "redis-cli -p \(port) ping")
+            let (primary, port) = try await loneSentinel(own, absent: absent, rights: rights)
             try await RealRun.showing("--connect redis://127.0.0.1:\(port) --key-count 4 --warm-up 0s") {
                 "\($0.verdict)".contains(verdict)
             }
             #expect(try await own.shell("redis-cli -p \(primary) dbsize") == "0")
+        }
+    }
+
+    @Test("a Sentinel is recognised with the few rights of a client")
+    func restrictedSentinel() async throws {
+        try await OwnServers.with { own in
+            let rights = "-@all +sentinel|get-master-addr-by-name +sentinel|master +sentinel|sentinels"
+            let (_, port) = try await loneSentinel(own, absent: 0, rights: rights)
+            let line = "--connect redis://127.0.0.1:\(port)/1 --key-count 4 --warm-up 0s"
+            try await RealRun(line).result.expect(status: 69, error: "'redis[primary=mymaster]'")
+            let run = try await RealRun.showing("redis[primary=shop] \(line)")
+            #expect(!run.result.errors.contains("free memory"), "\(run.result.testDescription)")
         }
     }
 
