@@ -18,6 +18,21 @@ struct FaultSentenceTests {
         #expect(text.contains("no service for at least 3.90 s") && record.validity.has(.errors), "\(text)")
     }
 
+    @Test(
+        "faults of one time have the election's outage in either order",
+        arguments: [
+            ("1s kill leader; 1s kill follower", "and one more fault followed"),
+            ("1s kill follower; 1s kill leader", "together with one more fault"),
+        ])
+    func simultaneous(faults: String, words: String) async throws {
+        let (record, text) = try await run("raft --nodes 5 --rate 200 --duration 3s --fault '\(faults)'")
+        let longest =
+            try #require(record.availability.flatMap { $0.outages ?? [] }.map(\.nanoseconds).max()) / 1_000_000
+        let stated = try #require(
+            text.firstMatch(of: #/without service was (\d+) ms/#).flatMap { Int($0.1) }, "\(text)")
+        #expect(longest > 100 && abs(stated - Int(longest)) <= 10 && text.contains(words), "\(text)")
+    }
+
     @Test("the gaps between rare arrivals aren't reported as an outage")
     func rare() async throws {
         let (record, text) = try await run("raft --rate 1 --fault '1500ms kill follower'")

@@ -79,7 +79,7 @@ public struct AvailabilityRecord: Sendable, Codable, Hashable {
     package var timelyShare: Double? { Self.timelyShare(of: [self]) }
 
     /// The share of the demand of several periods and sides that was met in time.
-    static func timelyShare(of periods: [AvailabilityRecord]) -> Double? {
+    package static func timelyShare(of periods: [AvailabilityRecord]) -> Double? {
         let demand = periods.reduce(0) { $0 + Double($1.demand ?? 0) }
         let unmet = periods.reduce(0) { $0 + Double($1.unmetDemand ?? 0) }
         return demand > 0 ? max(0, 1 - unmet / demand) : nil

@@ -28,26 +28,26 @@ struct FirstFault {
             .filter { $0.failure == nil }
     }
 
-    /// Each side's periods from the one that the fault began, through those of the faults that only end it.
-    private var sides: [[AvailabilityRecord]] {
+    /// Each side's periods: those that the event's faults began, and those of the next faults that only end it.
+    private var periods: [(event: [AvailabilityRecord], ending: [AvailabilityRecord])] {
         func isStruck(_ period: AvailabilityRecord) -> Bool {
             !period.since.isEmpty && period.toNanoseconds > period.fromNanoseconds
         }
         // Each fault that happened has begun one period. Those of one event lie too close to be told apart by time.
-        let start = record.sides.first?.filter { !$0.since.isEmpty }.dropFirst(together.count).first(where: isStruck)?
+        let last = record.sides.first?.filter { !$0.since.isEmpty }.dropFirst(together.count).first(where: isStruck)?
             .fromNanoseconds
         return record.sides.compactMap { periods in
-            let rest = periods.drop { !isStruck($0) || $0.fromNanoseconds != start }
-            return rest.first.map { [$0] + rest.dropFirst().prefix { Self.endsFault($0.since) } }
+            periods.firstIndex { isStruck($0) && $0.fromNanoseconds == last }.map { end in
+                (periods[...end].filter(isStruck), Array(periods[(end + 1)...].prefix { Self.endsFault($0.since) }))
+            }
         }
     }
+
+    private var sides: [[AvailabilityRecord]] { periods.map { $0.event + $0.ending } }
 
     private static func endsFault(_ text: String) -> Bool {
         ["restart", "resume", "heal"].contains(where: text.hasPrefix)
     }
-
-    /// The availability on each side in the period that the fault began.
-    private var period: [AvailabilityRecord] { sides.map { $0[0] } }
 
     /// Whether the fault has separated the clients. Before a later partition, its sides are only groups of clients.
     private var hasSides: Bool { ([fault] + together).contains { $0.fault.hasPrefix("partition") } }
@@ -58,8 +58,12 @@ struct FirstFault {
     var outage: Outage? {
         if case .order(let order)? = try? Fault(parsing: fault.fault), !order.changesMembers { return nil }
         // Without sides, there is service as soon as any group has it.
-        return sides.prefix(hasSides ? 1 : 2)
-            .compactMap { record.listsOutages ? $0.longestOutage(isCutOff: false) : outage(fromSilenceOf: $0[0]) }
+        return periods.prefix(hasSides ? 1 : 2)
+            .compactMap { event, ending in
+                record.listsOutages
+                    ? (event + ending).longestOutage(isCutOff: false)
+                    : event.map(outage(fromSilenceOf:)).max { $0.nanoseconds < $1.nanoseconds }
+            }
             .min { $0.nanoseconds < $1.nanoseconds }
     }
 
@@ -104,24 +108,27 @@ struct FirstFault {
 
     /// The longest outage on the minority side of a partition, if both sides have clients.
     var minorityOutage: Outage? {
-        guard hasSides, let minority = sides.dropFirst().first else { return nil }
-        guard !record.listsOutages else { return minority.longestOutage(isCutOff: false) }
-        return Outage(nanoseconds: minority[0].longestSilenceNanoseconds, isUnended: false)
+        guard hasSides, let (event, ending) = periods.dropFirst().first else { return nil }
+        guard !record.listsOutages else { return (event + ending).longestOutage(isCutOff: false) }
+        return Outage(nanoseconds: event.map(\.longestSilenceNanoseconds).max() ?? 0, isUnended: false)
     }
 
     /// The share of the demand in the period that was met in time, on the same side as ``outage``.
     var servedShare: Double? {
-        let groups = period.compactMap { group in group.timelyShare.map { (share: $0, clients: Double(group.clients)) }
+        let events = periods.map(\.event)
+        let groups = events.compactMap { event in
+            AvailabilityRecord.timelyShare(of: event).map { (share: $0, clients: Double(event[0].clients)) }
         }
-        guard !hasSides, groups.count > 1 else { return period.first?.timelyShare }
+        guard !hasSides, groups.count > 1 else { return events.first.flatMap(AvailabilityRecord.timelyShare(of:)) }
         return groups.reduce(0) { $0 + $1.share * $1.clients } / groups.reduce(0) { $0 + $1.clients }
     }
 
     /// The operations that began in the period and got no answer; nil if a later fault may have caused that.
     var failedOperations: Double? {
         let isAlone = record.faults.dropFirst().allSatisfy { Self.endsFault($0.fault) }
-        return period.isEmpty || !isAlone
-            ? nil : period.flatMap(\.kinds).reduce(0) { $0 + Double($1.refused) + Double($1.indeterminate) }
+        return periods.isEmpty || !isAlone
+            ? nil
+            : periods.flatMap(\.event).flatMap(\.kinds).reduce(0) { $0 + Double($1.refused) + Double($1.indeterminate) }
     }
 
     /// The time from the node's death to its restart; nil if the next fault isn't one.
@@ -133,8 +140,12 @@ struct FirstFault {
 
     /// The fault in the past tense, with the role that it really hit: `the leader was killed`.
     var words: String {
-        let count = together.count
-        return ownWords + (count == 0 ? "" : " together with \(count == 1 ? "one more fault" : "\(count) more faults")")
+        guard let last = together.last else { return ownWords }
+        let more = together.count == 1 ? "one more fault" : "\(together.count) more faults"
+        // A fault that names a role waits for an election.
+        let lateness = last.afterNanoseconds - min(last.afterNanoseconds, fault.afterNanoseconds)
+        return ownWords
+            + (lateness > OutageRecord.noteworthyNanoseconds ? " and \(more) followed" : " together with \(more)")
     }
 
     private var ownWords: String {
