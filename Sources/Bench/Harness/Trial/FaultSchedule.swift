@@ -96,6 +96,11 @@ struct FaultSchedule {
             let isKill = if case .kill = fault { true } else { false }
             if isKill { strike(fault) }
             try deployment.apply(fault)
+            switch fault {
+            // A real system's processes and links are looked up first, which takes long on a busy machine.
+            case .pause, .resume, .partition, .oneWay, .heal: record.afterNanoseconds = MonotonicClock.now() &- start
+            default: break
+            }
             if !isKill { strike(fault) }
             resolver.note(resolved)
             note(fault)
