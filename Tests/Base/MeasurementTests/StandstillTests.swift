@@ -17,6 +17,17 @@ struct StandstillTests {
         #expect(StandstillWatch.standstill(elapsed: beat, waitedForProcessor: .max) == 0)
     }
 
+    @Test("a wait for a processor during a reading is in both of its counters or in neither", arguments: 1...3)
+    func preempted(afterRead: Int) {
+        var reads = 0
+        func counter() -> UInt64 {
+            reads += 1
+            return reads > afterRead ? Self.second : 0
+        }
+        let reading = StandstillWatch.reading(clock: counter, waited: counter)
+        #expect(reading.time == reading.waited)
+    }
+
     @Test("the watch calls its handler at every beat", .timeLimit(.minutes(20)))
     func beats() async throws {
         let (beats, continuation) = AsyncStream.makeStream(of: Void.self)

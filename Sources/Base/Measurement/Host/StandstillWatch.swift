@@ -37,16 +37,27 @@ public final class StandstillWatch: Sendable {
         let file = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC)
         defer { if file >= 0 { close(file) } }
         if file >= 0 { shared.state.withLock { $0.stopped = 0 } }
-        var last = (time: MonotonicClock.now(), waited: waited(file))
+        let read = { reading(clock: MonotonicClock.now, waited: { waited(file) }) }
+        var last = read()
         while !shared.state.withLock({ $0.isEnded }) {
             var pause = timespec(tv_sec: 0, tv_nsec: Int(beatNanoseconds))
             nanosleep(&pause, nil)
-            let next = (time: MonotonicClock.now(), waited: waited(file))
+            let next = read()
             let stopped = standstill(
                 elapsed: next.time &- last.time, waitedForProcessor: next.waited &- last.waited)
             if stopped > 0 { shared.state.withLock { state in state.stopped = state.stopped.map { $0 + stopped } } }
             last = next
             onBeat()
+        }
+    }
+
+    /// Both counters at one moment. A wait for a processor between two reads would count for the wrong beat.
+    static func reading(clock: () -> UInt64, waited: () -> UInt64) -> (time: UInt64, waited: UInt64) {
+        var before = waited()
+        while true {
+            let (time, after) = (clock(), waited())
+            if after == before { return (time, after) }
+            before = after
         }
     }
 
