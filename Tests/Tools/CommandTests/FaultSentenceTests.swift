@@ -33,6 +33,12 @@ struct FaultSentenceTests {
         #expect(longest > 100 && abs(stated - Int(longest)) <= 10 && text.contains(words), "\(text)")
     }
 
+    @Test("a dead server serves nothing, although its users pause between their attempts")
+    func thinking() async throws {
+        let (record, text) = try await run("unreplicated --think 400ms --timeout 200ms --fault '1s kill 0'")
+        #expect(record.availability.last?.timelyShare == 0, "\(text)")
+    }
+
     @Test("the gaps between rare arrivals aren't reported as an outage")
     func rare() async throws {
         let (record, text) = try await run("raft --rate 1 --fault '1500ms kill follower'")

@@ -78,10 +78,13 @@ public struct AvailabilityRecord: Sendable, Codable, Hashable {
     /// The share of the demand that was met in time, 0...1; nil if there was none or it wasn't measured.
     package var timelyShare: Double? { Self.timelyShare(of: [self]) }
 
+    /// Whether operations began and none was answered. The users' holds and pauses are no service then.
+    private var isUnanswered: Bool { kinds.contains { $0.attempted > 0 } && kinds.allSatisfy { $0.answered == 0 } }
+
     /// The share of the demand of several periods and sides that was met in time.
     package static func timelyShare(of periods: [AvailabilityRecord]) -> Double? {
         let demand = periods.reduce(0) { $0 + Double($1.demand ?? 0) }
-        let unmet = periods.reduce(0) { $0 + Double($1.unmetDemand ?? 0) }
+        let unmet = periods.reduce(0) { $0 + Double(($1.isUnanswered ? $1.demand : $1.unmetDemand) ?? 0) }
         return demand > 0 ? max(0, 1 - unmet / demand) : nil
     }
 

@@ -82,7 +82,9 @@ enum FaultSection {
         var main = kinds.isEmpty ? "nothing tried" : kinds.joined(separator: ", ")
         var remarks: [String] = []
         if let share = period.timelyShare {
-            if period.kinds.contains(where: { $0.answered < $0.attempted }) { remarks.append("answered: \(main)") }
+            if period.kinds.contains(where: { $0.answered < $0.attempted }) {
+                remarks.append("answered in the end: \(main)")
+            }
             main = "\(HumanUnits.percent(share)) served"
         } else if let share = period.servedShare, share < 1 {
             remarks.append("\(HumanUnits.percent(share)) of the time")
