@@ -131,6 +131,10 @@ package struct ServerState: Sendable {
             throw .wouldEvict(address: address, reason: "it evicts keys when it is full (\(policy)) and \(situation)")
         }
         let limit = hasMemoryLimit ? "it answers all writes with OOM when it is full (noeviction) and" : "its host"
+        // No smaller load helps. With the flag, the watch during the load ends it in time.
+        if needed <= free / 2 {
+            throw .wouldDisturb(address: address, reason: "\(limit) \(situation); choose another --mix")
+        }
         throw .lacksRoom(address: address, reason: "\(limit) \(situation)")
     }
 }

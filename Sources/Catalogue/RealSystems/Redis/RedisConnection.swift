@@ -46,7 +46,9 @@ final class RedisConnection: StreamConnection {
             for command in login.commands where [.data, .primary].contains(purpose) || command[0] == "AUTH" {
                 ask(command, nil) { [self] answer in
                     guard case .error(let line) = answer, !line.text.contains("without any password") else { return }
-                    let advice = "a Sentinel's own password goes into \(ServerPasswords.sentinelVariable)"
+                    let advice =
+                        (purpose == .primary ? "the address takes the primary's password, and " : "")
+                        + "a Sentinel's own password goes into \(ServerPasswords.sentinelVariable)"
                     end(.notDone(.rejected, "it refuses the login: \(shown(line)); \(advice)"))
                 }
             }
