@@ -77,7 +77,7 @@ enum LockFailureTable {
                 "Locks in the known failure cases",
                 [
                     .paragraph(
-                        "Simulated, \(first.runs) runs each: three clients contend for one lock with leases of 100 "
+                        "Simulated, \(first.runs) \(first.runs == 1 ? "run" : "runs") each: three clients contend for one lock with leases of 100 "
                             + "ms. In a partition two clients hold it for 6 s each, and the failing server moves from "
                             + "the holder's side to the rival's. A user that outlives its lease may overlap with the "
                             + "next holder, whatever the lock does. Then only fencing tokens protect the data. \"Broken\" "
