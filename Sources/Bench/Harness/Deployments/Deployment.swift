@@ -21,6 +21,9 @@ public protocol Deployment: AnyObject, Sendable {
     func hasDiedAtPoint(_ member: Int) -> Bool?
     /// Withdraws a fault that waits for a crash point.
     func disarm(_ member: Int)
+    /// The members that answer in time, each with the last index of the log that it has applied, if it has a log. This
+    /// times restarts and catching up; nil if members can't be asked.
+    func progress(of members: [Int], withinNanoseconds limit: UInt64) -> [(node: Int, applied: UInt64?)]?
     /// What each member has used so far; nil for one that doesn't say.
     func usage() -> [MemberUsage?]
     /// What has happened to members without being planned. It is asked often, from any thread.
@@ -68,6 +71,8 @@ extension Deployment {
     public func hasDiedAtPoint(_ member: Int) -> Bool? { nil }
     /// Does nothing.
     public func disarm(_ member: Int) {}
+    /// Nil.
+    public func progress(of members: [Int], withinNanoseconds limit: UInt64) -> [(node: Int, applied: UInt64?)]? { nil }
     /// No member says.
     public func usage() -> [MemberUsage?] { addresses.map { _ in nil } }
     /// None.

@@ -74,6 +74,12 @@ final class LocalNodes: SlowableDeployment, @unchecked Sendable {  // only `inci
         return all
     }
 
+    func progress(of members: [Int], withinNanoseconds limit: UInt64) -> [(node: Int, applied: UInt64?)]? {
+        facts(of: members, within: limit).enumerated().compactMap { node, facts in
+            facts.map { (node, $0["last_applied"].flatMap { UInt64($0) }) }
+        }
+    }
+
     func leader(among members: [Int]) -> NodeID? {
         ClusterRoles.leader(
             among: facts(of: members, within: .milliseconds(500)).map { facts in
@@ -87,7 +93,7 @@ final class LocalNodes: SlowableDeployment, @unchecked Sendable {  // only `inci
 
     func apply(_ fault: Fault) throws {
         if case .order(let order) = fault, let roster { return try give(order, to: roster.receiver(of: order)) }
-        try strains.apply(fault)
+        strains.apply(fault)
         // A node that restarts must not get the failure that has ended it.
         sendStrains()
         switch fault {

@@ -21,9 +21,7 @@ struct NodeStrains {
     }
 
     /// Notes a fault. Those that change no strain are ignored.
-    ///
-    /// - Throws: `RuntimeError` for the restart of a node whose disk is full.
-    mutating func apply(_ fault: Fault) throws(RuntimeError) {
+    mutating func apply(_ fault: Fault) {
         let node = fault.nodes.first.map { Int($0.rawValue) } ?? 0
         switch fault {
         case .delay(_, let receiver, let nanoseconds): delays[Int(receiver.rawValue)][node] = nanoseconds
@@ -31,8 +29,6 @@ struct NodeStrains {
         case .slowDisk(_, let factor): faulted[node].syncFactor = factor
         case .syncError: faulted[node].diskFailure = .syncError
         case .diskFull: faulted[node].diskFailure = .full
-        case .restart where faulted[node].diskFailure == .full:
-            throw .unsupportedFault(fault: "\(fault)", reason: "its disk is full; 'disk free \(node)' must come first")
         case .diskFree, .restart: withdrawDiskFailure(of: node)
         default: break
         }

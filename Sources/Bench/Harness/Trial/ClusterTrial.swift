@@ -241,13 +241,14 @@ extension ClusterTrial {
     }
 
     private func injectFaults(from start: UInt64) {
-        var schedule = FaultSchedule(deployment, resolver: resolver, start: start, pace: plan.pace)
-        record.faults = schedule.run(plan.faults, isOver: load.waitForWindowEnd, pauseHolder: load.pauseHolder) {
-            fault in
+        let target = DeployedTarget(
+            deployment: deployment, waitForEnd: load.waitForWindowEnd, pauseHolder: load.pauseHolder
+        ) { [self] fault in
             environment.live?.strike("\(fault)")
             strikes.append(MonotonicClock.now() &- start)
             load.tell(.strike("\(fault)"))
         }
+        record.faults = target.run(FaultSchedule(plan, resolver: resolver, start: start, polling: .sockets))
         load.tell(.reconnect)
     }
 

@@ -56,7 +56,7 @@ package final class VirtualLoad: SimulatedLoad, @unchecked Sendable {  // one th
 
     package private(set) var phase = LoadPhase.prologue
     package private(set) var recorder: LoadRecorder
-    package private(set) var faults: SimulatedFaults?
+    package private(set) var faults: FaultSchedule?
     package private(set) var firstLeader = NodeID(0)
     /// What the nodes had done when they had their first leader.
     package private(set) var countsWithLeader: SimulatedCounts?
@@ -105,10 +105,11 @@ package final class VirtualLoad: SimulatedLoad, @unchecked Sendable {  // one th
     }
 
     private func injectFaults(_ run: SimulatedRun, holding client: Int? = nil) {
-        guard phase == .window, now < recorder.windowEnd else { return }
+        guard !plan.faults.isEmpty, phase == .window, now < recorder.windowEnd else { return }
         // A fault may end operations at once, which calls back into this load.
         var struck = faults.take()
-        struck?.advance(run, holding: client) { recorder.availability?.strike($0, at: now) }
+        let target = SimulatedTarget(run: run) { [self] in recorder.availability?.strike($0, at: now) }
+        struck?.advance(target, holder: client.map { ($0, run.now) })
         faults = struck
     }
 
@@ -143,8 +144,9 @@ package final class VirtualLoad: SimulatedLoad, @unchecked Sendable {  // one th
         if let step = ramp.popFirst() { return run.surround(with: step) }
         run.surround(with: plan.surroundings)
         recorder.beginWindow(at: now + plan.warmUpNanoseconds, nanoseconds: plan.windowNanoseconds)
-        faults = SimulatedFaults(
-            plan, resolver: FaultResolver(roles, firstLeader: firstLeader), start: recorder.windowStart)
+        faults = FaultSchedule(
+            plan, resolver: FaultResolver(roles, firstLeader: firstLeader), start: recorder.windowStart,
+            polling: .simulator)
         enter(.warmUp, run)
         do {
             open.schedule = try OpenArrivals.of(plan, trace: trace, from: now)
@@ -156,7 +158,7 @@ package final class VirtualLoad: SimulatedLoad, @unchecked Sendable {  // one th
 
     private func beginDrain(_ run: SimulatedRun) {
         enter(.drain, run)
-        faults?.end(run)
+        faults?.end(SimulatedTarget(run: run))
         snapshots = run.snapshots
         open.schedule = nil
         deadline = now + plan.timeoutNanoseconds + plan.timeoutNanoseconds / 16

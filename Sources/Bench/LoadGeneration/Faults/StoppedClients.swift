@@ -1,14 +1,12 @@
 import ProtocolKit
 
-/// Follows which clients faults have stopped, on sockets and in the simulator.
-package struct StoppedClients {
+/// Follows which clients faults have stopped.
+struct StoppedClients {
     /// Whether each stopped client was killed, or else paused.
     private var isKilled: [Int: Bool] = [:]
 
-    package init() {}
-
     /// Says why a fault of a client would have no effect; nil if it has one, or is another fault.
-    package func obstacle(to fault: Fault) -> String? {
+    func obstacle(to fault: Fault) -> String? {
         guard case .client(let client, let own) = fault else { return nil }
         return switch (own, isKilled[client]) {
         case (.kill, true), (.pause, true), (.resume, true): "client c\(client) was down"
@@ -19,7 +17,7 @@ package struct StoppedClients {
         }
     }
 
-    package mutating func note(_ fault: Fault) {
+    mutating func note(_ fault: Fault) {
         switch fault {
         case .client(let client, .kill): isKilled[client] = true
         case .client(let client, .pause): isKilled[client] = false

@@ -5,7 +5,7 @@ extension Fault {
     /// The node for whose absence a fault of a disk, a clock or a link changes nothing; nil if there is none.
     ///
     /// Such a fault stays in force, so it has an effect if a restart follows.
-    package func idleNode(before later: ArraySlice<TimedFault>, isDown: (NodeID) -> Bool) -> NodeID? {
+    func idleNode(before later: ArraySlice<TimedFault>, isDown: (NodeID) -> Bool) -> NodeID? {
         switch self {
         case .slowDisk(_, factor: 1): return nil
         case .slowDisk, .clockSkew, .clockJump, .delay, .clog, .disconnect:
@@ -19,7 +19,7 @@ extension Fault {
 
 extension FaultRecord {
     /// Notes that the node which a crash point or a failing disk was to end still runs.
-    package mutating func giveUpWaiting(for node: Int) {
+    mutating func giveUpWaiting(for node: Int) {
         wasReached = false
         failure = "node \(node) " + (fault.hasPrefix("kill") ? "never reached that point" : "wrote nothing meanwhile")
     }

@@ -1,0 +1,13 @@
+import ProtocolKit
+import Records
+
+extension ClusterRoles {
+    /// Says what `leader` stands for, if a trial's faults name it and the system has none; otherwise nil.
+    func warning(about plan: PlannedTrial, firstLeader: NodeID) -> String? {
+        guard !hasLeader, fixed.count > 1,
+            plan.faults.contains(where: { FaultResolver.roles(in: $0.text).contains(Self.leader) })
+        else { return nil }
+        let role = roles(of: firstLeader, leader: nil).first.map { " (\($0))" } ?? ""
+        return "\(plan.variant) elects no leader; 'leader' stands for node \(firstLeader)\(role)"
+    }
+}

@@ -1,0 +1,61 @@
+import LoadGeneration
+import Measurement
+import ProtocolKit
+import Records
+
+/// A cluster on sockets and its load, as the target of faults.
+struct DeployedTarget: FaultTarget {
+    let deployment: any Deployment
+    /// Waits at most until a time, and returns whether the window has ended.
+    let waitForEnd: (_ until: UInt64) -> Bool
+    /// Waits until a client that holds a lock has been paused; nil if the window ends first.
+    let pauseHolder: () -> LoadStatus.Holder?
+    /// Applies a fault to the clients.
+    let strike: (Fault) -> Void
+
+    /// Runs a schedule until the window ends. Then ends cuts and pauses, so that the judge can read the final state.
+    func run(_ schedule: consuming FaultSchedule) -> [FaultRecord] {
+        while true {
+            if schedule.awaitsHolder {
+                guard let holder = pauseHolder() else { break }
+                schedule.advance(self, holder: (holder.client, holder.time))
+            } else {
+                guard !waitForEnd(schedule.nextTime(after: now)) else { break }
+                schedule.advance(self)
+            }
+        }
+        while !waitForEnd(.max) {}
+        let armed = schedule.end(self)
+        try? deployment.apply(.heal)
+        for node in schedule.pausedNodes { try? deployment.apply(.resume(node)) }
+        for node in armed { deployment.disarm(node) }
+        return schedule.records
+    }
+
+    var now: UInt64 { MonotonicClock.now() }
+    var isOver: Bool { waitForEnd(now) }
+    var timesRestarts: Bool { true }
+
+    func state(of node: Int) -> NodeState? { nil }
+
+    func leader(among nodes: [Int]) -> NodeID? { deployment.leader(among: nodes) }
+
+    func hasDiedAtPoint(_ node: Int) -> Bool? { deployment.hasDiedAtPoint(node) }
+
+    func progress(of nodes: [Int], until deadline: UInt64) -> [(node: Int, applied: UInt64?)]? {
+        // Asking must not delay the next fault.
+        guard case let now = now, deadline > now + .milliseconds(4), !isOver else { return [] }
+        return deployment.progress(of: nodes, withinNanoseconds: min(deadline - now, .milliseconds(100)))
+    }
+
+    func apply(_ fault: Fault) throws {
+        // Clients notice a kill before it is complete, so its period must begin first.
+        let isKill = if case .kill = fault { true } else { false }
+        if isKill { strike(fault) }
+        try deployment.apply(fault)
+        if !isKill { strike(fault) }
+    }
+
+    /// A node on sockets refuses an order while it is applied.
+    func refusal(ofOrder number: Int) -> String? { nil }
+}

@@ -1,0 +1,182 @@
+import ProtocolKit
+import Records
+
+/// Injects a trial's faults at their times, and records what became of each.
+///
+/// It has no clock and never waits. A runtime calls ``advance(_:holder:)`` at ``nextTime(after:)``.
+package struct FaultSchedule {
+    /// How often the nodes are asked, in nanoseconds.
+    package struct Polling {
+        /// While a fault waits for a leader or for a crash point.
+        let fault: UInt64
+        /// While a restarted node catches up.
+        let catchUp: UInt64
+
+        package static let sockets = Polling(fault: .milliseconds(2), catchUp: .milliseconds(4))
+        package static let simulator = Polling(fault: .milliseconds(1), catchUp: .milliseconds(1))
+    }
+
+    /// A record for each fault so far.
+    package private(set) var records: [FaultRecord] = []
+    /// Whether `pause holder` is due, and waits for a client that holds a lock.
+    package private(set) var awaitsHolder = false
+
+    /// The window's start.
+    private let start: UInt64
+    private let polling: Polling
+    /// How long a fault that names the leader or a follower waits for an election to end.
+    private let electionNanoseconds: UInt64
+    private var electionDeadline: UInt64?
+    private var left: ArraySlice<TimedFault>
+    private var active: ActiveFaults
+    /// The nodes that are to die at a crash point or of their disks, each with the position of its fault's record.
+    private var armed: [(node: Int, record: Int)] = []
+    /// The positions of the records of an operator's orders.
+    private var orders: [Int] = []
+    private var catchUps = CatchUps()
+    private var holder = PausedHolder()
+
+    package init(_ plan: PlannedTrial, resolver: FaultResolver, start: UInt64, polling: Polling) {
+        (left, self.start, self.polling) = (plan.faults[...], start, polling)
+        active = ActiveFaults(resolver, nodes: plan.nodes)
+        electionNanoseconds = plan.pace.timeout(.seconds(1))
+    }
+
+    package var pausedNodes: [NodeID] { active.pausedNodes }
+
+    private var nextDue: UInt64 { left.first.map { start + holder.time(of: $0) } ?? .max }
+
+    /// The next time at which there is something to do; `.max` if there is none.
+    package func nextTime(after now: UInt64) -> UInt64 {
+        if electionDeadline != nil { return now + polling.fault }
+        let poll = !armed.isEmpty ? now + polling.fault : catchUps.nodes.isEmpty ? .max : now + polling.catchUp
+        return min(poll, awaitsHolder ? .max : nextDue)
+    }
+
+    /// Injects the faults that are due.
+    ///
+    /// - Parameter found: a client that holds a lock, for `pause holder`, and the time from which it is paused.
+    package mutating func advance(_ target: any FaultTarget, holder found: (client: Int, time: UInt64)? = nil) {
+        pollCatchUps(target)
+        pollDeaths(target)
+        var found = found
+        while let next = left.first, nextDue <= target.now, found != nil || !target.isOver {
+            if next.pausesHolder {
+                awaitsHolder = found == nil
+                guard let (client, time) = found.take() else { return }
+                holder = PausedHolder(client: client, lateness: time - min(time, start + next.afterNanoseconds))
+            }
+            let text = next.text(holder: holder.client)
+            let leader = leader(for: text, target)
+            if leader == nil, active.resolver.needsLeader(text) {
+                let deadline = electionDeadline ?? target.now + electionNanoseconds
+                electionDeadline = deadline
+                if target.now < deadline { return }
+            }
+            electionDeadline = nil
+            left.removeFirst()
+            records.append(inject(text, leader: leader, target))
+            pollDeaths(target)
+        }
+    }
+
+    /// Completes the records at the window's end.
+    ///
+    /// - Returns: the nodes that were to die, and may still do so.
+    @discardableResult
+    package mutating func end(_ target: any FaultTarget) -> [Int] {
+        pollCatchUps(target)
+        pollDeaths(target)
+        let survivors = armed.map(\.node)
+        for node in survivors { disarm(node, target) }
+        for (number, place) in orders.enumerated() { records[place].failure = target.refusal(ofOrder: number) }
+        records += left.map {
+            FaultRecord(fault: $0.text, afterNanoseconds: $0.afterNanoseconds, failure: "the window had ended")
+        }
+        (left, catchUps, electionDeadline, awaitsHolder) = ([], CatchUps(), nil, false)
+        return survivors
+    }
+
+    private func leader(for text: String, _ target: any FaultTarget) -> NodeID? {
+        // Asking for the leader takes time, which would stretch the fault that this one ends.
+        let isEnding = ["resume", "restart", "heal"].contains { text.hasPrefix($0) }
+        return isEnding || !active.resolver.roles.hasLeader ? nil : target.leader(among: active.running(in: target))
+    }
+
+    private mutating func inject(_ text: String, leader: NodeID?, _ target: any FaultTarget) -> FaultRecord {
+        var record = FaultRecord(fault: text, afterNanoseconds: target.now &- start)
+        do {
+            let resolved = try active.resolver.resolve(text, leader: leader)
+            let fault = resolved.fault
+            (record.fault, record.role) = ("\(fault)", resolved.role)
+            record.failure = active.obstacle(to: fault, before: left, in: target)
+            guard record.failure == nil else { return record }
+            var others: [UInt64]?
+            if case .restart(let node) = fault {
+                let running = active.running(in: target).filter { $0 != node.rawValue }
+                others = target.progress(of: running, until: .max)?.compactMap(\.applied)
+                record.afterNanoseconds = target.now &- start
+            }
+            try target.apply(fault)
+            switch fault {
+            // A real system's processes and links are looked up first, which takes long on a busy machine.
+            case .pause, .resume, .partition, .oneWay, .heal: record.afterNanoseconds = target.now &- start
+            default: break
+            }
+            watch(fault, appliedByOthers: others, target)
+            active.note(resolved, at: target.now)
+        } catch {
+            record.failure = "\(error)"
+        }
+        return record
+    }
+
+    /// Begins to watch for a fault's later effects. Its record is the next one.
+    private mutating func watch(_ fault: Fault, appliedByOthers others: [UInt64]?, _ target: any FaultTarget) {
+        let node = fault.nodes.first.map { Int($0.rawValue) } ?? 0
+        switch fault {
+        case .order: orders.append(records.count)
+        case .pause: catchUps.forget(node)
+        case .kill:
+            catchUps.forget(node)
+            disarm(node, target)
+        case .killAt, .syncError, .diskFull, .lostSuffix, .tornWrite, .wipe:
+            disarm(node, target)
+            armed.append((node, records.count))
+        case .restart:
+            // An armed node can only have been restarted if it died since the last poll.
+            for item in armed where item.node == node { noteDeath(item, at: target.now) }
+            guard let others, target.timesRestarts || !others.isEmpty else { return }
+            catchUps.watch(node, record: records.count, goal: others.max())
+        default: break
+        }
+    }
+
+    private mutating func pollDeaths(_ target: any FaultTarget) {
+        for item in armed where target.hasDiedAtPoint(item.node) == true { noteDeath(item, at: target.now) }
+    }
+
+    private mutating func pollCatchUps(_ target: any FaultTarget) {
+        guard case let nodes = catchUps.nodes, !nodes.isEmpty else { return }
+        for (node, applied) in target.progress(of: nodes, until: nextDue) ?? [] {
+            catchUps.note(
+                node, applied: applied, at: target.now &- start, timesRestart: target.timesRestarts, in: &records)
+        }
+    }
+
+    private mutating func noteDeath(_ item: (node: Int, record: Int), at now: UInt64) {
+        records[item.record].wasReached = true
+        records[item.record].reachedAfterNanoseconds = now &- start
+        active.noteDeath(of: item.node)
+        catchUps.forget(item.node)
+        armed.removeAll { $0.node == item.node }
+    }
+
+    /// Records that a node has outlived the fault that was to end it, if there is one.
+    private mutating func disarm(_ node: Int, _ target: any FaultTarget) {
+        for item in armed where item.node == node && target.hasDiedAtPoint(node) != nil {
+            records[item.record].giveUpWaiting(for: node)
+        }
+        armed.removeAll { $0.node == node }
+    }
+}

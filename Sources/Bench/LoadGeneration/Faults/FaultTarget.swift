@@ -1,0 +1,31 @@
+import ProtocolKit
+
+/// A cluster and its clients, as a ``FaultSchedule`` sees them: on sockets or in the simulator.
+package protocol FaultTarget {
+    /// The time in nanoseconds. On sockets it moves during the other calls.
+    var now: UInt64 { get }
+    /// Whether the window has ended.
+    var isOver: Bool { get }
+    /// Whether the start of a node takes time, which is then recorded.
+    var timesRestarts: Bool { get }
+
+    /// Nil if the runtime doesn't know. The schedule then goes by its own faults.
+    func state(of node: Int) -> NodeState?
+    /// The leader, as these running nodes see it; nil during an election.
+    func leader(among nodes: [Int]) -> NodeID?
+    /// Whether a node has died at its crash point or of its disk; nil if that isn't known.
+    func hasDiedAtPoint(_ node: Int) -> Bool?
+    /// The last applied index of each node that answers before a deadline; nil if nodes can't be asked for it.
+    func progress(of nodes: [Int], until deadline: UInt64) -> [(node: Int, applied: UInt64?)]?
+    /// Applies a fault to nodes and clients.
+    func apply(_ fault: Fault) throws
+    /// Says why a node has refused an operator's order since it was applied. Orders count from 0.
+    func refusal(ofOrder number: Int) -> String?
+}
+
+package enum NodeState {
+    case up
+    /// The node has been told to restart.
+    case starting
+    case down
+}

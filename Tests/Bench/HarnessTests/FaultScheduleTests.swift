@@ -1,0 +1,126 @@
+import LoadGeneration
+import ProtocolKit
+import Records
+import Testing
+import Workload
+
+@Suite("The schedule of faults, in virtual time")
+struct FaultScheduleTests {
+    /// Three nodes that know as little about themselves as those on sockets. Times are in milliseconds.
+    private final class Cluster: FaultTarget {
+        struct Refused: Error {}
+
+        var now: UInt64 = 0
+        var electedAt: UInt64 = 0
+        var diesAt = UInt64.max
+        var applyTime: UInt64 = 0
+        var refuses = false
+        var applied: [String] = []
+        let timesRestarts = true
+
+        var time: UInt64 { now / 1_000_000 }
+        var isOver: Bool { time >= 2_000 }
+
+        func state(of node: Int) -> NodeState? { nil }
+        func leader(among nodes: [Int]) -> NodeID? { time < electedAt ? nil : nodes.last.map { NodeID(UInt32($0)) } }
+        func hasDiedAtPoint(_ node: Int) -> Bool? { time >= diesAt }
+        func refusal(ofOrder number: Int) -> String? { nil }
+
+        /// Node 0 answers from 120 ms on, and has caught up at 200 ms.
+        func progress(of nodes: [Int], until deadline: UInt64) -> [(node: Int, applied: UInt64?)]? {
+            nodes.filter { $0 > 0 || time >= 120 }.map { ($0, $0 > 0 ? 200 : time) }
+        }
+
+        func apply(_ fault: Fault) throws {
+            if refuses { throw Refused() }
+            applied.append("\(time) \(fault)")
+            now += .milliseconds(applyTime)
+        }
+    }
+
+    private let cluster = Cluster()
+
+    @discardableResult
+    private func run(_ script: String) throws -> [FaultRecord] {
+        var plan = PlannedTrial(
+            variant: "any", subject: .cluster, family: .consensus, nodes: 3,
+            workload: WorkloadOptions(mix: try OperationMix(parsing: "put")))
+        plan.faults = try script.split(separator: "; ").map { try TimedFault(parsing: String($0)) }
+        let resolver = FaultResolver(ClusterRoles(fixed: [[], [], []], hasLeader: true), firstLeader: nil)
+        var schedule = FaultSchedule(plan, resolver: resolver, start: 0, polling: .sockets)
+        while !cluster.isOver {
+            schedule.advance(cluster)
+            if schedule.awaitsHolder {
+                cluster.now += .milliseconds(30)
+                schedule.advance(cluster, holder: (7, cluster.now))
+            }
+            cluster.now = max(cluster.now, min(.seconds(2), schedule.nextTime(after: cluster.now)))
+        }
+        schedule.end(cluster)
+        return schedule.records
+    }
+
+    @Test("a fault that names the leader waits for the election, and dead nodes aren't asked")
+    func election() throws {
+        cluster.electedAt = 50
+        try run("10ms kill leader; 20ms pause leader")
+        #expect(cluster.applied == ["50 kill 2", "50 pause 1"])
+    }
+
+    @Test("a fault gives up after a second without a leader, and the next one follows")
+    func noLeader() throws {
+        cluster.electedAt = .max
+        #expect(try run("10ms kill leader; 20ms kill 0")[0].failure != nil)
+        #expect(cluster.applied == ["1010 kill 0"])
+    }
+
+    @Test(
+        "a fault without an effect isn't applied",
+        arguments: [
+            ("kill 0", "pause 0", "was down"), ("kill 0", "heal", "no link"), ("pause 0", "pause 0", "already"),
+            ("pause 0", "resume 1", "wasn't paused"), ("disk full 0", "restart 0", "was full"),
+        ])
+    func idle(first: String, second: String, reason: String) throws {
+        #expect(try run("1ms \(first); 2ms \(second)")[1].failure?.contains(reason) == true)
+        #expect(cluster.applied.count == 1)
+    }
+
+    @Test("a fault that the cluster refuses isn't in force")
+    func refused() throws {
+        cluster.refuses = true
+        #expect(try run("1ms pause 0; 2ms resume 0").map(\.failure) == ["Refused()", "node 0 wasn't paused"])
+    }
+
+    @Test("a crash point has the time of the death, or is missed", arguments: [true, false])
+    func crashPoint(isReached: Bool) throws {
+        if isReached { cluster.diesAt = 40 }
+        let records = try run("10ms kill 0 at decided; 100ms pause 0")
+        #expect(records[0].reachedAfterNanoseconds == (isReached ? .milliseconds(40) : nil))
+        #expect(records.map { $0.failure == nil } == [isReached, !isReached])
+    }
+
+    @Test("a restart is timed until the node answers, and until it has caught up without a pause", arguments: [0, 1])
+    func catchUp(paused: Int) throws {
+        let restart = try run("0s kill 0; 100ms restart 0; 140ms pause \(paused)")[1]
+        #expect(restart.restartNanoseconds == .milliseconds(20))
+        #expect(restart.catchUpNanoseconds == (paused == 0 ? nil : .milliseconds(100)))
+    }
+
+    @Test("a holder that is paused late is resumed as much later")
+    func holder() throws {
+        try run("10ms pause holder; 110ms resume holder")
+        #expect(cluster.applied == ["40 pause c7", "140 resume c7"])
+    }
+
+    @Test("a cut is recorded when it is in force, and a kill when it begins")
+    func times() throws {
+        cluster.applyTime = 300
+        #expect(try run("0s partition 0|rest; 1s kill 1").map(\.afterNanoseconds) == [.milliseconds(300), .seconds(1)])
+    }
+
+    @Test("no fault follows one that has outlasted the window")
+    func slowFault() throws {
+        cluster.applyTime = 3_000
+        #expect(try run("1ms kill 0; 2ms kill 1").map(\.failure) == [nil, "the window had ended"])
+    }
+}
