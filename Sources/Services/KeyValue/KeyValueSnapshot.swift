@@ -37,7 +37,7 @@ public struct KeyValueSnapshot: StateSnapshot {
             let next = store.shards[place].items[item]
             writer.write(Self.itemTag)
             writer.write(next.key)
-            writer.write(Bytes(next.value))
+            writer.write(Bytes(next.content.value))
             item += 1
         }
         while shard == store.shardPlaces.count, session < store.sessions.sessions.count, writer.count < bytes {

@@ -11,7 +11,7 @@ public struct KeyValueStore: StateMachine {
     public typealias Request = KeyValueRequest
 
     /// The shards that have been written to, after one that stays empty. The simulator makes many small stores.
-    private(set) var shards: ContiguousArray<KeyValueTable> = [KeyValueTable()]
+    private(set) var shards: ContiguousArray<KeyTable<DigestedValue>> = [KeyTable()]
     /// The place in `shards` for each first byte of a key's hash.
     private(set) var shardPlaces = ContiguousArray<UInt16>(repeating: 0, count: 256)
     var sessions = SessionTable<KeyValueResponse>()
@@ -65,7 +65,7 @@ public struct KeyValueStore: StateMachine {
         let hash = stableHash(view.key)
         let shard = place(hash)
         guard let position = shards[shard].find(view.key, hash: hash) else { return .absent }
-        return .value(Bytes(shards[shard].items[position].value))
+        return .value(Bytes(shards[shard][position].value))
     }
 
     private mutating func execute(_ view: KeyValueView, at index: LogIndex) -> KeyValueResponse {
@@ -95,7 +95,7 @@ public struct KeyValueStore: StateMachine {
     private mutating func placeToWrite(_ hash: UInt64) -> Int {
         if place(hash) == 0 {
             shardPlaces[Int(truncatingIfNeeded: hash >> 56)] = UInt16(shards.count)
-            shards.append(KeyValueTable())
+            shards.append(KeyTable())
         }
         return place(hash)
     }
@@ -109,10 +109,9 @@ public struct KeyValueStore: StateMachine {
         let position: Int
         if let found = shards[shard].find(key, hash: hash) {
             position = found
-            shards[shard].replace(at: position, with: value)
+            shards[shard][position].replace(with: value)
         } else {
-            position = shards[shard].items.count
-            shards[shard].insert(key, hash: hash, value: [UInt8](value))
+            position = shards[shard].insert(Bytes(copying: key), hash: hash, DigestedValue(value: [UInt8](value)))
             itemCount += 1
         }
         count(Self.itemHash(hash, value), of: position, in: shard)
@@ -120,14 +119,14 @@ public struct KeyValueStore: StateMachine {
 
     /// Replaces an item's contribution to the digest after a write.
     private mutating func count(_ digest: UInt64, of position: Int, in shard: Int) {
-        itemDigest &+= digest &- shards[shard].items[position].digest
-        shards[shard].keep(digest: digest, at: position)
+        itemDigest &+= digest &- shards[shard][position].digest
+        shards[shard][position].digest = digest
     }
 
     private mutating func remove(_ key: UnsafeRawBufferPointer, _ hash: UInt64) -> Bool {
         let shard = place(hash)
         guard let position = shards[shard].find(key, hash: hash) else { return false }
-        itemDigest &-= shards[shard].items[position].digest
+        itemDigest &-= shards[shard][position].digest
         shards[shard].remove(at: position)
         itemCount -= 1
         return true
@@ -137,7 +136,7 @@ public struct KeyValueStore: StateMachine {
         guard let pair = view.pair else { return .refused(.rejected("malformed compare-and-set")) }
         let shard = place(hash)
         guard let position = shards[shard].find(view.key, hash: hash),
-            shards[shard].items[position].value.elementsEqual(pair.expected)
+            shards[shard][position].value.elementsEqual(pair.expected)
         else { return .integer(0) }
         write(view.key, hash, pair.value)
         return .integer(1)
@@ -148,7 +147,7 @@ public struct KeyValueStore: StateMachine {
         let shard = place(hash)
         var current: Int64 = 0
         if let position = shards[shard].find(view.key, hash: hash) {
-            let number = shards[shard].items[position].value.withUnsafeBytes { parseDecimal($0) }
+            let number = shards[shard][position].value.withUnsafeBytes { parseDecimal($0) }
             guard let number else { return .refused(.rejected("value is not an integer or out of range")) }
             current = number
         }
@@ -164,13 +163,13 @@ public struct KeyValueStore: StateMachine {
             write(view.key, hash, view.tail)
             return .integer(Int64(view.tail.count))
         }
-        guard shards[shard].items[position].value.count + view.tail.count <= KeyValueLimits.valueBytes else {
+        guard shards[shard][position].value.count + view.tail.count <= KeyValueLimits.valueBytes else {
             return .refused(.rejected("the value would be longer than \(KeyValueLimits.valueBytes) bytes"))
         }
-        let length = shards[shard].append(at: position, view.tail)
-        let digest = shards[shard].items[position].value.withUnsafeBytes { Self.itemHash(hash, $0) }
+        shards[shard][position].value.append(contentsOf: view.tail)
+        let digest = shards[shard][position].value.withUnsafeBytes { Self.itemHash(hash, $0) }
         count(digest, of: position, in: shard)
-        return .integer(Int64(length))
+        return .integer(Int64(shards[shard][position].value.count))
     }
 
     /// Restores an item of a snapshot.

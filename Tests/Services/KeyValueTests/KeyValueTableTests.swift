@@ -7,14 +7,14 @@ import Workload
 
 @Suite("Key-value table")
 struct KeyValueTableTests {
-    private func find(_ table: KeyValueTable, _ key: Bytes) -> Int? {
+    private func find(_ table: KeyTable<DigestedValue>, _ key: Bytes) -> Int? {
         key.withUnsafeBytes { table.find($0, hash: stableHash($0)) }
     }
 
     /// Random insertions, replacements, appends and removals on few enough keys that they collide often.
-    private func run(seed: UInt64, keys: Int, steps: Int, check: Bool) -> KeyValueTable {
+    private func run(seed: UInt64, keys: Int, steps: Int, check: Bool) -> KeyTable<DigestedValue> {
         var generator = SeededGenerator(seed: seed)
-        var table = KeyValueTable()
+        var table = KeyTable<DigestedValue>()
         var model: [Bytes: [UInt8]] = [:]
         for step in 0..<steps {
             let key = Bytes("key-\(generator.below(keys))")
@@ -27,16 +27,15 @@ struct KeyValueTableTests {
                 model[key] = nil
             case (let position?, false):
                 if generator.chance(0.5) {
-                    value.withUnsafeBytes { table.replace(at: position, with: $0) }
+                    value.withUnsafeBytes { table[position].replace(with: $0) }
                     model[key] = value
                 } else {
-                    let count = value.withUnsafeBytes { table.append(at: position, $0) }
+                    table[position].value += value
                     model[key]? += value
-                    #expect(count == model[key]?.count)
                 }
             case (nil, true): #expect(model[key] == nil)
             case (nil, false):
-                key.withUnsafeBytes { table.insert($0, hash: stableHash($0), value: value) }
+                table.insert(key, hash: key.withUnsafeBytes(stableHash), DigestedValue(value: value))
                 model[key] = value
             }
             if check, step % 100 == 0 || step == steps - 1 { compare(table, model, keys: keys) }
@@ -44,11 +43,11 @@ struct KeyValueTableTests {
         return table
     }
 
-    private func compare(_ table: KeyValueTable, _ model: [Bytes: [UInt8]], keys: Int) {
+    private func compare(_ table: KeyTable<DigestedValue>, _ model: [Bytes: [UInt8]], keys: Int) {
         #expect(table.items.count == model.count)
         for number in 0..<keys {
             let key = Bytes("key-\(number)")
-            #expect(find(table, key).map { table.items[$0].value } == model[key])
+            #expect(find(table, key).map { table[$0].value } == model[key])
         }
     }
 
@@ -67,9 +66,9 @@ struct KeyValueTableTests {
 
     @Test("items are in insertion order, and the last one replaces a removed one")
     func places() {
-        var table = KeyValueTable()
+        var table = KeyTable<DigestedValue>()
         for key: Bytes in ["a", "b", "c", "d"] {
-            key.withUnsafeBytes { table.insert($0, hash: stableHash($0), value: []) }
+            table.insert(key, hash: key.withUnsafeBytes(stableHash), DigestedValue(value: []))
         }
         table.remove(at: 1)
         #expect(table.items.map(\.key) == ["a", "d", "c"])
@@ -81,9 +80,9 @@ struct KeyValueTableTests {
 
     @Test("colliding keys stay distinct, even when probing wraps around")
     func collisions() {
-        var table = KeyValueTable()
+        var table = KeyTable<DigestedValue>()
         let keys = (0..<40).map { Bytes("k\($0)") }
-        for key in keys { key.withUnsafeBytes { table.insert($0, hash: .max, value: Array($0)) } }
+        for key in keys { table.insert(key, hash: .max, DigestedValue(value: [])) }
         for removed in stride(from: 0, to: 40, by: 3) {
             let position = keys[removed].withUnsafeBytes { table.find($0, hash: .max) }
             table.remove(at: position!)

@@ -1,5 +1,3 @@
-import ByteCoding
-
 /// A hash table with deterministic iteration order.
 ///
 /// Items are stored densely in insertion order and found through an open-addressed index.
