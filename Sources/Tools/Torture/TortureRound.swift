@@ -57,8 +57,8 @@ struct TortureRound {
         FileTree.remove(folder)
         try AtomicFile.makeFolder(folder)
         do {
-            if let troupe = try entry.troupe(variant.options) {
-                try run(troupe)
+            if let factory = try entry.factory(variant.options) {
+                try run(factory)
             } else {
                 log.find("no player knows the operations of \(variant.system)")
             }
@@ -96,10 +96,10 @@ struct TortureRound {
 
     private var messages: String { "\(folder)/messages.txt" }
 
-    private mutating func run(_ troupe: some Troupe) throws {
+    private mutating func run(_ factory: some PlayerFactory) throws {
         log.count(.round)
         var conversations = (1...Self.players).map {
-            Conversation(troupe.player($0, random: random.split(UInt64($0))), log: log, node: $0 % nodes)
+            Conversation(factory.player($0, random: random.split(UInt64($0))), log: log, node: $0 % nodes)
         }
         let cluster = try TorturedCluster(launch, messages: messages)
         defer { cluster.nodes.stop() }

@@ -12,7 +12,7 @@ struct GroupStateTests {
     private var states = PartitionMap(count: 2, replicas: 1, nodes: 1).partitions.map {
         GroupState(partition: $0, partitioning: .hash)
     }
-    private var errands: [Command] = []
+    private var outbox: [Command] = []
     private let value = StoredValue().appending(7)
 
     private func place(of position: UInt64?) -> Int { states.firstIndex { $0.serves(position ?? 0) } ?? 0 }
@@ -25,10 +25,10 @@ struct GroupStateTests {
 
     @discardableResult
     private mutating func apply(_ command: Command) -> String {
-        text(states[place(of: command.position(by: .hash))].apply(command, fault: nil, errands: &errands))
+        text(states[place(of: command.position(by: .hash))].apply(command, fault: nil, outbox: &outbox))
     }
 
-    private mutating func runErrands() { while let errand = errands.popLast() { apply(errand) } }
+    private mutating func deliverOutbox() { while let command = outbox.popLast() { apply(command) } }
 
     private func read(_ key: Int64, at time: UInt64) -> String {
         text(states[place(of: Partitioning.hash.position(ofRow: key))].read(key, at: time, fault: nil))
@@ -41,14 +41,14 @@ struct GroupStateTests {
 
     private mutating func commit() -> String { apply(.commit(Decision(start: 10, commit: 20, primary: 0, keys: [1]))) }
 
-    @Test("a commit whose errand is lost reaches the other partition by its inquiry, and is then forgotten")
-    mutating func lostErrand() {
+    @Test("a commit whose message is lost reaches the other partition by its inquiry, and is then forgotten")
+    mutating func lostMessage() {
         prewrite(0)
         prewrite(1)
         let answer = commit()
         #expect(answer == "+COMMITTED" && read(1, at: 30) == "+WAIT" && read(1, at: 5) == "*1 :0")
-        errands = [.inquire(LockName(start: 10, key: 1, primary: 0))]
-        runErrands()
+        outbox = [.inquire(LockName(start: 10, key: 1, primary: 0))]
+        deliverOutbox()
         #expect(read(1, at: 30) == "*2 :1 :7" && read(1, at: 19) == "*1 :0" && states[0].contents.decisions.count == 0)
         let repeated = commit()
         #expect(repeated == "+COMMITTED")
@@ -61,7 +61,7 @@ struct GroupStateTests {
         prewrite(1)
         if isPrimaryFirst { prewrite(0) }
         apply(.inquire(LockName(start: 10, key: 1, primary: 0)))
-        runErrands()
+        deliverOutbox()
         if !isPrimaryFirst { prewrite(0) }
         let answer = commit()
         #expect(answer == "+ABORTED too-old" && read(0, at: 30) == "*1 :0" && read(1, at: 30) == "*1 :0")
@@ -86,29 +86,29 @@ struct GroupStateTests {
         prewrite(6, start: 30)
         prewrite(0, start: 30)
         apply(.reshape(position: 1 << 62, members: nil))
-        let heir = try #require(states[0].heirState)
+        let child = try #require(states[0].childState)
         #expect(
             [
-                heir.contents.locks.count, heir.contents.decisions.count, heir.contents.rows.count,
+                child.contents.locks.count, child.contents.decisions.count, child.contents.rows.count,
                 states[0].contents.locks.count,
             ] == [1, 1, 1, 1])
-        #expect(heir.contents.fence == 5 && heir.partition.epoch == 2 && !states[0].serves(row: 2))
+        #expect(child.contents.fence == 5 && child.partition.epoch == 2 && !states[0].serves(row: 2))
         var (pieces, restored, count) = (StatePieces(states[0]), GroupState?.none, 0)
         while !pieces.isDone {
             try GroupState.restore(&restored, piece: pieces.next(bytes: 1))
             count += 1
         }
-        #expect(count == 5 && restored?.digest == states[0].digest && restored?.heirState?.digest == heir.digest)
+        #expect(count == 5 && restored?.digest == states[0].digest && restored?.childState?.digest == child.digest)
     }
 
     @Test("a scan names the key to go on from, at a partition's end and at its count")
     func scan() {
         var state = GroupState(
             partition: PartitionMap(count: 1, replicas: 1, nodes: 1).partitions[0], partitioning: .range)
-        var errands: [Command] = []
+        var outbox: [Command] = []
         for key in ["a", "b", "c", "d"] as [Bytes] { _ = state.apply(.put(key: key, value: "1"), fault: nil) }
         _ = state.apply(
-            .reshape(position: Partitioning.range.position(of: "c"), members: nil), fault: nil, errands: &errands)
+            .reshape(position: Partitioning.range.position(of: "c"), members: nil), fault: nil, outbox: &outbox)
         func scan(_ to: Bytes, _ count: Int) -> String {
             text(state.scan(KeyRange(from: "", to: to, count: count), fault: nil))
         }

@@ -90,7 +90,7 @@ final class SteppedDatabase {
     func tick(_ count: Int) {
         settle()
         for _ in 0..<count {
-            now += nodes[0].station.options.tick
+            now += nodes[0].host.options.tick
             for node in nodes.indices where !down.contains(node) {
                 pass(node, .timer(DatabaseNode.tickTimer))
                 settle()

@@ -44,12 +44,12 @@ struct StoredPartitionsTests {
             var map = first(count)
             for _ in 0..<30 {
                 let old = map.partitions[random.below(map.partitions.count)]
-                var (state, errands) = (GroupState(partition: old, partitioning: .hash), [Command]())
+                var (state, outbox) = (GroupState(partition: old, partitioning: .hash), [Command]())
                 // Even halves begin where the partitions of a larger cluster would.
                 let middle = old.id.start + (old.last - old.id.start) / 2 + 1
                 let members: [NodeID]? = random.chance(0.5) ? old.members.reversed() : nil
-                _ = state.apply(.reshape(position: middle, members: members), fault: nil, errands: &errands)
-                var entries = [state.partition, state.heir?.partition].compactMap(\.self)
+                _ = state.apply(.reshape(position: middle, members: members), fault: nil, outbox: &outbox)
+                var entries = [state.partition, state.child?.partition].compactMap(\.self)
                 random.shuffle(&entries)
                 for entry in entries {
                     map.learn(entry)

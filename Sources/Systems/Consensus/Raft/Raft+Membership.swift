@@ -173,9 +173,9 @@ extension Raft {
     @usableFromInline
     mutating func leave(at now: Now, effects: inout Effects<Self>) {
         mustLeave = false
-        let heirs = peers.indices.filter { peers[$0].voice.contains(.incoming) }
-        if let heir = heirs.max(by: { peers[$0].progress.match < peers[$1].progress.match }) {
-            effects.send(.timeoutNow(TimeoutNow(term: currentTerm)), to: peers[heir].id, after: hardStateTicket)
+        let successors = peers.indices.filter { peers[$0].voice.contains(.incoming) }
+        if let successor = successors.max(by: { peers[$0].progress.match < peers[$1].progress.match }) {
+            effects.send(.timeoutNow(TimeoutNow(term: currentTerm)), to: peers[successor].id, after: hardStateTicket)
         }
         stepDown(at: now, effects: &effects)
         // This server no longer receives the log, so it won't learn the outcome of the entries after C_new.

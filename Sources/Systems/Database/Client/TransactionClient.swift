@@ -33,11 +33,11 @@ public struct TransactionClient: ProtocolClient {
         let action: DatabaseRequest.Action
     }
 
-    private typealias Courier = PartitionClient<Step>
-    /// The courier's timers have lower numbers.
+    private typealias Router = PartitionClient<Step>
+    /// The router's timers have lower numbers.
     private static let alarmTimer = TimerID(100)
 
-    private var courier: Courier
+    private var router: Router
     private let retries: RetryPolicy
     private var slots: [Slot?] = []
     private var freeSlots: [Int] = []
@@ -47,7 +47,7 @@ public struct TransactionClient: ProtocolClient {
     private var random = SeededGenerator(seed: 0)
 
     init(members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, retries: RetryPolicy) {
-        courier = Courier(members: members, preferred: preferred, timeoutNanoseconds: timeoutNanoseconds)
+        router = Router(members: members, preferred: preferred, timeoutNanoseconds: timeoutNanoseconds)
         self.retries = retries
     }
 
@@ -63,7 +63,7 @@ public struct TransactionClient: ProtocolClient {
             }
             let place = freeSlots.removeLast()
             slots[place] = Slot(
-                operation: operation, deadline: now.monotonic &+ courier.requests.timeout,
+                operation: operation, deadline: now.monotonic &+ router.requests.timeout,
                 run: TransactionRun(plan, retries: retries))
             advance(place, at: now, &effects) { run, _ in run.resume() }
         case .timer(Self.alarmTimer): ring(at: now, &effects)
@@ -132,12 +132,12 @@ public struct TransactionClient: ProtocolClient {
         pass(.invoke(OperationID(sentCount), action), at: now, &effects)
     }
 
-    /// Steps the courier, and hands the requests that it completes to their runs.
+    /// Steps the router, and hands the requests that it completes to their runs.
     private mutating func pass(
-        _ input: consuming ClientInput<Courier>, at now: Now, _ effects: inout ClientEffects<Self>
+        _ input: consuming ClientInput<Router>, at now: Now, _ effects: inout ClientEffects<Self>
     ) {
-        var inner = ClientEffects<Courier>()
-        courier.step(input, at: now, effects: &inner)
+        var inner = ClientEffects<Router>()
+        router.step(input, at: now, effects: &inner)
         var ended: [(Sent, Completion<DatabaseResponse>)] = []
         for effect in inner.list {
             switch effect {
@@ -153,7 +153,7 @@ public struct TransactionClient: ProtocolClient {
             && slots[origin.slot]?.run.generation == origin.generation
         {
             advance(origin.slot, at: now, &effects) { run, client in
-                run.receive(completion, to: origin.action, client.courier.routes, &client.random)
+                run.receive(completion, to: origin.action, client.router.routes, &client.random)
             }
         }
     }

@@ -8,36 +8,36 @@ extension Group {
     ///
     /// - Returns: whether the replica has to fetch the leader's state.
     mutating func follow(
-        _ body: GroupMessage.Body, of peer: NodeID, _ station: inout Station, _ effects: inout NodeEffects
+        _ body: GroupMessage.Body, of peer: NodeID, _ host: inout GroupHost, _ effects: inout NodeEffects
     ) -> Bool {
-        if quietSince == nil { restartTimeout(&station) }
-        (role, leader, quietSince) = (.follower, peer, station.now)
+        if quietSince == nil { restartTimeout(&host) }
+        (role, leader, quietSince) = (.follower, peer, host.now)
         switch body {
         case .append(let previous, let commit, let common, let round, let entries):
-            let agreement = merge(entries, after: previous, &station, &effects)
+            let agreement = merge(entries, after: previous, &host, &effects)
             if case .matched(let match) = agreement {
-                advance(to: min(commit, match), common: common, &station, &effects)
+                advance(to: min(commit, match), common: common, &host, &effects)
             }
-            let wait = station.options.fault == .skipSync ? .none : ticket
-            station.send(message(.answer(agreement, round: round)), to: peer, after: wait, &effects)
-        case .beat(let commit, let common): advance(to: min(commit, log.lastIndex), common: common, &station, &effects)
+            let wait = host.options.fault == .skipSync ? .none : ticket
+            host.send(message(.answer(agreement, round: round)), to: peer, after: wait, &effects)
+        case .beat(let commit, let common): advance(to: min(commit, log.lastIndex), common: common, &host, &effects)
         case .behind(let base):
             guard applied >= base else { return true }
-            station.send(message(.answer(.matched(applied), round: 0)), to: peer, after: ticket, &effects)
+            host.send(message(.answer(.matched(applied), round: 0)), to: peer, after: ticket, &effects)
         default: break
         }
         return false
     }
 
     private mutating func advance(
-        to index: LogIndex, common: LogIndex, _ station: inout Station, _ effects: inout NodeEffects
+        to index: LogIndex, common: LogIndex, _ host: inout GroupHost, _ effects: inout NodeEffects
     ) {
-        commit(through: index, &station, &effects)
-        if log.baseIndex < applied { compact(common: common, keeping: station.options.tailBytes) }
+        commit(through: index, &host, &effects)
+        if log.baseIndex < applied { compact(common: common, keeping: host.options.tailBytes) }
     }
 
     private mutating func merge(
-        _ entries: ContiguousArray<LogRecord>, after previous: SnapshotMark, _ station: inout Station,
+        _ entries: ContiguousArray<LogRecord>, after previous: SnapshotMark, _ host: inout GroupHost,
         _ effects: inout NodeEffects
     ) -> LogAgreement {
         // Applied entries are committed, so they match the leader's.
@@ -52,7 +52,7 @@ extension Group {
                 effects.count(.conflictTruncated)
             }
             for entry in entries[first...] { log.append(entry) }
-            store(from: index, &station, &effects)
+            store(from: index, &host, &effects)
         }
         return .matched(LogIndex(previous.index.rawValue + UInt64(entries.count)))
     }

@@ -41,36 +41,36 @@ extension Group {
 
     var isEstablished: Bool { applied >= leadership.firstIndex }
 
-    mutating func lead(_ station: inout Station, _ effects: inout NodeEffects) {
-        (role, leader) = (.leader, station.id)
-        leadership = Leadership(since: station.now, firstIndex: log.lastIndex.next, stored: log.lastIndex)
-        leadership.followers = members.filter { $0 != station.id }.map {
+    mutating func lead(_ host: inout GroupHost, _ effects: inout NodeEffects) {
+        (role, leader) = (.leader, host.id)
+        leadership = Leadership(since: host.now, firstIndex: log.lastIndex.next, stored: log.lastIndex)
+        leadership.followers = members.filter { $0 != host.id }.map {
             Leadership.Follower(id: $0, progress: Progress(window: Self.window, after: log.lastIndex))
         }
         // A partition's first leader and one that was handed the lead replace no lost leader.
         let replacesLeader = log.lastTag > Self.firstMark.tag && !isTakingOver && !state.isRetired
         if id == .catalogue || replacesLeader { effects.count(.leaderElected) }
         if id != .catalogue { effects.count(own: .partitionLeaderElected) }
-        append(Bytes(), &station)
+        append(Bytes(), &host)
     }
 
-    mutating func markDirty(_ station: inout Station) {
+    mutating func markDirty(_ host: inout GroupHost) {
         guard !leadership.isDirty else { return }
         leadership.isDirty = true
-        station.dirty.append(id)
+        host.dirty.append(id)
     }
 
-    private mutating func append(_ payload: Bytes, _ station: inout Station) {
+    private mutating func append(_ payload: Bytes, _ host: inout GroupHost) {
         log.append(
             LogRecord(index: log.lastIndex.next, tag: term.rawValue, kind: EntryKind.command.rawValue, payload: payload)
         )
         leadership.backlogBytes += payload.count
-        markDirty(&station)
+        markDirty(&host)
     }
 
     /// Appends a command, whose client is answered when it is applied.
     mutating func propose(
-        _ payload: Bytes, for token: RequestToken?, _ station: inout Station, _ effects: inout NodeEffects
+        _ payload: Bytes, for token: RequestToken?, _ host: inout GroupHost, _ effects: inout NodeEffects
     ) {
         guard log.lastIndex.rawValue - applied.rawValue < Self.backlog.entries,
             leadership.backlogBytes < Self.backlog.bytes
@@ -79,22 +79,22 @@ extension Group {
             if let token { effects.reply(.refusal(.overloaded), to: token) }
             return
         }
-        append(payload, &station)
+        append(payload, &host)
         if let token { proposals.append(Proposal(index: log.lastIndex, term: term.rawValue, token: token)) }
     }
 
-    mutating func storeProposals(_ station: inout Station, _ effects: inout NodeEffects) {
+    mutating func storeProposals(_ host: inout GroupHost, _ effects: inout NodeEffects) {
         guard leadership.stored < log.lastIndex else { return }
-        store(from: leadership.stored.next, &station, &effects)
+        store(from: leadership.stored.next, &host, &effects)
         leadership.stored = log.lastIndex
-        station.unsynced.append((ticket, id, term, log.lastIndex))
+        host.unsynced.append((ticket, id, term, log.lastIndex))
     }
 
     /// Logs the new entries, and sends each follower those that it lacks and the round that reads wait for.
-    mutating func replicate(_ station: inout Station, _ effects: inout NodeEffects) {
+    mutating func replicate(_ host: inout GroupHost, _ effects: inout NodeEffects) {
         guard role == .leader else { return }
         leadership.isDirty = false
-        storeProposals(&station, &effects)
+        storeProposals(&host, &effects)
         leadership.round = max(leadership.round, leadership.reads.all.last?.round ?? 0)
         var shared: (entries: ContiguousArray<LogRecord>, bytes: Int) = ([], 0)
         for place in leadership.followers.indices {
@@ -106,23 +106,23 @@ extension Group {
                         from: next, through: log.lastIndex, count: Self.batch.entries, bytes: Self.batch.bytes)
                     shared.bytes = shared.entries.reduce(0) { $0 + $1.payload.count + 16 }
                 }
-                send(shared.entries, bytes: shared.bytes, to: place, &station, &effects)
+                send(shared.entries, bytes: shared.bytes, to: place, &host, &effects)
             }
             let isProbeDue =
                 leadership.followers[place].progress.mode == .probe && leadership.followers[place].progress.isReady
             if isProbeDue || leadership.mustAnnounce
                 || leadership.followers[place].progress.sentRound < leadership.round
             {
-                send([], bytes: 0, to: place, &station, &effects)
+                send([], bytes: 0, to: place, &host, &effects)
             }
         }
         leadership.mustAnnounce = false
-        if quorum == 1 { answerReads(&station, &effects) }
+        if quorum == 1 { answerReads(&host, &effects) }
     }
 
     /// Sends AppendEntries. A probe has no entries, so a node that is down costs little.
     private mutating func send(
-        _ entries: ContiguousArray<LogRecord>, bytes: Int, to place: Int, _ station: inout Station,
+        _ entries: ContiguousArray<LogRecord>, bytes: Int, to place: Int, _ host: inout GroupHost,
         _ effects: inout NodeEffects
     ) {
         var previous = leadership.followers[place].progress.previous
@@ -130,13 +130,13 @@ extension Group {
             previous = .zero
             if leadership.followers[place].progress.mode != .snapshot {
                 leadership.followers[place].progress.mode = .snapshot
-                station.send(message(.behind(base: log.baseIndex)), to: leadership.followers[place].id, &effects)
+                host.send(message(.behind(base: log.baseIndex)), to: leadership.followers[place].id, &effects)
             }
         }
         let body = GroupMessage.Body.append(
             previous: SnapshotMark(index: previous, tag: log.tag(at: previous) ?? 0), commit: applied, common: common,
             round: leadership.round, entries)
-        station.send(message(body), to: leadership.followers[place].id, bytes: bytes, &effects)
+        host.send(message(body), to: leadership.followers[place].id, bytes: bytes, &effects)
         leadership.followers[place].progress.sentRound = leadership.round
         if !entries.isEmpty || leadership.followers[place].progress.mode == .probe {
             leadership.followers[place].progress.sent(through: entries.last?.index ?? previous)
@@ -149,7 +149,7 @@ extension Group {
     }
 
     mutating func acknowledged(
-        _ agreement: LogAgreement, round: UInt64, by peer: NodeID, _ station: inout Station,
+        _ agreement: LogAgreement, round: UInt64, by peer: NodeID, _ host: inout GroupHost,
         _ effects: inout NodeEffects
     ) {
         guard role == .leader,
@@ -159,8 +159,8 @@ extension Group {
         let isNew = leadership.followers[place].progress.answered(agreement, of: log)
         let known = leadership.followers[place].progress.acknowledgedRound
         leadership.followers[place].progress.acknowledgedRound = max(known, min(round, leadership.round))
-        if leadership.followers[place].progress.next <= log.lastIndex { markDirty(&station) }
-        isNew ? advanceCommit(&station, &effects) : answerReads(&station, &effects)
+        if leadership.followers[place].progress.next <= log.lastIndex { markDirty(&host) }
+        isNew ? advanceCommit(&host, &effects) : answerReads(&host, &effects)
     }
 
     /// The highest value that a quorum has reached.
@@ -174,27 +174,27 @@ extension Group {
     }
 
     /// Commits what is durable on a quorum, if it reaches into this term.
-    mutating func advanceCommit(_ station: inout Station, _ effects: inout NodeEffects) {
+    mutating func advanceCommit(_ host: inout GroupHost, _ effects: inout NodeEffects) {
         let match = LogIndex(
             reachedByQuorum(own: leadership.durable.rawValue) { leadership.followers[$0].progress.match.rawValue })
         if match > applied, match >= leadership.firstIndex {
             for index in max(applied.next, leadership.firstIndex).rawValue...match.rawValue {
                 leadership.backlogBytes -= log[LogIndex(index)].payload.count
             }
-            commit(through: match, &station, &effects)
+            commit(through: match, &host, &effects)
         }
-        compact(common: common, keeping: station.options.tailBytes)
-        answerReads(&station, &effects)
+        compact(common: common, keeping: host.options.tailBytes)
+        answerReads(&host, &effects)
     }
 
     /// Sends heartbeats. Steps down without a quorum, or for the first member once that is up to date.
-    mutating func beat(_ station: inout Station, _ effects: inout NodeEffects) {
+    mutating func beat(_ host: inout GroupHost, _ effects: inout NodeEffects) {
         guard
-            members.count(where: station.isAlive) >= quorum
-                || station.now < leadership.since + station.options.electionTimeout
+            members.count(where: host.isAlive) >= quorum
+                || host.now < leadership.since + host.options.electionTimeout
         else {
             countLoss(&effects)
-            stepDown(&station, &effects)
+            stepDown(&host, &effects)
             return abandonProposals(&effects)
         }
         for place in leadership.followers.indices {
@@ -204,28 +204,28 @@ extension Group {
                 || leadership.followers[place].progress.acknowledgedRound < leadership.ticked.round
             leadership.followers[place].isLate = isLate || match < leadership.firstIndex
             if leadership.followers[place].progress.mode == .snapshot {
-                station.send(message(.behind(base: log.baseIndex)), to: peer, &effects)
+                host.send(message(.behind(base: log.baseIndex)), to: peer, &effects)
             }
             if isLate {
-                send([], bytes: 0, to: place, &station, &effects)
+                send([], bytes: 0, to: place, &host, &effects)
             } else {
-                station.send(message(.beat(commit: min(applied, match), common: common)), to: peer, &effects)
+                host.send(message(.beat(commit: min(applied, match), common: common)), to: peer, &effects)
             }
         }
         leadership.ticked = (leadership.stored, leadership.round)
-        yieldToFirstMember(&station, &effects)
+        yieldToFirstMember(&host, &effects)
     }
 
-    private mutating func yieldToFirstMember(_ station: inout Station, _ effects: inout NodeEffects) {
+    private mutating func yieldToFirstMember(_ host: inout GroupHost, _ effects: inout NodeEffects) {
         // After a later election the pause keeps a member that can't win from interrupting the group all the time.
-        guard members[0] != station.id, !leadership.followers[0].isLate, station.isAlive(members[0]), !state.isRetired,
-            term.rawValue == 1 || station.now >= leadership.since + 4 * station.options.electionTimeout
+        guard members[0] != host.id, !leadership.followers[0].isLate, host.isAlive(members[0]), !state.isRetired,
+            term.rawValue == 1 || host.now >= leadership.since + 4 * host.options.electionTimeout
         else { return }
-        replicate(&station, &effects)
+        replicate(&host, &effects)
         guard leadership.followers[0].progress.mode == .replicate, leadership.followers[0].progress.next > log.lastIndex
         else { return }
-        station.send(message(.takeOver), to: members[0], &effects)
+        host.send(message(.takeOver), to: members[0], &effects)
         if id == .catalogue { effects.count(.leadershipTransferred) }
-        stepDown(&station, &effects)
+        stepDown(&host, &effects)
     }
 }

@@ -44,25 +44,25 @@ struct ReadClock: Sendable {
 extension Group {
     private static let mostWaitingReads = 1 << 16
 
-    mutating func read(for reader: WaitingRead.Reader, _ station: inout Station, _ effects: inout NodeEffects) {
+    mutating func read(for reader: WaitingRead.Reader, _ host: inout GroupHost, _ effects: inout NodeEffects) {
         guard leadership.reads.count < Self.mostWaitingReads else {
             if case .client(_, let token) = reader { effects.reply(.refusal(.overloaded), to: token) }
             return effects.count(.refused)
         }
-        if station.options.fault == .skipConfirmation, case .client(_, let token) = reader {
+        if host.options.fault == .skipConfirmation, case .client(_, let token) = reader {
             return effects.reply(evaluate(reader, fault: nil), to: token)
         }
         leadership.reads.append(WaitingRead(reader: reader, index: log.lastIndex, round: leadership.round + 1))
-        evaluateReads(&station)
-        markDirty(&station)
+        evaluateReads(&host)
+        markDirty(&host)
     }
 
     /// Finds the answers of the reads that follow the last applied entry.
-    mutating func evaluateReads(_ station: inout Station) {
+    mutating func evaluateReads(_ host: inout GroupHost) {
         while leadership.evaluatedReads < leadership.reads.count,
             leadership.reads[leadership.evaluatedReads].index <= applied
         {
-            let response = evaluate(leadership.reads[leadership.evaluatedReads].reader, fault: station.options.fault)
+            let response = evaluate(leadership.reads[leadership.evaluatedReads].reader, fault: host.options.fault)
             leadership.reads[leadership.evaluatedReads].response = response
             leadership.evaluatedReads += 1
         }
@@ -82,14 +82,14 @@ extension Group {
     }
 
     /// Sends the answers whose round a quorum has acknowledged.
-    mutating func answerReads(_ station: inout Station, _ effects: inout NodeEffects) {
+    mutating func answerReads(_ host: inout GroupHost, _ effects: inout NodeEffects) {
         guard leadership.evaluatedReads > 0 else { return }
         let confirmed = reachedByQuorum(own: leadership.round) { leadership.followers[$0].progress.acknowledgedRound }
         while leadership.evaluatedReads > 0, let read = leadership.reads.first, read.round <= confirmed {
             switch (read.reader, read.response.answer) {
             case (.client(_, let token), _): effects.reply(read.response, to: token)
             case (.leader(let group, let term), .plain(.integer(let time))):
-                station.errands.append(.time(group, term, UInt64(time)))
+                host.outbox.append(.time(group, term, UInt64(time)))
             case (.leader, _): break
             }
             leadership.reads.removeFirst()

@@ -5,7 +5,7 @@ import Replication
 
 /// A node's replica of one Raft group (Ongaro & Ousterhout 2014), with pre-vote, check-quorum and read-index.
 ///
-/// It has no timer, link or file of its own; see ``Station``. Its members are fixed, and it applies each entry as soon as
+/// It has no timer, link or file of its own; see ``GroupHost``. Its members are fixed, and it applies each entry as soon as
 /// it is committed.
 struct Group: Sendable {
     enum Role: Sendable { case follower, preCandidate, candidate, leader }
@@ -59,18 +59,18 @@ struct Group: Sendable {
     func message(_ body: GroupMessage.Body) -> GroupMessage { GroupMessage(group: id, term: term, body: body) }
 
     /// Logs the entries from an index on, which replace any that the node's log has there.
-    mutating func store(from first: LogIndex, _ station: inout Station, _ effects: inout NodeEffects) {
-        forEachRecord(from: first) { ticket = station.log($0, $1, &effects) }
+    mutating func store(from first: LogIndex, _ host: inout GroupHost, _ effects: inout NodeEffects) {
+        forEachRecord(from: first) { ticket = host.log($0, $1, &effects) }
     }
 
     /// Applies the entries through a committed index, and answers their clients.
-    mutating func commit(through last: LogIndex, _ station: inout Station, _ effects: inout NodeEffects) {
+    mutating func commit(through last: LogIndex, _ host: inout GroupHost, _ effects: inout NodeEffects) {
         while applied < last {
-            let (hadHeir, errands) = (state.heirStart != nil, station.errands.count)
+            let (hadChild, queued) = (state.childStart != nil, host.outbox.count)
             let entry = log[applied.next]
-            let response = apply(entry, fault: station.options.fault, errands: &station.errands)
-            if role != .leader, station.errands.count > errands {
-                station.errands.removeLast(station.errands.count - errands)
+            let response = apply(entry, fault: host.options.fault, outbox: &host.outbox)
+            if role != .leader, host.outbox.count > queued {
+                host.outbox.removeLast(host.outbox.count - queued)
             }
             // An entry of an earlier term can't follow this one in any log.
             while !proposals.isEmpty, proposals[0].index <= applied || proposals[0].term < entry.tag {
@@ -78,13 +78,13 @@ struct Group: Sendable {
                 effects.reply(isOwn ? response : .refusal(.noLeader), to: proposals[0].token)
                 proposals.removeFirst()
             }
-            if !hadHeir, state.heirStart != nil { handOver(&station, &effects) }
-            if !leadership.reads.isEmpty { evaluateReads(&station) }
+            if !hadChild, state.childStart != nil { handOver(&host, &effects) }
+            if !leadership.reads.isEmpty { evaluateReads(&host) }
         }
     }
 
     /// Applies the next entry.
-    mutating func apply(_ entry: LogRecord, fault: DatabaseFault?, errands: inout [Command]) -> DatabaseResponse {
+    mutating func apply(_ entry: LogRecord, fault: DatabaseFault?, outbox: inout [Command]) -> DatabaseResponse {
         applied = entry.index
         tailBytes += entry.payload.count + 32
         guard !entry.payload.isEmpty else { return .done }
@@ -95,22 +95,22 @@ struct Group: Sendable {
                 return state.apply(command, fault: fault)
             }
         } else if let command = try? Command(decoding: entry.payload) {
-            return state.apply(command, fault: fault, errands: &errands)
+            return state.apply(command, fault: fault, outbox: &outbox)
         }
         return .refusal(.rejected("malformed command"))
     }
 
     /// Founds the group that a split or move has just handed keys to.
-    private mutating func handOver(_ station: inout Station, _ effects: inout NodeEffects) {
-        guard let heir = state.heirState else { return }
+    private mutating func handOver(_ host: inout GroupHost, _ effects: inout NodeEffects) {
+        guard let child = state.childState else { return }
         // Recovery has to found it before it meets the new group's records.
-        station.log(.applied, GroupMark(id, appliedMark).encoded(), &effects)
-        let staying = heir.partition.members.filter(members.contains)
-        station.heirs.append((heir, staying.first { $0 == leader } ?? staying.first ?? heir.partition.members[0]))
+        host.log(.applied, GroupMark(id, appliedMark).encoded(), &effects)
+        let staying = child.partition.members.filter(members.contains)
+        host.children.append((child, staying.first { $0 == leader } ?? staying.first ?? child.partition.members[0]))
         guard role == .leader else { return }
         effects.count(own: state.isRetired ? .partitionMoved : .partitionSplit)
         leadership.mustAnnounce = true
-        markDirty(&station)
+        markDirty(&host)
     }
 
     /// Discards applied entries that all members have, and any beyond the size of the state. A member that needs

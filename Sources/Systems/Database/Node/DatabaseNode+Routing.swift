@@ -1,6 +1,6 @@
 import ProtocolKit
 
-// Finding the leader for a request or an errand.
+// Finding the leader for a request or another group's command.
 extension DatabaseNode {
     private enum Route {
         /// The node leads the group at this place.
@@ -9,7 +9,7 @@ extension DatabaseNode {
         case unknown
     }
 
-    /// How often an errand is sent on. Its origin repeats one that is lost.
+    /// How often a command is sent on. Its origin repeats one that is lost.
     static let mostHops: UInt8 = 3
 
     /// - Parameter position: nil for the catalogue's group.
@@ -18,10 +18,10 @@ extension DatabaseNode {
         guard let place = store.place(covering: position) else {
             return route(among: store.groups[0].state.catalogue.partitions[store.catalogue.place(of: position)].members)
         }
-        guard store.groups[place].state.isRetired, station.options.fault != .keepOldRange else {
+        guard store.groups[place].state.isRetired, host.options.fault != .keepOldRange else {
             return route(toGroupAt: place)
         }
-        return route(among: store.groups[place].state.heir?.partition.members ?? [])
+        return route(among: store.groups[place].state.child?.partition.members ?? [])
     }
 
     private func route(toGroupAt place: Int) -> Route {
@@ -30,7 +30,7 @@ extension DatabaseNode {
     }
 
     private func route(among members: [NodeID]) -> Route {
-        members.first { $0 != station.id && station.isAlive($0) }.map { .node($0) } ?? .unknown
+        members.first { $0 != host.id && host.isAlive($0) }.map { .node($0) } ?? .unknown
     }
 
     mutating func accept(_ request: DatabaseRequest, _ token: RequestToken, _ effects: inout NodeEffects) {
@@ -39,7 +39,7 @@ extension DatabaseNode {
         }
         if let reason = objection(to: request) { return effects.reply(.refusal(.rejected(reason)), to: token) }
         switch route(to: request.position(by: store.partitioning)) {
-        case .here(let place): store.groups[place].serve(request, token, &station, &effects)
+        case .here(let place): store.groups[place].serve(request, token, &host, &effects)
         case .node(let leader):
             effects.count(.redirected)
             effects.reply(.refusal(.redirect(leader)), to: token)
@@ -52,9 +52,9 @@ extension DatabaseNode {
         case .range where store.partitioning == .hash: "keys are partitioned by hash; a scan needs the option by=range"
         case .split where store.catalogue.partitions.count >= PartitionMap.mostPartitions:
             "there are \(PartitionMap.mostPartitions) partitions already"
-        case .move(_, let members) where !Partition.areMembers(members, of: station.nodes):
-            "the members are different nodes from 0 to \(station.nodes - 1)"
-        case .move(_, let members) where members.count(where: station.isAlive) <= members.count / 2:
+        case .move(_, let members) where !Partition.areMembers(members, of: host.nodes):
+            "the members are different nodes from 0 to \(host.nodes - 1)"
+        case .move(_, let members) where members.count(where: host.isAlive) <= members.count / 2:
             "most of these nodes are down or out of reach"
         case .read(let time, _), .prewrite(let time, _, _), .commitOne(let time, _): objection(to: time)
         case .commit(let decision): objection(to: decision.commit)
@@ -70,7 +70,7 @@ extension DatabaseNode {
     private var listing: PartitionListing {
         let entries = store.catalogue.partitions.map { partition in
             switch route(to: partition.id.start) {
-            case .here: (partition, station.id)
+            case .here: (partition, host.id)
             case .node(let leader): (partition, leader)
             case .unknown: (partition, partition.members[0])
             }
@@ -78,12 +78,12 @@ extension DatabaseNode {
         return PartitionListing(partitioning: store.partitioning, entries: entries)
     }
 
-    mutating func deliver(_ errand: Command, hops: UInt8, _ effects: inout NodeEffects) {
-        switch route(to: errand.position(by: store.partitioning)) {
-        case .here(let place): store.groups[place].run(errand, &station, &effects)
+    mutating func deliver(_ command: Command, hops: UInt8, _ effects: inout NodeEffects) {
+        switch route(to: command.position(by: store.partitioning)) {
+        case .here(let place): store.groups[place].run(command, &host, &effects)
         case .node(let leader) where hops > 0:
-            station.send(
-                GroupMessage(group: .catalogue, term: .zero, body: .errand(errand, hops: hops - 1)), to: leader,
+            host.send(
+                GroupMessage(group: .catalogue, term: .zero, body: .command(command, hops: hops - 1)), to: leader,
                 &effects)
         case .node, .unknown: break
         }

@@ -8,16 +8,16 @@ extension DatabaseNode {
         let catalogue = store.catalogue
         for place in store.groups.indices {
             if store.groups[place].role == .leader {
-                store.groups[place].tend(catalogue, &station, &effects)
-                store.groups[place].beat(&station, &effects)
+                store.groups[place].tend(catalogue, &host, &effects)
+                store.groups[place].beat(&host, &effects)
             } else {
-                store.groups[place].watchLeader(&station, &effects)
+                store.groups[place].watchLeader(&host, &effects)
             }
         }
-        if station.now >= churn.due { reshapeAtRandom(catalogue, &effects) }
+        if host.now >= churn.due { reshapeAtRandom(catalogue, &effects) }
         tendTransfers(&effects)
         isHeartbeatDue = true
-        effects.setTimer(Self.tickTimer, at: station.now + station.options.tick)
+        effects.setTimer(Self.tickTimer, at: host.now + host.options.tick)
     }
 
     /// Drops the groups that later ones have taken over from.
@@ -27,12 +27,12 @@ extension DatabaseNode {
         let obsolete = store.groups.indices.filter { store.catalogue.isObsolete(store.groups[$0].id) }
         guard !obsolete.isEmpty else { return }
         for place in obsolete {
-            store.groups[place].stepDown(&station, &effects)
+            store.groups[place].stepDown(&host, &effects)
             store.groups[place].abandonProposals(&effects)
         }
         // After a restart the catalogue must still show why the groups are gone.
-        station.log(.applied, GroupMark(.catalogue, store.groups[0].appliedMark).encoded(), &effects)
-        station.log(.pruned, Bytes(), &effects)
+        host.log(.applied, GroupMark(.catalogue, store.groups[0].appliedMark).encoded(), &effects)
+        host.log(.pruned, Bytes(), &effects)
         store.prune()
     }
 
@@ -40,25 +40,25 @@ extension DatabaseNode {
     /// changes the leader.
     private mutating func reshapeAtRandom(_ catalogue: PartitionMap, _ effects: inout NodeEffects) {
         let led = store.groups.indices.dropFirst().filter {
-            store.groups[$0].role == .leader && store.groups[$0].state.heir == nil
+            store.groups[$0].role == .leader && store.groups[$0].state.child == nil
         }
         if !led.isEmpty {
-            let place = led[station.random.below(led.count)]
+            let place = led[host.random.below(led.count)]
             var members = store.groups[place].members
-            let spare = (0..<UInt32(station.nodes)).map(NodeID.init).filter {
-                station.isAlive($0) && !members.contains($0)
+            let spare = (0..<UInt32(host.nodes)).map(NodeID.init).filter {
+                host.isAlive($0) && !members.contains($0)
             }
             let first = members.removeFirst()
-            members.append(spare.isEmpty ? first : spare[station.random.below(spare.count)])
-            if station.random.chance(0.5) {
-                store.groups[place].split(within: catalogue, &station, &effects)
+            members.append(spare.isEmpty ? first : spare[host.random.below(spare.count)])
+            if host.random.chance(0.5) {
+                store.groups[place].split(within: catalogue, &host, &effects)
             } else {
                 store.groups[place].run(
-                    .reshape(position: store.groups[place].id.start, members: members), &station, &effects)
+                    .reshape(position: store.groups[place].id.start, members: members), &host, &effects)
             }
         }
         churn.count += 1
-        let pause = churn.count == station.options.churnLimit ? nil : station.options.churnPause
-        churn.due = pause.map { station.now + $0 } ?? .max
+        let pause = churn.count == host.options.churnLimit ? nil : host.options.churnPause
+        churn.due = pause.map { host.now + $0 } ?? .max
     }
 }

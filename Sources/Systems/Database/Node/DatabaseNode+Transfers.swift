@@ -50,7 +50,7 @@ extension DatabaseNode {
 
     /// Repeats requests, and gives up transfers that have stood still for an election timeout.
     mutating func tendTransfers(_ effects: inout NodeEffects) {
-        let (now, options) = (station.now, station.options)
+        let (now, options) = (host.now, host.options)
         transfers.loans.removeAll { now >= $0.askedAt + options.electionTimeout }
         for place in transfers.fetches.indices.reversed() {
             if now >= transfers.fetches[place].movedAt + options.electionTimeout {
@@ -66,13 +66,13 @@ extension DatabaseNode {
 
     private mutating func beginFetches(_ effects: inout NodeEffects) {
         while transfers.fetches.count < Transfers.mostFetches, let wish = transfers.queued.popFirst() {
-            guard applied(in: wish.group) == wish.applied, station.isAlive(wish.source) else {
+            guard applied(in: wish.group) == wish.applied, host.isAlive(wish.source) else {
                 transfers.known.remove(wish.group)
                 continue
             }
             transfers.fetches.append(
                 Transfers.Fetch(
-                    group: wish.group, source: wish.source, number: station.random.next(), movedAt: station.now))
+                    group: wish.group, source: wish.source, number: host.random.next(), movedAt: host.now))
             ask(transfers.fetches.count - 1, &effects)
         }
     }
@@ -80,7 +80,7 @@ extension DatabaseNode {
     private mutating func ask(_ place: Int, _ effects: inout NodeEffects) {
         let body = GroupMessage.Body.fetch(
             transfer: transfers.fetches[place].number, number: UInt32(transfers.fetches[place].pieces.count))
-        station.send(
+        host.send(
             GroupMessage(group: transfers.fetches[place].group, term: .zero, body: body),
             to: transfers.fetches[place].source, &effects)
     }
@@ -97,13 +97,13 @@ extension DatabaseNode {
         guard let found else { return }
         var loan = transfers.loans.remove(at: found)
         if number == loan.count {
-            (loan.last, loan.count) = (loan.rest.next(bytes: station.options.pieceBytes), number + 1)
+            (loan.last, loan.count) = (loan.rest.next(bytes: host.options.pieceBytes), number + 1)
         }
         if number == loan.count - 1 {
-            loan.askedAt = station.now
+            loan.askedAt = host.now
             let body = GroupMessage.Body.piece(
                 transfer: transfer, number: number, loan.mark, loan.last, isLast: loan.rest.isDone)
-            station.send(
+            host.send(
                 GroupMessage(group: group, term: .zero, body: body), to: peer, bytes: loan.last.count, &effects)
         }
         if !loan.rest.isDone { transfers.loans.append(loan) }
@@ -112,8 +112,8 @@ extension DatabaseNode {
     /// The state of a replica, or the first state of a group that a replica has handed keys to.
     private func lendable(_ group: GroupID) -> (GroupState, SnapshotMark)? {
         if let place = store.place(of: group) { return (store.groups[place].state, store.groups[place].appliedMark) }
-        let place = store.groups.indices.first { store.groups[$0].state.heir?.partition.id == group }
-        return place.flatMap { store.groups[$0].state.heirState }.map { ($0, Group.firstMark) }
+        let place = store.groups.indices.first { store.groups[$0].state.child?.partition.id == group }
+        return place.flatMap { store.groups[$0].state.childState }.map { ($0, Group.firstMark) }
     }
 
     mutating func take(_ part: GroupMessage, from peer: NodeID, _ effects: inout NodeEffects) {
@@ -123,7 +123,7 @@ extension DatabaseNode {
         else { return }
         let isSound = (try? GroupState.restore(&transfers.fetches[place].state, piece: data)) != nil
         transfers.fetches[place].pieces.append(data)
-        (transfers.fetches[place].mark, transfers.fetches[place].movedAt) = (mark, station.now)
+        (transfers.fetches[place].mark, transfers.fetches[place].movedAt) = (mark, host.now)
         guard isLast || !isSound else { return ask(place, &effects) }
         let fetch = transfers.fetches.remove(at: place)
         transfers.known.remove(fetch.group)
@@ -137,17 +137,17 @@ extension DatabaseNode {
         _ state: GroupState, at mark: SnapshotMark, pieces: [Bytes], _ effects: inout NodeEffects
     ) {
         let id = state.partition.id
-        guard !store.catalogue.isObsolete(id), state.partition.members.contains(station.id),
+        guard !store.catalogue.isObsolete(id), state.partition.members.contains(host.id),
             mark.index > applied(in: id) ?? .zero
         else { return }
         if let place = store.place(of: id) {
             guard store.groups[place].role != .leader else { return }
             store.groups[place].abandonProposals(&effects)
         }
-        for (place, piece) in pieces.enumerated() { station.log(place == 0 ? .firstPiece : .piece, piece, &effects) }
-        let ticket = station.log(.installed, GroupMark(id, mark).encoded(), &effects)
+        for (place, piece) in pieces.enumerated() { host.log(place == 0 ? .firstPiece : .piece, piece, &effects) }
+        let ticket = host.log(.installed, GroupMark(id, mark).encoded(), &effects)
         store.install(state, at: mark)
-        for case let name? in [id, state.heir?.partition.id] {
+        for case let name? in [id, state.child?.partition.id] {
             if let place = store.place(of: name) { store.groups[place].ticket = ticket }
         }
         effects.count(.snapshotInstalled)

@@ -7,7 +7,7 @@ struct StatePieces: Sendable {
 
     init(_ state: GroupState) { rest = state }
 
-    var isDone: Bool { hasBegun && rest.contents.isEmpty && rest.heir?.contents.isEmpty != false }
+    var isDone: Bool { hasBegun && rest.contents.isEmpty && rest.child?.contents.isEmpty != false }
 
     /// About `bytes` of the state.
     mutating func next(bytes: Int) -> Bytes {
@@ -15,11 +15,11 @@ struct StatePieces: Sendable {
         if !hasBegun {
             hasBegun = true
             writer.write(rest.partition, rest.partitioning == .range, rest.contents.fence)
-            writer.write(rest.heir?.partition, rest.heir?.contents.fence ?? 0)
+            writer.write(rest.child?.partition, rest.child?.contents.fence ?? 0)
             writer.write(rest.catalogue.partitions)
         }
         rest.contents.drain(from: 0, into: &writer, bytes: bytes)
-        rest.heir?.contents.drain(from: Contents.tags, into: &writer, bytes: bytes)
+        rest.child?.contents.drain(from: Contents.tags, into: &writer, bytes: bytes)
         return writer.bytes()
     }
 }
@@ -34,8 +34,8 @@ extension GroupState {
                 let tag = try reader.read(UInt8.self)
                 if tag < Contents.tags {
                     try restored.contents.restore(table: tag, from: &reader)
-                } else if tag < 2 * Contents.tags, restored.heir != nil {
-                    try restored.heir?.contents.restore(table: tag - Contents.tags, from: &reader)
+                } else if tag < 2 * Contents.tags, restored.child != nil {
+                    try restored.child?.contents.restore(table: tag - Contents.tags, from: &reader)
                 } else {
                     throw .unknownTag(what: "item of a partition", value: UInt64(tag))
                 }
@@ -48,8 +48,8 @@ extension GroupState {
     private static func empty(after reader: inout ByteReader) throws(WireError) -> GroupState {
         var state = GroupState(partition: try reader.read(), partitioning: try reader.readBool() ? .range : .hash)
         state.contents.fence = try reader.read()
-        let (heir, fence): (Partition?, UInt64) = (try reader.readOptional(), try reader.read())
-        state.heir = heir.map { Heir(partition: $0, contents: Contents(fence: fence)) }
+        let (child, fence): (Partition?, UInt64) = (try reader.readOptional(), try reader.read())
+        state.child = child.map { Child(partition: $0, contents: Contents(fence: fence)) }
         let listed: [Partition] = try reader.readList(
             limit: 4 * PartitionMap.mostPartitions, of: "number of partitions")
         for partition in listed { state.catalogue.learn(partition) }

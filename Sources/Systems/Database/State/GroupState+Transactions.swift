@@ -13,7 +13,7 @@ extension GroupState {
     }
 
     /// Applies a step of a transaction whose first key is in this partition.
-    mutating func transact(_ command: Command, fault: DatabaseFault?, errands: inout [Command]) -> DatabaseResponse {
+    mutating func transact(_ command: Command, fault: DatabaseFault?, outbox: inout [Command]) -> DatabaseResponse {
         switch command {
         case .prewrite(let start, let primary, let writes):
             if let objection = objection(to: writes, start: start) { return objection }
@@ -26,10 +26,10 @@ extension GroupState {
             }
             for write in writes { install(write, of: start, at: commit) }
             return .committed
-        case .commit(let decision): return decide(decision, errands: &errands)
+        case .commit(let decision): return decide(decision, outbox: &outbox)
         case .resolve(let name, let commit):
             release(name.key, start: name.start, commit: commit)
-            if commit != nil { errands.append(.resolved(name)) }
+            if commit != nil { outbox.append(.resolved(name)) }
         case .resolved(let name):
             guard var decision = contents.decisions.remove(at: position(name.primary), name.start.encoded()) else {
                 break
@@ -43,7 +43,7 @@ extension GroupState {
                 // The primary's prewrite may still be on its way.
                 contents.fence = max(contents.fence, name.start)
             }
-            errands.append(.resolve(name, commit: decision?.commit))
+            outbox.append(.resolve(name, commit: decision?.commit))
         case .reshape, .publish, .handedOver, .askTime, .time: break
         }
         return .done
@@ -68,7 +68,7 @@ extension GroupState {
     }
 
     /// Commits if the primary key is still locked, and tells the partitions of the other keys.
-    private mutating func decide(_ request: Decision, errands: inout [Command]) -> DatabaseResponse {
+    private mutating func decide(_ request: Decision, outbox: inout [Command]) -> DatabaseResponse {
         guard let lock = contents.locks.value(at: position(request.primary)), lock.start == request.start else {
             return hasCommitted(request.primary, start: request.start) ? .committed : .aborted(.tooOld)
         }
@@ -81,7 +81,7 @@ extension GroupState {
             release(key, start: request.start, commit: request.commit)
         }
         keep(decision)
-        errands += decision.keys.map(decision.resolution)
+        outbox += decision.keys.map(decision.resolution)
         return .committed
     }
 

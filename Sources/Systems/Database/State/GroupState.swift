@@ -4,7 +4,7 @@ import ProtocolKit
 /// The replicated state of a Raft group: a partition, or the catalogue.
 struct GroupState: Sendable {
     /// The keys that a split or a move has handed to a new group.
-    struct Heir: Sendable {
+    struct Child: Sendable {
         var partition: Partition
         var contents = Contents()
     }
@@ -13,11 +13,11 @@ struct GroupState: Sendable {
     var partitioning: Partitioning
     var contents: Contents
     /// The new group's first state. It is kept until the catalogue has that group, which then has it on a majority.
-    var heir: Heir? {
-        didSet { heirStart = heir?.partition.id.start }
+    var child: Child? {
+        didSet { childStart = child?.partition.id.start }
     }
-    /// The heir's first position. Each command needs it, and would otherwise copy the heir.
-    private(set) var heirStart: UInt64?
+    /// The child's first position. Each command needs it, and would otherwise copy the child.
+    private(set) var childStart: UInt64?
     /// Empty except in the catalogue's group.
     var catalogue = PartitionMap()
 
@@ -26,32 +26,32 @@ struct GroupState: Sendable {
     }
 
     /// Whether a move has handed all keys over.
-    var isRetired: Bool { heirStart == partition.id.start }
-    var weight: Int { contents.weight + (heir?.contents.weight ?? 0) + 64 * catalogue.partitions.count }
+    var isRetired: Bool { childStart == partition.id.start }
+    var weight: Int { contents.weight + (child?.contents.weight ?? 0) + 64 * catalogue.partitions.count }
 
     func serves(_ position: UInt64) -> Bool { partition.contains(position) && !isRetired }
     func serves(row key: Int64) -> Bool { serves(partitioning.position(ofRow: key)) }
 
     /// The answer to a request for a position that has been handed over.
-    var elsewhere: DatabaseResponse { .refusal(heir.map { .redirect($0.partition.members[0]) } ?? .noLeader) }
+    var elsewhere: DatabaseResponse { .refusal(child.map { .redirect($0.partition.members[0]) } ?? .noLeader) }
 
     /// The first state of the group that takes over.
-    var heirState: GroupState? {
-        heir.map { GroupState(partition: $0.partition, partitioning: partitioning, contents: $0.contents) }
+    var childState: GroupState? {
+        child.map { GroupState(partition: $0.partition, partitioning: partitioning, contents: $0.contents) }
     }
 
     /// Applies a committed entry.
     ///
-    /// - Parameter errands: gets the commands for other groups, which only the leader sends.
-    mutating func apply(_ command: Command, fault: DatabaseFault?, errands: inout [Command]) -> DatabaseResponse {
+    /// - Parameter outbox: gets the commands for other groups, which only the leader sends.
+    mutating func apply(_ command: Command, fault: DatabaseFault?, outbox: inout [Command]) -> DatabaseResponse {
         switch command {
         case .publish(let published): catalogue.learn(published)
-        case .handedOver(let id): if heir?.partition.id == id, !isRetired { heir = nil }
+        case .handedOver(let id): if child?.partition.id == id, !isRetired { child = nil }
         case .reshape(let position, let members): return reshape(at: position, members: members, fault: fault)
         case .askTime, .time: break
         default:
             guard let position = command.position(by: partitioning), serves(position) else { return elsewhere }
-            return transact(command, fault: fault, errands: &errands)
+            return transact(command, fault: fault, outbox: &outbox)
         }
         return .done
     }
@@ -60,7 +60,7 @@ struct GroupState: Sendable {
     private mutating func reshape(at position: UInt64, members: [NodeID]?, fault: DatabaseFault?) -> DatabaseResponse {
         guard serves(position) else { return elsewhere }
         guard members != partition.members, members != nil || position > partition.id.start else { return .done }
-        guard heir == nil else { return .refusal(.noLeader) }
+        guard child == nil else { return .refusal(.noLeader) }
         guard partition.epoch < .max else { return .refusal(.rejected("the partition has reached its last epoch")) }
         var next = partition
         next.epoch += 1
@@ -72,8 +72,8 @@ struct GroupState: Sendable {
             next.members.append(next.members.removeFirst())
             (partition.last, partition.epoch) = (position - 1, next.epoch)
         }
-        heir = Heir(partition: next, contents: contents.split(at: next.id.start))
-        if fault == .dropLocks { heir?.contents.locks = OrderedTable() }
+        child = Child(partition: next, contents: contents.split(at: next.id.start))
+        if fault == .dropLocks { child?.contents.locks = OrderedTable() }
         return .done
     }
 }

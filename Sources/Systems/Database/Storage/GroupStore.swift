@@ -45,7 +45,7 @@ struct GroupStore: Sendable {
         return place
     }
 
-    /// Takes a peer's state unless the node's own is as recent, and founds its heir.
+    /// Takes a peer's state unless the node's own is as recent, and creates the group that has split from it.
     mutating func install(_ state: GroupState, at mark: SnapshotMark) {
         if let place = place(of: state.partition.id) {
             guard mark.index > groups[place].applied else { return }
@@ -53,7 +53,7 @@ struct GroupStore: Sendable {
         } else {
             found(state, at: mark)
         }
-        if let heir = state.heirState { found(heir) }
+        if let child = state.childState { found(child) }
     }
 
     /// Drops the groups that later ones have taken over from.
@@ -139,11 +139,11 @@ extension GroupStore: WrittenState {
         guard committed.mark.index <= groups[place].log.lastIndex else {
             throw .invalid(what: "log: committed entries are missing")
         }
-        var errands: [Command] = []
+        var outbox: [Command] = []
         while groups[place].applied < committed.mark.index {
-            _ = groups[place].apply(groups[place].log[groups[place].applied.next], fault: nil, errands: &errands)
+            _ = groups[place].apply(groups[place].log[groups[place].applied.next], fault: nil, outbox: &outbox)
         }
-        if let heir = groups[place].state.heirState { found(heir) }
+        if let child = groups[place].state.childState { found(child) }
     }
 
     func snapshot() -> Checkpoint {

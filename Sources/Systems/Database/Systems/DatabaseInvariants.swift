@@ -57,7 +57,7 @@ struct SettledPartitions: RestingInvariant {
     func atRest(_ nodes: NodeStates<DatabaseNode>) -> RestingState {
         let live = nodes.indices.filter { nodes.isUp($0) && !nodes[$0].isHalted }.map { nodes[$0] }
         guard let first = live.first else { return .excused("all nodes are down") }
-        if first.station.options.churnPause != nil, first.station.options.churnLimit == nil {
+        if first.host.options.churnPause != nil, first.host.options.churnLimit == nil {
             return .restless("partitions split and move without end; set the option reshapes")
         }
         let partitions = first.store.catalogue.partitions
@@ -66,13 +66,13 @@ struct SettledPartitions: RestingInvariant {
         }
         var digests: [GroupID: UInt64] = [:]
         for node in live {
-            let id = node.station.id
+            let id = node.host.id
             let own = partitions.filter { $0.members.contains(id) }
             guard node.store.groups.dropFirst().map(\.state.partition) == own else {
                 return .pending("n\(id) has other partitions than the catalogue gives it")
             }
             for group in node.store.groups {
-                guard group.state.heir == nil,
+                guard group.state.child == nil,
                     group.state.contents.locks.count + group.state.contents.decisions.count == 0
                 else {
                     return .pending("\(group.id) on n\(id) still has a lock, a decision or keys to hand over")

@@ -16,7 +16,7 @@ extension LockName: WireCodable {
     }
 }
 
-/// An entry of a group's log, or an errand from one group to another. A command on a plain key is logged in the
+/// An entry of a group's log, or a command from one group to another. A command on a plain key is logged in the
 /// key-value store's own form instead.
 enum Command: Sendable {
     case prewrite(start: UInt64, primary: Int64, [RowWrite])
@@ -33,7 +33,7 @@ enum Command: Sendable {
     case reshape(position: UInt64, members: [NodeID]?)
     /// Enters a partition in the catalogue.
     case publish(Partition)
-    /// The catalogue has the heir.
+    /// The catalogue has recorded the new partition.
     case handedOver(GroupID)
     /// A leader asks for a timestamp. This and its answer are never logged.
     case askTime(GroupID, Term)

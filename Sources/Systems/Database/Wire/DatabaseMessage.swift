@@ -39,7 +39,7 @@ struct GroupMessage: Sendable {
         case fetch(transfer: UInt64, number: UInt32)
         case piece(transfer: UInt64, number: UInt32, SnapshotMark, Bytes, isLast: Bool)
         /// A command for the leader of another group. It may be passed on `hops` more times.
-        case errand(Command, hops: UInt8)
+        case command(Command, hops: UInt8)
     }
 
     var group: GroupID
@@ -64,7 +64,7 @@ extension GroupMessage: WireCodable {
         case .fetch(let transfer, let number): writer.write(UInt8(9), transfer, number)
         case .piece(let transfer, let number, let mark, let data, let isLast):
             writer.write(UInt8(10), transfer, number, mark, data, isLast)
-        case .errand(let command, let hops): writer.write(UInt8(11), command, hops)
+        case .command(let command, let hops): writer.write(UInt8(11), command, hops)
         }
     }
 
@@ -88,7 +88,7 @@ extension GroupMessage: WireCodable {
             body = .piece(
                 transfer: try reader.read(), number: try reader.read(), try reader.read(), try reader.readBytes(),
                 isLast: try reader.readBool())
-        case 11: body = .errand(try reader.read(), hops: try reader.read())
+        case 11: body = .command(try reader.read(), hops: try reader.read())
         case let tag: throw .unknownTag(what: "message of a group", value: UInt64(tag))
         }
     }

@@ -94,9 +94,9 @@ public struct RaftLockClient: RetryingClient {
         }
         requests[slot].sendings += 1
         requests[slot].isQueued = false
-        let errand = requests[slot]
+        let pending = requests[slot]
         let id = requests.sent(slot, to: requests.server)
-        ask(.lock(errand.request, session: errand.session, number: errand.number), id: id, &effects)
+        ask(.lock(pending.request, session: pending.session, number: pending.number), id: id, &effects)
     }
 
     private func ask(
@@ -110,7 +110,7 @@ public struct RaftLockClient: RetryingClient {
         _ response: RaftLockResponse, to slot: Int, from server: NodeID, _ now: Now,
         _ effects: inout ClientEffects<Self>
     ) {
-        let errand = requests[slot]
+        let pending = requests[slot]
         switch response {
         case .granted(let grant, _): end(slot, .answered(.granted(grant)), &effects)
         case .withdrawn: end(slot, .answered(.withdrawn), &effects)
@@ -119,12 +119,12 @@ public struct RaftLockClient: RetryingClient {
             // Counted as unanswered, so that it is sent again if the connection ends.
             _ = requests.sent(slot, to: server)
             setAliveTimer(now, &effects)
-        case .number(let number): end(slot, Self.completion(of: errand, number), &effects)
+        case .number(let number): end(slot, Self.completion(of: pending, number), &effects)
         case .refused(let refusal):
             // A refused request has had no effect.
             requests[slot].sendings -= 1
             if refusal == .sessionExpired {
-                if errand.session == session { session = .none }
+                if pending.session == session { session = .none }
                 return send(slot, now, &effects)
             }
             refused(refusal, slot, by: server, now, &effects)
@@ -132,9 +132,9 @@ public struct RaftLockClient: RetryingClient {
         }
     }
 
-    private static func completion(of errand: Errand, _ number: Int64) -> Completion<LockResult> {
-        switch errand.request {
-        case .release where number == 0 && errand.sendings > 1:
+    private static func completion(of pending: Errand, _ number: Int64) -> Completion<LockResult> {
+        switch pending.request {
+        case .release where number == 0 && pending.sendings > 1:
             // An earlier copy of the request may have released the lock.
             .indeterminate(.disconnected)
         case .release: .answered(.released(number > 0))
@@ -164,14 +164,14 @@ public struct RaftLockClient: RetryingClient {
     public mutating func giveUp(
         _ slot: Int, _ error: OperationError, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {
-        let errand = requests[slot]
-        if errand.takesLock {
+        let pending = requests[slot]
+        if pending.takesLock {
             awaited.removeAll { $0.slot == slot }
-            if errand.sendings > 0 {
+            if pending.sendings > 0 {
                 if givenUp.count == Self.mostGivenUp { givenUp.removeFirst() }
-                givenUp.append((errand.number, errand.session))
+                givenUp.append((pending.number, pending.session))
                 let server = requests.server(asked: slot) ?? requests.server
-                withdraw((errand.number, errand.session), from: server, &effects)
+                withdraw((pending.number, pending.session), from: server, &effects)
             }
         }
         requests.fail(slot, error, &effects)

@@ -6,7 +6,7 @@ import Workload
 typealias NodeEffects = Effects<DatabaseNode>
 
 /// The parts of a node that all its groups share: the log, the links and their liveness, and the clock.
-struct Station: Sendable {
+struct GroupHost: Sendable {
     private struct Peer: Sendable {
         var heardAt: UInt64?
         /// The parts that leave at the end of the pass, and those that then wait for the sync.
@@ -33,9 +33,9 @@ struct Station: Sendable {
     /// The entries that leaders have logged, in the order in which they become durable.
     var unsynced = Fifo<(ticket: Ticket, group: GroupID, term: Term, index: LogIndex)>()
     /// Commands for other groups.
-    var errands: [Command] = []
+    var outbox: [Command] = []
     /// The groups that splits and moves have just founded, each with the node that campaigns first.
-    var heirs: [(state: GroupState, founder: NodeID)] = []
+    var children: [(state: GroupState, founder: NodeID)] = []
 
     init(id: NodeID, nodes: Int, options: DatabaseOptions) {
         (self.id, self.options, peers) = (id, options, Array(repeating: Peer(), count: nodes))

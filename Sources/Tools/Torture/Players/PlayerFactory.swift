@@ -4,7 +4,7 @@ import Verification
 import Workload
 
 /// Makes the players of one round, for the systems whose operations they know.
-protocol Troupe {
+protocol PlayerFactory {
     associatedtype Member: Player
 
     /// Returns nil if the system doesn't have the operations that the players send.
@@ -23,25 +23,25 @@ struct SystemTraits {
 
 extension ClusterEntry {
     /// Whether players know the commands of this system.
-    package var hasPlayers: Bool { (try? troupe(VariantOptions())) != nil }
+    package var hasPlayers: Bool { (try? factory(VariantOptions())) != nil }
 
     /// The players for this system; nil if none know its commands.
-    func troupe(_ options: VariantOptions) throws(OptionError) -> (any Troupe)? {
-        let all: [any Troupe.Type] =
+    func factory(_ options: VariantOptions) throws(OptionError) -> (any PlayerFactory)? {
+        let all: [any PlayerFactory.Type] =
             takesServiceCommands
-            ? [FileTroupe.self, LockTroupe.self, BankTroupe.self, PaymentTroupe.self, KeyValueTroupe.self]
-            : [TransactionTroupe.self]
+            ? [FilePlayers.self, LockPlayers.self, BankPlayers.self, PaymentPlayers.self, KeyValuePlayers.self]
+            : [TransactionPlayers.self]
         let system = SystemTraits(
             kinds: service.kinds, promise: try promise(options), roles: try faultRoles(options, descriptor.defaultNodes)
         )
         for type in all {
-            if let troupe = type.init(system) { return troupe }
+            if let factory = type.init(system) { return factory }
         }
         return nil
     }
 }
 
-private struct TransactionTroupe: Troupe {
+private struct TransactionPlayers: PlayerFactory {
     private let commit: TransactionScript.Commit
     private let nodes: Int
 
@@ -58,7 +58,7 @@ private struct TransactionTroupe: Troupe {
     }
 }
 
-private struct LockTroupe: Troupe {
+private struct LockPlayers: PlayerFactory {
     private let board = LockBoard()
     private let isFenced: Bool
 
@@ -72,7 +72,7 @@ private struct LockTroupe: Troupe {
     }
 }
 
-private struct BankTroupe: Troupe {
+private struct BankPlayers: PlayerFactory {
     init?(_ system: SystemTraits) {
         guard system.kinds.contains("transfer") else { return nil }
     }
@@ -80,7 +80,7 @@ private struct BankTroupe: Troupe {
     func player(_ number: Int, random: SeededGenerator) -> BankPlayer { BankPlayer(number: number, random: random) }
 }
 
-private struct FileTroupe: Troupe {
+private struct FilePlayers: PlayerFactory {
     init?(_ system: SystemTraits) {
         guard system.kinds.contains("rename") else { return nil }
     }
@@ -88,7 +88,7 @@ private struct FileTroupe: Troupe {
     func player(_ number: Int, random: SeededGenerator) -> FilePlayer { FilePlayer(number: number, random: random) }
 }
 
-private struct PaymentTroupe: Troupe {
+private struct PaymentPlayers: PlayerFactory {
     init?(_ system: SystemTraits) {
         guard system.kinds.contains("pay") else { return nil }
     }
@@ -98,7 +98,7 @@ private struct PaymentTroupe: Troupe {
     }
 }
 
-private struct KeyValueTroupe: Troupe {
+private struct KeyValuePlayers: PlayerFactory {
     private let kinds: [String]
     private let reads: KeyValuePlayer.Reads
 
