@@ -15,9 +15,10 @@ let layers: KeyValuePairs = [
     ],
     "Runtimes": ["Simulation", "LoopbackRuntime", "Migration", "Ranks"],
     "Bench": ["Records", "LoadGeneration", "Harness", "Analysis", "Reporting", "Gates"],
+    "Drivers": ["RealSystems"],
     "Catalogue": [
         "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "TransactionRuntimes",
-        "RoutingRuntimes", "LedgerRuntimes", "DatabaseRuntimes", "FileSystemRuntimes", "RealSystems", "Systems",
+        "RoutingRuntimes", "LedgerRuntimes", "DatabaseRuntimes", "FileSystemRuntimes", "Systems",
     ],
     "Tools": ["Torture", "CoordbenchCommand", "coordbench", "FuzzTargets"],
 ]

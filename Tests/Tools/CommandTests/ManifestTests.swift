@@ -17,7 +17,9 @@ struct ManifestTests {
             var dependencies: [Dependency]
 
             var layer: Int? {
-                let layers = ["Base", "Contract", "Services", "Systems", "Runtimes", "Bench", "Catalogue", "Tools"]
+                let layers = [
+                    "Base", "Contract", "Services", "Systems", "Runtimes", "Bench", "Drivers", "Catalogue", "Tools",
+                ]
                 return layers.firstIndex { path?.split(separator: "/").dropFirst().first == $0[...] }
             }
 
