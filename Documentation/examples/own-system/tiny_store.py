@@ -1,6 +1,6 @@
 """A key-value server with a protocol of its own, for the example's driver. It prints its port.
 
-With --forget it acknowledges every 50th write without storing it.
+With --forget it acknowledges every 50th write without storing it, and repeats every 50th ID.
 """
 
 import asyncio
@@ -9,6 +9,12 @@ import sys
 
 values: dict[bytes, bytes] = {}
 writes = itertools.count(1)
+ids = itertools.count(1)
+
+
+def next_id() -> int:
+    number = next(ids)
+    return number if number % 50 or "--forget" not in sys.argv else number - 1
 
 
 def answer(letter: bytes, key: bytes, value: bytes) -> tuple[bytes, bytes]:
@@ -31,6 +37,9 @@ async def field(reader: asyncio.StreamReader) -> bytes:
 async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     try:
         while request := await reader.read(1):
+            if request == b"I":
+                writer.write(next_id().to_bytes(8, "little"))
+                continue
             letter, value = answer(request, await field(reader), await field(reader))
             writer.write(letter + len(value).to_bytes(4, "little") + value)
     except (asyncio.IncompleteReadError, ConnectionError):

@@ -9,7 +9,9 @@ import Synchronization
 
 /// A catalogue of invented systems, one of each subject, so that plans are tested apart from the algorithms.
 enum ScenarioFixtures {
-    static let keyValue = ServiceFacts(name: "key-value", kinds: ["get", "put"], defaultMix: "get=50,put=50")
+    static let keyValue = ServiceFacts(
+        name: "key-value", kinds: ["get", "put"], defaultMix: "get=50,put=50",
+        profile: ServiceProfile(readingKinds: ["get"]))
 
     static let catalogue = SystemCatalogue([
         entry("raft", .consensus, nodes: 3, in: 1...9, keyValue, .cluster, options: ["batch"]),

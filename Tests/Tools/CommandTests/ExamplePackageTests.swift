@@ -57,7 +57,14 @@ struct ExamplePackageTests {
                     trap 'kill -KILL $server' EXIT
                     until [ -s port ]; do kill -0 $server || exit; done
                     ./own-system run tiny-store --connect "127.0.0.1:$(cat port)" --clients 2 --format csv
+                    COORDBENCH_QUICK= ./own-system run tiny-ids --connect "127.0.0.1:$(cat port)" --requests 120 \
+                    --warm-up 0s --duration 60s --allow-debug --output ids\(flag) >/dev/null
+                    "$0" report ids\(flag)
                     """)
+                // The report is by a program that doesn't know the service.
+                let expected = flag.isEmpty ? "the number of skipped IDs was 0" : "ID 49 was handed out twice"
+                #expect(result.output.contains(expected), "\(result.testDescription)")
+                #expect(result.output.contains("Unique IDs"), "\(result.testDescription)")
                 #expect(result.output.contains(verdict), "\(result.testDescription)")
                 #expect(!result.errors.contains("could not all be removed"), "\(result.testDescription)")
             }

@@ -1,6 +1,7 @@
 import Foundation
-import Records
 import Testing
+
+@testable import Records
 
 @Suite("The published schema of results.json", .timeLimit(.minutes(20)))
 struct SchemaTests {
@@ -92,7 +93,7 @@ private struct SchemaFields {
 
     private mutating func compare(_ value: Any, with node: Node, named name: String) {
         let mirror = Mirror(reflecting: value)
-        if mirror.displayStyle == .optional {
+        if mirror.displayStyle == .optional || value is PlannedTrial.StoredProfile {
             for child in mirror.children { compare(child.value, with: node, named: name) }
         } else if let reference = (node["$ref"] as? String)?.split(separator: "/").last {
             compare(value, withDefinition: String(reference))

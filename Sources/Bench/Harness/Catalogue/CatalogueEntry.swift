@@ -93,11 +93,12 @@ package struct ServiceFacts: Sendable, Hashable {
     package var defaultMix: String
     /// The settings that have no effect on the service, although systems of its kind take them.
     package var ignoredSettings: [TrialSetting] = []
+    package var profile = ServiceProfile()
 
     /// The operations on a lock among threads: `acquire` takes it exclusively, `read` shares it with other readers if
     /// the lock supports that.
     package static let threadLock = ServiceFacts(
-        name: "thread-lock", kinds: ["acquire", "read"], defaultMix: "acquire")
+        name: "thread-lock", kinds: ["acquire", "read"], defaultMix: "acquire", profile: ServiceProfile(work: "grants"))
     /// The operations on a stack among threads: an update is a push or a pop.
     package static let threadStack = ServiceFacts(
         name: "thread-stack", kinds: ["update"], defaultMix: "update", ignoredSettings: [.keyCount, .valueSize, .hold])

@@ -45,7 +45,7 @@ public struct LoadEntry: Sendable {
         service = ServiceFacts(
             name: ProvidedService.name, kinds: kinds, defaultMix: defaultMix,
             ignoredSettings: (ProvidedService.writesValues ? [] : [.valueSize])
-                + (ProvidedService.holdsLocks ? [] : [.hold, .lease]))
+                + (ProvidedService.holdsLocks ? [] : [.hold, .lease]), profile: ProvidedService.profile)
         loadDefaults = ProvidedService.loadDefaults
         allKinds = (ProvidedService.kinds, ProvidedService.followUpKinds)
         self.promise = { options throws(OptionError) in try promise(options) }

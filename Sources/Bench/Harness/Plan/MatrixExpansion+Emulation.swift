@@ -77,8 +77,11 @@ extension MatrixExpansion {
     private static func objection(toRetriesOf trial: PlannedTrial) -> String? {
         guard let rule = trial.retry, rule.needsOpenLoop else { return nil }
         if trial.isClosedLoop { return "retry \(rule) needs an open loop; give a rate" }
-        guard case .hedge = rule, !trial.workload.mix.kinds.contains("get") else { return nil }
-        return "only a get can be sent twice at once, and the mix \(trial.workload.mix) has none to hedge"
+        guard case .hedge = rule, !trial.mixes(anyOf: trial.profile.readingKinds) else { return nil }
+        let reads = trial.profile.readingKinds
+        guard !reads.isEmpty else { return "none of its operations can be sent twice at once, so it has none to hedge" }
+        return
+            "only a \(reads.joined(separator: " or ")) can be sent twice at once, and the mix \(trial.workload.mix) has none to hedge"
     }
 
     private func objection(toSimulating trial: PlannedTrial, _ one: TrialMatrix, _ entry: CatalogueEntry) -> String? {

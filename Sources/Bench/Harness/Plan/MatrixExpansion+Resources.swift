@@ -94,7 +94,8 @@ extension PlannedTrial {
         let kinds = workload.mix.kinds
         let (users, copies) = (Double(clients * inFlight), subject.startsNodes ? Double(nodes) : 0)
         // The generator holds the values that it loads, and each user has a template and a request.
-        let loaded = kinds.contains("get") ? Double(min(workload.keyCount, Self.loadedKeys)) * (1 + copies) : 0
+        let loaded =
+            mixes(anyOf: profile.readingKinds) ? Double(min(workload.keyCount, Self.loadedKeys)) * (1 + copies) : 0
         let lastSeen = kinds.contains("cas") ? users * Double(workload.keyCount) * 8 : 0
         return (loaded + 2 * users) * meanValueBytes + lastSeen
     }

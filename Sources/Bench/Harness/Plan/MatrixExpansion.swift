@@ -125,6 +125,7 @@ struct MatrixExpansion {
             variant: "\(name.value)", subject: subject, family: entry.descriptor.family,
             nodes: nodes, workload: WorkloadOptions(mix: try mix(one, entry)))
         trial.group = group
+        trial.profile = entry.service.profile
         trial.connect = matrix.connect.map(\.value)
         for setting in TrialSetting.allCases { setting.reading.apply(one, &trial) }
         entry.client?.loadDefaults.apply(to: &trial.workload, unlessGivenIn: one)

@@ -15,7 +15,7 @@ extension LoadSession {
             busyUsers -= 1
             noteStart(user, kind: kind, intended: intended, at: now)
             sendKept(of: user, by: user, at: now)
-            guard kind == readingKind, let delay = retries?.hedgeNanoseconds else { return }
+            guard readingKinds.contains(kind), let delay = retries?.hedgeNanoseconds else { return }
             loop.alarms.set(at: now + delay) { [unowned self] in hedge(user, sent: now, at: $0) }
         }
     }
@@ -40,7 +40,7 @@ extension LoadSession {
     func fate(of user: Int, _ ending: Ending, at now: UInt64) -> Retries.Fate {
         let own = users[user]
         let fate = retries?.fate(
-            of: user, ending, isRead: own.kind == readingKind, sent: own.sent, at: now,
+            of: user, ending, isRead: readingKinds.contains(own.kind), sent: own.sent, at: now,
             mayRepeat: phase == .warmUp || phase == .window)
         guard case .again(let pause) = fate else { return fate ?? .last }
         loop.alarms.set(at: now + pause) { [unowned self] now in

@@ -34,7 +34,7 @@ extension LoadSession {
     func noteEnd(_ user: Int, _ ending: Ending, at received: UInt64) {
         busyUsers -= 1
         users[user].isBusy = false
-        if !mayHaveWritten, users[user].kind != readingKind { mayHaveWritten = !ending.hasFailed }
+        if !mayHaveWritten, !readingKinds.contains(users[user].kind) { mayHaveWritten = !ending.hasFailed }
         recorder.ended(
             kind: users[user].kind, client: users[user].client, user: user, ending: ending,
             intended: users[user].intended, sent: users[user].sent, received: received)

@@ -86,8 +86,8 @@ package class LoadSession: @unchecked Sendable {  // everything mutable is confi
     var failure: TrialError?
     /// Whether an operation that writes has ended without failing, or its outcome isn't known.
     var mayHaveWritten = false
-    /// The kind of operation that only reads, if the service has one.
-    let readingKind: Int?
+    /// The kinds of operation that only read.
+    let readingKinds: [Int]
     /// Nil if users give up an operation that isn't served.
     var retries: Retries?
     /// The clients that a fault has paused or killed, with what their users do once they run.
@@ -108,7 +108,7 @@ package class LoadSession: @unchecked Sendable {  // everything mutable is confi
         (firstClient, clientCount, allUsers) = (clients.lowerBound, clients.count, plan.clients * plan.inFlight)
         if recording == .own { history.ownLoop = loop }
         mostIssued = plan.requests.map(seat.share.part) ?? .max
-        readingKind = kinds.firstIndex(of: "get")
+        readingKinds = plan.readingKinds(among: kinds)
         turn = plan
         drainNanoseconds = Self.drainNanoseconds(timeout: plan.timeoutNanoseconds)
         self.loop = loop

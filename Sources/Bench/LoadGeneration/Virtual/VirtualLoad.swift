@@ -37,7 +37,7 @@ package final class VirtualLoad: SimulatedLoad, @unchecked Sendable {  // one th
     private let roles: ClusterRoles
     private let trace: ArrivalTrace?
     private let interruption: Interruption
-    private let readingKind: Int?
+    private let readingKinds: [Int]
     private var users: [User]
     private var busyUsers = 0
     private var appointments = Heap<Appointment>()
@@ -74,7 +74,7 @@ package final class VirtualLoad: SimulatedLoad, @unchecked Sendable {  // one th
         ramp = plan.surroundings.ramp[...]
         let count = plan.clients * plan.inFlight
         (users, open) = (Array(repeating: User(), count: count), OpenLoop(users: count))
-        readingKind = kinds.all.firstIndex(of: "get")
+        readingKinds = plan.readingKinds(among: kinds.all)
         retries = plan.retry.map { Retries($0, users: count, seed: plan.seed) }
         thinking = SeededGenerator(seed: plan.seed).split(0x7468_696E_6B)
         recorder = LoadRecorder(clients: plan.clients, kinds: kinds.all, followUpKinds: kinds.followUps)
@@ -247,7 +247,7 @@ package final class VirtualLoad: SimulatedLoad, @unchecked Sendable {  // one th
 
     private func hedge(_ user: Int, _ operation: Int, _ run: SimulatedRun) {
         guard isOffering, users[user].isBusy, users[user].operations == operation, run.isWaiting(simulated(user)),
-            run.attempt(of: simulated(user)).kind == readingKind, let twin = open.takeIdleUser()
+            readingKinds.contains(run.attempt(of: simulated(user)).kind), let twin = open.takeIdleUser()
         else { return }
         guard run.canStart(simulated(twin)) else { return free(twin, run) }
         retries?.pair(user, with: twin)
@@ -260,7 +260,7 @@ package final class VirtualLoad: SimulatedLoad, @unchecked Sendable {  // one th
     package func pause(beforeRepeatOf number: Int, _ ending: SimulatedEnding, in run: SimulatedRun) -> UInt64? {
         let (user, attempt) = (own(number), run.attempt(of: number))
         let fate = retries?.fate(
-            of: user, Ending(ending), isRead: attempt.kind == readingKind, sent: attempt.sent, at: run.now,
+            of: user, Ending(ending), isRead: readingKinds.contains(attempt.kind), sent: attempt.sent, at: run.now,
             mayRepeat: isOffering)
         isSpent = fate == .spent
         guard case .again(let pause) = fate else { return nil }

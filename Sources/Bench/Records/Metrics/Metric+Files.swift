@@ -4,9 +4,9 @@ extension Metric {
         .number(
             "write_mib_per_s", .number, .higher, .measured,
             "MiB a second that were appended to files and durable on their pipelines, each byte counted once."
-        ) { $0.ofTrial($0.record.mebibytesPerSecond(of: ["write", "append"])) },
+        ) { $0.ofTrial($0.record.mebibytesPerSecond(of: $0.plan.profile.uploads)) },
         .number("read_mib_per_s", .number, .higher, .measured, "MiB a second that were read from files.") {
-            $0.ofTrial($0.record.mebibytesPerSecond(of: ["read"]))
+            $0.ofTrial($0.record.mebibytesPerSecond(of: $0.plan.profile.downloads))
         },
         .number(
             "copies_per_append", .number, .higher, .measured,
@@ -34,19 +34,14 @@ extension Metric {
     }
 }
 
-extension PlannedTrial {
-    /// Whether its load works on files.
-    package var isOfFiles: Bool { systemName == "file-system" }
-}
-
 extension TrialRecord {
     fileprivate var repairNanoseconds: Double? {
         ratio("restoreMicroseconds", over: "redundancyRestored").map { $0 * 1e3 }
     }
 
     /// The rate of the kinds that each move one transfer; nil if the load's mix has none of them.
-    fileprivate func mebibytesPerSecond(of kinds: [String]) -> Double? {
-        guard plan.isOfFiles, plan.population == nil, plan.workload.mix.kinds.contains(where: kinds.contains),
+    fileprivate func mebibytesPerSecond(of kinds: [String]?) -> Double? {
+        guard let kinds, plan.population == nil, plan.mixes(anyOf: kinds),
             case .fixed(let size) = plan.workload.valueSize, windowNanoseconds > 0
         else { return nil }
         let count = operations.filter { kinds.contains($0.kind) }.reduce(0) { $0 + Double($1.usefulCount) }

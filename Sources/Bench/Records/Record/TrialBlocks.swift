@@ -71,7 +71,9 @@ package struct TrialBlocks: Sendable {
         record.fairness = Fairness(completedByRank.map { Double($0) })
         record.verdicts = joinedVerdicts
         for (name, values) in extras.orderedGroups(by: \.name) {
-            record.setExtra(name, joined(values.map(\.value), named: name))
+            let declared = plan.profile.figures.first { $0.name == name }?.joining
+            let values = values.map(\.value)
+            record.setExtra(name, declared?.join(values) ?? joined(values, named: name))
         }
         if record.extra("lookup_ns") != nil, record.usefulOperations > 0 {
             record.setExtra("lookup_ns", Double(record.windowNanoseconds) / record.usefulOperations)
@@ -105,6 +107,7 @@ package struct TrialBlocks: Sendable {
         "stale_writes_accepted", "stale_writes_refused", "elections", "leader_step_downs",
     ]
 
+    /// Joins a figure that its service doesn't declare.
     private func joined(_ values: [Double], named name: String) -> Double? {
         if Self.totals.contains(name) { return values.reduce(0, +) }
         if name.hasPrefix("longest_") { return values.max() }
@@ -116,6 +119,17 @@ package struct TrialBlocks: Sendable {
         }
         // A median would hide a share that is zero in most blocks.
         return name.hasSuffix("_share") ? mean(values) : median(values)
+    }
+}
+
+extension ServiceFigure.Joining {
+    fileprivate func join(_ values: [Double]) -> Double? {
+        switch self {
+        case .sum: values.reduce(0, +)
+        case .maximum: values.max()
+        case .mean: Statistics.mean(values)
+        case .median: Statistics.median(values)
+        }
     }
 }
 

@@ -58,13 +58,4 @@ extension PlannedTrial {
     /// The kinds of transaction in the load; empty for the loads of other services.
     package var transactionKinds: [TransactionKind] { workload.mix.kinds.compactMap(TransactionKind.init) }
 
-    /// The ignored settings of a record that lists none, as those of released revisions do.
-    private var usuallyIgnored: [TrialSetting] {
-        let kinds = workload.mix.kinds
-        func has(_ names: String...) -> Bool { kinds.contains(where: names.contains) }
-        guard subject.hasConnections else { return has("update") ? [.keyCount, .valueSize, .hold] : [] }
-        if has("transfer", "local", "payout", "overdraft", "audit", "open") { return [.valueSize, .hold, .lease] }
-        if has("get", "put", "delete", "cas", "increment", "append") { return [.hold, .lease] }
-        return has("acquire", "release", "fenced-write", "try-acquire", "acquire-shared", "renew") ? [.valueSize] : []
-    }
 }

@@ -2,7 +2,7 @@ import Records
 
 extension Topic {
     static let files = Topic(
-        name: "File system", takes: { $0.isOfFiles },
+        name: "File system",
         claims: { contests in
             contests.map { contest in
                 let rates = [Figure.redundancyRestored, .writeRate, .readRate].filter { $0.isShown(for: contest.rows) }
@@ -31,9 +31,4 @@ extension Figure {
     private static func rate(_ title: String, _ noun: String, _ metric: String) -> Figure {
         Figure(title, noun, priority: 1, metric: metric) { "\(HumanUnits.number($0)) MiB/s" }
     }
-}
-
-extension PlannedTrial {
-    /// Whether its load works on files, and has none of some kinds.
-    func isOfFiles(without kinds: [String]) -> Bool { isOfFiles && !workload.mix.kinds.contains(where: kinds.contains) }
 }

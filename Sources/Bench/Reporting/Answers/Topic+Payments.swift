@@ -3,7 +3,6 @@ import Records
 extension Topic {
     static let payments = Topic(
         name: "Proof of work",
-        takes: { $0.isOfPayments },
         claims: { contests in
             contests.map { contest in
                 let attacks = [Figure.doubleSpends, .selfishRevenue].filter { $0.isShown(for: contest.rows) }
@@ -47,9 +46,4 @@ extension Figure {
         "revenue", "the selfish miner's share of the chain", priority: 0, "selfish_revenue_share")
     static let selfishRevenueByFormula = share(
         "formula", "that share by formula", priority: 1, "selfish_revenue_formula_share")
-}
-
-extension PlannedTrial {
-    /// Whether its load spends coins, and so has no keys.
-    var isOfPayments: Bool { family == .consensus && workload.mix.kinds.contains { $0.hasPrefix("pay") } }
 }

@@ -2,7 +2,7 @@ import Records
 
 extension Topic {
     static let placement = Topic(
-        name: "Placement", takes: { $0.family == .placement },
+        name: "Placement",
         claims: { contests in
             guard let widest = contests.first else { return [] }
             let rest = contests.dropFirst().map { Claim.ranking($0) }

@@ -2,7 +2,7 @@ import Records
 
 extension Topic {
     static let balancing = Topic(
-        name: "Load balancing", takes: { $0.family == .placement && $0.workload.mix.kinds == ["request"] },
+        name: "Load balancing",
         claims: { contests in
             contests.map { $0.isOpenLoop ? .figures([.meanLatency, .p99], $0) : .ranking($0) }
                 + contests.prefix(1).map { .figures([.busiestServer, .affinityKept], $0) }
@@ -12,7 +12,7 @@ extension Topic {
         ], faultFigures: [.hurt, .meanLatency, .p99])
 
     static let placedData = Topic(
-        name: "Placed data", takes: { $0.family == .placement && $0.subject.hasConnections },
+        name: "Placed data",
         claims: { contests in
             contests.map { contest in
                 guard Figure.rightAnswers.isShown(for: contest.rows) else { return .ranking(contest) }

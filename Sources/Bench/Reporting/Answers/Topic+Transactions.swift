@@ -16,7 +16,7 @@ extension Topic {
     ]
 
     static let transactions = Topic(
-        name: "Isolation", takes: { !$0.transactionKinds.isEmpty },
+        name: "Isolation",
         claims: { contests in
             let contended = contests.mostContended
             return contended.map { .ranking($0) }

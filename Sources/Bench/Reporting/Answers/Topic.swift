@@ -4,8 +4,6 @@ import Records
 /// A section of the report: which trials it has, and which claims and figures answer its readers' questions.
 struct Topic: Sendable {
     var name: String
-    /// Whether a trial belongs to the topic; a trial belongs to the first that takes it.
-    var takes: @Sendable (PlannedTrial) -> Bool
     /// The topic's claims about its contests, which come by weight. The most important claim comes first.
     var claims: @Sendable ([Contest]) -> [Claim]
     /// The figures that the claims cite, beyond ``Figure/usual``. The topic's tables show them.
@@ -17,21 +15,6 @@ struct Topic: Sendable {
     /// The blocks shown before the topic's groups of trials.
     var overview: @Sendable ([Contest]) -> [Block] = { _ in [] }
 
-    /// The topics in the report's order. A new family adds its own here.
-    static let all: [Topic] = [
-        .files, .payments, .replication, .threadLocks, .distributedLocks, .balancing, .placedData, .placement,
-        .transactions,
-        .commit,
-    ]
-
-    /// The records by topic; topics without any are left out.
-    static func sorting(_ records: [TrialRecord]) -> [(topic: Topic, records: [TrialRecord])] {
-        all.indices.compactMap { index in
-            let own = records.filter { record in all.firstIndex { $0.takes(record.plan) } == index }
-            return own.isEmpty ? nil : (all[index], own)
-        }
-    }
-
     /// The claims that the records back, in words.
     func sentences(for records: [TrialRecord]) -> [String] {
         claims(Contest.all(of: records, under: name).byWeight).compactMap(\.sentence).uniqued()
@@ -40,7 +23,7 @@ struct Topic: Sendable {
 
 extension Topic {
     static let replication = Topic(
-        name: "Replication", takes: { $0.family == .consensus }, claims: replicationClaims, figures: Figure.reshapes)
+        name: "Replication", claims: replicationClaims, figures: Figure.reshapes)
 
     @Sendable private static func replicationClaims(_ contests: [Contest]) -> [Claim] {
         let replicates = Condition("replicate") {
@@ -57,7 +40,7 @@ extension Topic {
     }
 
     static let threadLocks = Topic(
-        name: "Locks among threads", takes: { $0.subject.hasThreads },
+        name: "Locks among threads",
         claims: { contests in
             let ordered = Condition.all(
                 .proved("first-come-first-served", "served the audited requests in the order of arrival"),
@@ -83,7 +66,7 @@ extension Topic {
     }
 
     static let distributedLocks = Topic(
-        name: "Distributed locks", takes: { $0.family == .locks },
+        name: "Distributed locks",
         claims: { contests in
             // An overlap is excused only if the check of exclusion has excused it.
             let late = Condition.all(.proved("mutual-exclusion"), .positive(.overlaps))
@@ -108,7 +91,7 @@ extension Topic {
     ]
 
     static let commit = Topic(
-        name: "Atomic commit", takes: { $0.family == .commit },
+        name: "Atomic commit",
         claims: { contests in
             // Without contention, latency shows the protocol's own cost.
             let lightest = contests.min {

@@ -1,3 +1,4 @@
+import ProtocolKit
 import Records
 import Statistics
 
@@ -39,6 +40,21 @@ struct Figure: Sendable {
             metric.number(in: $0)
         }
         isLowerBound = { metric.isLowerBound(in: $0) }
+    }
+
+    /// A figure that a service declares.
+    init(_ declared: ServiceFigure) {
+        let format: @Sendable (Double) -> String = {
+            switch declared.unit {
+            case .number: HumanUnits.number($0)
+            case .nanoseconds: HumanUnits.duration($0)
+            case .bytes: HumanUnits.bytes($0)
+            case .share: HumanUnits.percent($0)
+            }
+        }
+        self.init(declared.title, declared.noun, priority: 2, format: format) { row in
+            row.standsForTrial && row.plan.profile.figures.contains(declared) ? row.record.extra(declared.name) : nil
+        }
     }
 
     /// A copy with other properties.

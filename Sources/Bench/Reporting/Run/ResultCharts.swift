@@ -71,9 +71,8 @@ struct ResultCharts {
     }
 
     private static func unit(of rows: [ResultRow]) -> String {
-        let isOfLocks = rows.allSatisfy { $0.plan.workload.mix.kinds.contains { $0.contains("acquire") } }
-        if rows.allSatisfy({ !$0.plan.transactionKinds.isEmpty }) { return "commits a second" }
-        return isOfLocks ? "grants a second" : "useful operations a second"
+        let nouns = rows.map(\.plan.profile.work).uniqued()
+        return "\((nouns.count == 1 ? nouns[0] : nil) ?? "useful operations") a second"
     }
 
     /// - Parameter winner: the row that a ranking has shown to be best in this figure.

@@ -150,8 +150,7 @@ struct Setting: Sendable {
             Setting(
                 "key count", cell: { HumanUnits.count($0.workload.keyCount) },
                 phrase: {
-                    $0.subject.hasThreads || $0.isOfPayments
-                        || $0.isOfFiles(without: ["rename", "list", "race", "append"])
+                    $0.subject.hasThreads || !$0.mixes(anyOf: $0.profile.kindsWithKeys)
                         ? nil : count($0.workload.keyCount, "key")
                 },
                 number: { Double($0.workload.keyCount) })
@@ -160,7 +159,7 @@ struct Setting: Sendable {
                 "value bytes", cell: { "\($0.workload.valueSize)" },
                 phrase: {
                     $0.subject.hasConnections && $0.family == .consensus && TrialSetting.valueSize.matters(to: $0)
-                        && !$0.isOfFiles(without: ["write", "read", "append", "open", "sync", "close"])
+                        && $0.mixes(anyOf: $0.profile.kindsWithValues)
                         ? "values of \($0.workload.valueSize) bytes" : nil
                 })
         case .transaction:

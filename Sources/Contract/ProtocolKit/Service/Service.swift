@@ -47,9 +47,14 @@ public protocol Service: Sendable {
     static var writesValues: Bool { get }
     /// Whether the load holds locks, so that `--hold` and `--lease` have an effect.
     static var holdsLocks: Bool { get }
+    /// Its topic in reports, its reads and its own figures.
+    static var profile: ServiceProfile { get }
 }
 
 extension Service {
+    /// By default a kind named `get` reads, and the service has no topic or figures of its own.
+    public static var profile: ServiceProfile { ServiceProfile(readingKinds: kinds.filter { $0 == "get" }) }
+
     /// By default values have no limit.
     public static var largestValueBytes: Int? { nil }
 

@@ -23,6 +23,13 @@ package enum FileService: Service {
     package static var name: String { "files" }
 
     package static var kinds: [String] { FileOperation.Kind.allCases.map { "\($0)" } }
+    package static var profile: ServiceProfile {
+        var profile = ServiceProfile(
+            topic: "File system", kindsWithKeys: ["rename", "list", "race", "append"],
+            kindsWithValues: ["write", "read", "append", "open", "sync", "close"])
+        (profile.uploads, profile.downloads) = (["write", "append"], ["read"])
+        return profile
+    }
 
     package static var defaultMix: String {
         "create=10,stat=10,delete=5,rename=10,list=5,race=15,write=20,append=5,read=20"

@@ -19,6 +19,8 @@ public enum LockService: Service {
     public static var writesValues: Bool { false }
     /// The kinds of operation. Most services support the first three.
     public static let kinds = ["acquire", "release", "fenced-write", "try-acquire", "acquire-shared", "renew"]
+    /// The throughput counts grants.
+    public static var profile: ServiceProfile { ServiceProfile(work: "grants") }
     /// Every grant is released; every second hold writes once.
     public static let defaultMix = "acquire=2,release=2,fenced-write=1"
 

@@ -25,6 +25,8 @@ public enum TransactionService: Service {
     public static var holdsLocks: Bool { false }
     /// The kinds of transaction.
     public static let kinds = TransactionKind.allCases.map(\.rawValue)
+    /// The throughput counts commits.
+    public static var profile: ServiceProfile { ServiceProfile(topic: "Isolation", work: "commits") }
     /// Lists, whose reads show the order of all writes, with enough write skew and long transactions to see both.
     public static let defaultMix = "list-append=80,write-skew=15,long=5"
     /// Few enough keys for the weak levels to show their anomalies.

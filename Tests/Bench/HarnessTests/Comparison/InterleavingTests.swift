@@ -108,6 +108,20 @@ struct InterleavingTests {
         #expect(record.extra("overtakes") == 9 && record.extra("longest_wait_ns") == 2_000)
     }
 
+    @Test(
+        "a service says how blocks join its figure, whatever the name",
+        arguments: [(ServiceFigure.Joining.sum, 12.0), (.maximum, 9), (.mean, 4), (.median, 2)])
+    func declaredFigure(joining: ServiceFigure.Joining, expected: Double) throws {
+        var (blocks, part) = (TrialBlocks(.ownBlock), try Self.block([10, 10]))
+        part.plan.profile.figures = [ServiceFigure("longest_gap", title: "gap", noun: "the gap", joining: joining)]
+        for value in [1.0, 9, 2] {
+            part.setExtra("longest_gap", value)
+            blocks.add(part)
+        }
+        let record = blocks.record(of: part.plan, firstTrial: 1, discarded: 0, isInterrupted: false)
+        #expect(record?.extra("longest_gap") == expected)
+    }
+
     @Test("an anomaly or an abort in one block of three isn't lost")
     func rareFindings() throws {
         var blocks = TrialBlocks(.ownBlock)

@@ -43,6 +43,8 @@ public enum PaymentService: Service {
     public static var name: String { "payments" }
     /// A payment of a new coin, and an attempt to spend a coin again.
     public static var kinds: [String] { ["pay", "pay-again"] }
+    /// Payments spend coins, and have no keys.
+    public static var profile: ServiceProfile { ServiceProfile(topic: "Proof of work", kindsWithKeys: []) }
     /// One attempt to spend again for nine payments.
     public static var defaultMix: String { "pay=90,pay-again=10" }
     /// An attempt to spend again is answered at once, and is no payment.

@@ -48,6 +48,8 @@ public enum WorkService: Service {
     public static var name: String { "work" }
     /// There is one kind.
     public static var kinds: [String] { ["request"] }
+    /// Balancers have a topic of their own.
+    public static var profile: ServiceProfile { ServiceProfile(topic: "Load balancing") }
     /// Only requests.
     public static var defaultMix: String { "request" }
     /// A job has no value.

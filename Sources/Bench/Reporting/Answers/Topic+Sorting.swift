@@ -1,0 +1,45 @@
+import ProtocolKit
+import Records
+
+extension Topic {
+    /// The topics with claims of their own, in the report's order. Records refer to them by name.
+    private static let known: [Topic] = [
+        .files, .payments, .replication, .threadLocks, .distributedLocks, .balancing, .placedData, .placement,
+        .transactions, .commit,
+    ]
+
+    /// The records by topic; topics without any are left out. A topic that only a service names comes first.
+    static func sorting(_ records: [TrialRecord]) -> [(topic: Topic, records: [TrialRecord])] {
+        let groups = records.orderedGroups { $0.plan.profile.topic ?? usual(for: $0.plan).name }
+        let own = groups.map { $0.0 }.filter { !known.map(\.name).contains($0) }.map { name in
+            Topic(name: name, claims: { $0.map { .ranking($0) } })
+        }
+        return (own + known).compactMap { topic in
+            guard let (_, records) = groups.first(where: { $0.0 == topic.name }) else { return nil }
+            return (topic.adding(records.flatMap(\.plan.profile.figures).uniqued().map(Figure.init)), records)
+        }
+    }
+
+    private static func usual(for plan: PlannedTrial) -> Topic {
+        switch plan.family {
+        case .consensus: .replication
+        case .locks: plan.subject.hasThreads ? .threadLocks : .distributedLocks
+        case .placement: plan.subject.hasConnections ? .placedData : .placement
+        case .commit: .commit
+        }
+    }
+
+    /// The topic with columns, charts and a claim for the figures that its services declare.
+    private func adding(_ declared: [Figure]) -> Topic {
+        guard !declared.isEmpty else { return self }
+        let cited = Array(declared.prefix(2))
+        var topic = self
+        topic.figures += declared
+        topic.charted += cited.map { ($0.title, $0) }
+        topic.claims = { contests in
+            let usual = claims(contests)
+            return usual.prefix(1) + contests.map { Claim.figures(cited, $0) } + usual.dropFirst()
+        }
+        return topic
+    }
+}
