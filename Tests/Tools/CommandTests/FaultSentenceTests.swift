@@ -39,6 +39,12 @@ struct FaultSentenceTests {
         #expect(record.availability.last?.timelyShare == 0, "\(text)")
     }
 
+    @Test("a fault that ends within a hold has no share of service")
+    func withinHold() async throws {
+        let (_, text) = try await run("lock-server --clients 1 --hold 2s --fault '900ms pause 0; 1s resume 0'")
+        #expect(text.contains("nothing tried") && !text.contains("the share served"), "\(text)")
+    }
+
     @Test("the gaps between rare arrivals aren't reported as an outage")
     func rare() async throws {
         let (record, text) = try await run("raft --rate 1 --fault '1500ms kill follower'")

@@ -85,7 +85,9 @@ public struct AvailabilityRecord: Sendable, Codable, Hashable {
     package static func timelyShare(of periods: [AvailabilityRecord]) -> Double? {
         let demand = periods.reduce(0) { $0 + Double($1.demand ?? 0) }
         let unmet = periods.reduce(0) { $0 + Double(($1.isUnanswered ? $1.demand : $1.unmetDemand) ?? 0) }
-        return demand > 0 ? max(0, 1 - unmet / demand) : nil
+        // Users that only held a lock or paused have learnt nothing about the servers.
+        let isTried = unmet > 0 || periods.contains { $0.kinds.contains { $0.attempted > 0 } }
+        return demand > 0 && isTried ? max(0, 1 - unmet / demand) : nil
     }
 
     /// Creates the record of a period.
