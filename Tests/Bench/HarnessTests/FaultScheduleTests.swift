@@ -47,7 +47,7 @@ struct FaultScheduleTests {
             workload: WorkloadOptions(mix: try OperationMix(parsing: "put")))
         plan.faults = try script.split(separator: "; ").map { try TimedFault(parsing: String($0)) }
         let resolver = FaultResolver(ClusterRoles(fixed: [[], [], []], hasLeader: true), firstLeader: nil)
-        var schedule = FaultSchedule(plan, resolver: resolver, start: 0, polling: .sockets)
+        var schedule = FaultSchedule(plan, nodes: 3, resolver: resolver, start: 0, polling: .sockets)
         while !cluster.isOver {
             schedule.advance(cluster)
             if schedule.awaitsHolder {

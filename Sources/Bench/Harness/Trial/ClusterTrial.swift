@@ -248,7 +248,8 @@ extension ClusterTrial {
             strikes.append(MonotonicClock.now() &- start)
             load.tell(.strike("\(fault)"))
         }
-        record.faults = target.run(FaultSchedule(plan, resolver: resolver, start: start, polling: .sockets))
+        record.faults = target.run(
+            FaultSchedule(plan, nodes: deployment.addresses.count, resolver: resolver, start: start, polling: .sockets))
         load.tell(.reconnect)
     }
 

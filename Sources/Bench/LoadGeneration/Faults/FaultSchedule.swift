@@ -36,9 +36,9 @@ package struct FaultSchedule {
     private var catchUps = CatchUps()
     private var holder = PausedHolder()
 
-    package init(_ plan: PlannedTrial, resolver: FaultResolver, start: UInt64, polling: Polling) {
+    package init(_ plan: PlannedTrial, nodes: Int, resolver: FaultResolver, start: UInt64, polling: Polling) {
         (left, self.start, self.polling) = (plan.faults[...], start, polling)
-        active = ActiveFaults(resolver, nodes: plan.nodes)
+        active = ActiveFaults(resolver, nodes: nodes)
         electionNanoseconds = plan.pace.timeout(.seconds(1))
     }
 

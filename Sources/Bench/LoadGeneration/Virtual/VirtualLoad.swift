@@ -145,7 +145,8 @@ package final class VirtualLoad: SimulatedLoad, @unchecked Sendable {  // one th
         run.surround(with: plan.surroundings)
         recorder.beginWindow(at: now + plan.warmUpNanoseconds, nanoseconds: plan.windowNanoseconds)
         faults = FaultSchedule(
-            plan, resolver: FaultResolver(roles, firstLeader: firstLeader), start: recorder.windowStart,
+            plan, nodes: plan.nodes, resolver: FaultResolver(roles, firstLeader: firstLeader),
+            start: recorder.windowStart,
             polling: .simulator)
         enter(.warmUp, run)
         do {
