@@ -17,7 +17,7 @@ extension PlannedTrial {
             return ServiceProfile(topic: "Proof of work", kindsWithKeys: [])
         }
         if family == .placement, kinds == ["request"] { return ServiceProfile(topic: "Load balancing") }
-        if family == .commit, !transactionKinds.isEmpty { return ServiceProfile(topic: "Isolation", work: "commits") }
+        if !transactionKinds.isEmpty { return ServiceProfile(topic: "Isolation", work: "commits") }
         if kinds.contains(where: { $0.contains("acquire") }) { return ServiceProfile(work: "grants") }
         return ServiceProfile(readingKinds: ["get"])
     }

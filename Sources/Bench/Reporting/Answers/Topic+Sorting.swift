@@ -16,7 +16,8 @@ extension Topic {
         }
         return (own + known).compactMap { topic in
             guard let (_, records) = groups.first(where: { $0.0 == topic.name }) else { return nil }
-            return (topic.adding(records.flatMap(\.plan.profile.figures).uniqued().map(Figure.init)), records)
+            let declared = records.flatMap(\.plan.profile.figures).orderedGroups(by: \.identity)
+            return (topic.adding(declared.map { Figure($0.1[0]) }), records)
         }
     }
 

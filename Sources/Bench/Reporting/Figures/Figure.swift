@@ -53,7 +53,8 @@ struct Figure: Sendable {
             }
         }
         self.init(declared.title, declared.noun, priority: 2, format: format) { row in
-            row.standsForTrial && row.plan.profile.figures.contains(declared) ? row.record.extra(declared.name) : nil
+            row.standsForTrial && row.plan.profile.figures.map(\.identity).contains(declared.identity)
+                ? row.record.extra(declared.name) : nil
         }
     }
 
@@ -135,4 +136,9 @@ struct Figure: Sendable {
         }
         return cell
     }
+}
+
+extension ServiceFigure {
+    /// Figures with one name and unit share a column, however they are worded.
+    var identity: String { "\(unit) \(name)" }
 }

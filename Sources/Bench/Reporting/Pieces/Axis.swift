@@ -49,7 +49,7 @@ extension Axis {
     {
         let known = values.filter { $0.isFinite && abs($0) < 1e300 }
         let least = min(0, known.min() ?? 0)
-        let largest = max(known.max() ?? 0, least + 1e-9)
+        let largest = max(known.max() ?? 0, 0, least + 1e-9)
         let step = roundStep(of: largest - least, parts: 3)
         let ticks = stride(from: (least / step).rounded(.up) * step, through: largest, by: step).map {
             Tick(value: $0, text: text($0))

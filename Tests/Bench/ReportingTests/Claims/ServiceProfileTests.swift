@@ -29,4 +29,16 @@ struct ServiceProfileTests {
         #expect(try stored(new).profile == Self.profile)
         #expect(Set([old, new]).count == 1)
     }
+
+    @Test("a figure whose wording has changed keeps one column")
+    func reworded() {
+        let first = TrialRecord.made("one") { $0.profile = Self.profile }
+        let second = first.with { $0.plan.profile.figures[0].noun = "the delay" }
+        #expect(Topic.sorting([first, second])[0].topic.figures.map(\.title) == ["lag"])
+    }
+
+    @Test("the axis of a negative figure reaches zero")
+    func negative() {
+        #expect(Axis.fromZero(of: [-1e8, -1e8]) { "\($0)" }.ticks.last?.value == 0)
+    }
 }
