@@ -43,6 +43,7 @@ struct FaultSentenceTests {
     func withinHold() async throws {
         let (_, text) = try await run("lock-server --clients 1 --hold 2s --fault '900ms pause 0; 1s resume 0'")
         #expect(text.contains("nothing tried") && !text.contains("the share served"), "\(text)")
+        #expect(!text.contains("% of the time"), "\(text)")
     }
 
     @Test("the gaps between rare arrivals aren't reported as an outage")

@@ -86,7 +86,7 @@ enum FaultSection {
                 remarks.append("answered in the end: \(main)")
             }
             main = "\(HumanUnits.percent(share)) served"
-        } else if let share = period.servedShare, share < 1 {
+        } else if period.demand == nil, let share = period.servedShare, share < 1 {
             remarks.append("\(HumanUnits.percent(share)) of the time")
         }
         let outages = period.outages?.map { $0.nanoseconds(from: period.fromNanoseconds, to: period.toNanoseconds) }
