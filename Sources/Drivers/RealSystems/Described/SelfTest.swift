@@ -92,8 +92,20 @@ struct SelfTest {
         }
         guard verbs.contains(.delete) else { return }
         try expectDone(ask(Request(.delete, name), at: home), "the key exists")
+        if servers.layout == nil { try awaitRemoval() }
         guard servers.request.plan.workload.mix.kinds.contains("delete") else { return }
         try expect(ask(Request(.delete, name), at: home), [.missing], "the key was deleted before")
+    }
+
+    /// A delete that removes nothing would leave all of a load's keys on running servers.
+    private func awaitRemoval() throws(Setback) {
+        let patience = Patience(nanoseconds: .seconds(2), isCancelled: control.isCancelled)
+        var outcome = ask(Request(.get, name), at: home)
+        while (try? outcome.get()) != .missing, !patience.isOver {
+            Pause.milliseconds(20)
+            outcome = ask(Request(.get, name), at: home)
+        }
+        try expect(outcome, [.missing], "the key was deleted, and the load's keys would stay likewise")
     }
 
     private mutating func removeKey() {

@@ -94,6 +94,8 @@ struct OwnSystemWorkflowTests {
             let refused = try await OwnSystem.run(
                 text.replacing(/delete: \{.*?\},/, with: ""), flags, environment: secret)
             refused.result.expect(status: 69, error: "has no delete, so the load's keys would stay")
+            let idle = try await OwnSystem.run(text.replacing("/delete/", with: "/read/"), flags, environment: secret)
+            idle.result.expect(status: 69, error: "the load's keys would stay likewise")
         }
     }
 
