@@ -55,7 +55,7 @@ extension RealSystem {
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func objection(to plan: PlannedTrial) -> String? {
-        if let shared = plan.objectionOfRealServers { return shared }
+        if let shared = plan.objectionOfRealServers(pausesHolders: true) { return shared }
         // The relay tells members from clients by their ports.
         if plan.surroundings.hasSlowLinks, plan.nodes > 1, !product.ports.contains(.clients) {
             return "its links can be made slow only with one server"
@@ -105,8 +105,10 @@ extension RealSystem {
 
 extension PlannedTrial {
     /// Why no servers but coordbench's own can run the trial; nil if others can.
-    var objectionOfRealServers: String? {
-        for timed in faults {
+    ///
+    /// - Parameter pausesHolders: whether the clients send nothing during a hold, so that a late release is a pause.
+    func objectionOfRealServers(pausesHolders: Bool) -> String? {
+        for timed in faults where !pausesHolders || !(timed.pausesHolder || timed.resumesHolder) {
             switch try? timed.fault(leader: NodeID(0)) {
             case .clockJump, .clockSkew: return "its clock can't be moved"
             case .syncError, .diskFull, .diskFree: return "its disk can be made slow, but not be made to fail"

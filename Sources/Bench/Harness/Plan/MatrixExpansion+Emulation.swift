@@ -67,7 +67,9 @@ extension MatrixExpansion {
             guard let objection = objection(toSimulating: trial, one, entry) else { return }
             throw ScenarioError("\(trial.variant): \(objection)", at: one.place(of: .runtime) ?? place)
         }
-        if let (text, _) = faults.first(where: { !$1.isForRealNodes && !$1.isEmulated }) {
+        // An outside system's deployment says itself whether it can erase a disk.
+        let own = faults.filter { if case .wipe = $1 { system.outside == nil } else { true } }
+        if let (text, _) = own.first(where: { !$1.isForRealNodes && !$1.isEmulated }) {
             throw ScenarioError(
                 "only the simulator can inject '\(text)'; add --runtime simulator, or see 'coordbench list faults'",
                 at: matrix.faults.first { $0.value.text == text }?.place ?? place)

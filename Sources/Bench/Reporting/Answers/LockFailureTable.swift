@@ -29,7 +29,7 @@ enum LockFailureTable {
         }
         let text =
             "A run without faults doesn't show what a lock does when its holder pauses or a server fails. Only a fenced lock "
-            + "protects data from a paused holder."
+            + "protects data from a paused holder. This shows it: coordbench run lock-safety"
         return [Sentence(topic: "Lock safety", text: text, tone: .doubt)]
             + promises.map { Sentence(text: "The promise of \($0)") }
     }

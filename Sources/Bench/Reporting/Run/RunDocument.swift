@@ -33,7 +33,7 @@ enum RunDocument {
     /// - Parameter hint: the command that prints the details; nil if they follow.
     static func summary(of results: LoadedResults, hint: String?) -> Document {
         let summary = RunSummary(results)
-        let hidden = Question.all(of: results.records).hidden
+        let hidden = summary.safety == nil ? Question.all(of: results.records).hidden : 0
         let more = hidden == 0 ? "All tables" : "All tables, with \(hidden) more comparison\(hidden == 1 ? "" : "s")"
         let blocks = summary.findings + summary.caveats(ending: hint.map { [Sentence(text: "\(more): \($0)")] } ?? [])
         return Document(
@@ -56,7 +56,9 @@ enum RunDocument {
     }
 
     private static func effects(of results: LoadedResults) -> [Block] {
-        FaultEffects.blocks(of: results.records, after: Answers.mostFaults) + FaultSection.blocks(of: results.records)
+        (LockSafetyTable(results.records)?.details ?? [])
+            + FaultEffects.blocks(of: results.records, after: Answers.mostFaults)
+            + FaultSection.blocks(of: results.records)
             + RecoverySection.blocks(of: results.records) + LockFailureTable.blocks(of: results.run.lockFailures ?? [])
     }
 

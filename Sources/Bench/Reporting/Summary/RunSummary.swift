@@ -47,10 +47,14 @@ struct RunSummary {
             tone: .good)
     }
 
-    private var stories: [ViolationStory] { results.records.compactMap(ViolationStory.init) }
+    /// The table that stands for all boards and stories, if the run puts locks through failures.
+    var safety: LockSafetyTable? { LockSafetyTable(results.records) }
+
+    private var stories: [ViolationStory] { safety == nil ? results.records.compactMap(ViolationStory.init) : [] }
 
     /// The first broken promise, and the answers.
     var findings: [Block] {
+        if let safety { return safety.blocks }
         let told = stories.prefix(Self.mostStories.told).flatMap(\.blocks)
         if let single {
             let fault = single.findings
@@ -82,7 +86,13 @@ struct RunSummary {
 
     /// Further broken promises, events that no figure shows, and the limits of the results.
     func caveats(ending: [Sentence] = []) -> [Block] {
-        let doubts = single?.row.gravestDoubt.map {
+        guard safety == nil else { return [.sentences(Doubts.incomplete(results) + ending)] }
+        // An outage is a result, and has a sentence of its own.
+        let isOutage = single?.row.records.contains { !$0.unplannedOutages.isEmpty } == true
+        let doubt = single?.row.gravestDoubt.flatMap {
+            isOutage && [.errors, .stoodStill, .notSteady].contains($0) ? nil : $0
+        }
+        let doubts = doubt.map {
             [Sentence(text: missedFault(for: $0) ?? $0.sentence, tone: .doubt)]
         }
         let sentences =

@@ -140,7 +140,7 @@ extension SystemSetup {
 
     /// Why a trial can't be run, in words that follow the system's name; nil if it can.
     fileprivate func objection(to plan: PlannedTrial) -> String? {
-        if let shared = plan.objectionOfRealServers { return shared }
+        if let shared = plan.objectionOfRealServers(pausesHolders: false) { return shared }
         if isMaelstrom, !plan.connect.isEmpty { return "coordbench starts Maelstrom nodes itself; leave --connect out" }
         if let lender { return plan.connect.isEmpty ? nil : lender.objection(to: plan) }
         guard plan.workload.mix.kinds.contains("cas"), !verbs.contains(.create), !keepsKeys(in: plan) else {

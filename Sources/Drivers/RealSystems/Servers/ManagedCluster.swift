@@ -173,6 +173,14 @@ final class ManagedCluster: MemberProcesses {
         }
     }
 
+    /// Kills a member, and leaves it the files of its first start.
+    private func wipe(_ member: Int) throws {
+        kill(member)
+        guard let launch = members.with({ $0[member].launch }) else { return }
+        FileTree.remove("\(folder)/\(member)")
+        try install(launch, of: member)
+    }
+
     func apply(_ fault: Fault) throws {
         let all = layout.members
         let numbers = { (nodes: [NodeID]) in nodes.map { Int($0.rawValue) } }
@@ -183,6 +191,8 @@ final class ManagedCluster: MemberProcesses {
         network?.note(fault)
         switch fault {
         case .kill(let node): kill(Int(node.rawValue))
+        case .client: break
+        case .wipe(let node): try wipe(Int(node.rawValue))
         case .restart(let node): try start(Int(node.rawValue))
         case .pause(let node): send(SIGSTOP, to: Int(node.rawValue))
         case .resume(let node): send(SIGCONT, to: Int(node.rawValue))

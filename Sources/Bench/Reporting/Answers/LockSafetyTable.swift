@@ -1,0 +1,132 @@
+import Records
+import Verification
+
+/// The safety of several locks under several failures, as one table. Each group of a scenario is a failure.
+struct LockSafetyTable {
+    /// The result of a trial, from the best to the worst.
+    private enum Outcome: Comparable {
+        case one, fenced, unknown, exposed, broken
+
+        init(_ record: TrialRecord) {
+            func verdict(_ property: String) -> Verdict? { record.verdicts.first { $0.property == property }?.verdict }
+            let isFenced = verdict("fencing")?.isCorrect == true
+            if verdict("mutual-exclusion")?.isViolated == true || verdict("fencing")?.isViolated == true {
+                self = .broken
+            } else if record.extra("lock_overlaps") ?? 0 > 0 {
+                self = isFenced ? .fenced : verdict("fencing") == nil ? .exposed : .unknown
+            } else {
+                let hasHappened = !record.isInterrupted && record.faults.allSatisfy { $0.failure == nil }
+                self = hasHappened && verdict("mutual-exclusion")?.isCorrect == true ? .one : .unknown
+            }
+        }
+
+        var cell: Table.Cell {
+            switch self {
+            case .one: Table.Cell(text: "one", tone: .good)
+            case .fenced: Table.Cell(text: "fenced", tone: .good)
+            case .unknown: Table.Cell(text: "unknown", tone: .doubt)
+            case .exposed: Table.Cell(text: "TWO", tone: .bad)
+            case .broken: Table.Cell(text: "BROKEN", tone: .bad)
+            }
+        }
+
+        var meaning: String {
+            switch self {
+            case .one: "one holder at a time"
+            case .fenced: "two holders, but their fencing tokens can protect the data"
+            case .unknown: "the trial doesn't show it; the details say why"
+            case .exposed: "two holders after a lease or connection had ended, and no token"
+            case .broken: "two holders within their leases, or a token that didn't rise"
+            }
+        }
+    }
+
+    private let records: [TrialRecord]
+
+    /// Nil unless all trials are of locks under faults, in several groups, and ask for the number of holders.
+    init?(_ records: [TrialRecord]) {
+        guard records.allSatisfy({ $0.plan.givenAnswer == "lock_overlaps" && !$0.plan.faults.isEmpty }),
+            Set(records.map(\.plan.group)).count > 1
+        else { return nil }
+        self.records = records
+    }
+
+    private var failures: [String] { records.map(\.plan.group).uniqued() }
+
+    /// The locks, the safest first. A label has the options only if they tell two locks apart.
+    private var locks: [(label: String, records: [TrialRecord])] {
+        let all = records.orderedGroups(by: \.plan.variant).map(\.members)
+        let labelled = all.map { own in
+            let isAlone = all.count { $0[0].plan.systemName == own[0].plan.systemName } == 1
+            return (label: isAlone ? own[0].plan.systemName : own[0].plan.variant, records: own)
+        }
+        return labelled.orderedGroups { $0.records.map(Outcome.init).max() ?? .unknown }.sorted { $0.key < $1.key }
+            .flatMap(\.members)
+    }
+
+    /// The longest wait for a grant. One that timed out shows only as an outage.
+    private static func wait(in record: TrialRecord) -> Outage? {
+        let granted = record.extra("longest_wait_ns").map {
+            Outage(nanoseconds: UInt64(min(max($0, 0), 1e18)), isUnended: false)
+        }
+        return [granted, record.longestOutage].compactMap(\.self).max { $0.nanoseconds < $1.nanoseconds }
+    }
+
+    var blocks: [Block] {
+        let rows = locks.map { label, own in
+            let cells = failures.map { failure in
+                own.filter { $0.plan.group == failure }.map(Outcome.init).max()?.cell ?? Table.Cell(text: "–")
+            }
+            let wait = own.compactMap(Self.wait).max { $0.nanoseconds < $1.nanoseconds }
+            return [Table.Cell(text: label)] + cells + [Table.Cell(text: wait?.words ?? "–")]
+        }
+        let table = Table(
+            caption: "How many clients held the lock at the same time?",
+            columns: (["lock"] + failures).map { Table.Column(title: $0) } + [
+                Table.Column(title: "longest wait", isNumber: true)
+            ],
+            rows: rows)
+        let legend = Set(records.map(Outcome.init)).sorted().map { "\($0.cell.text): \($0.meaning)" }
+        return [.table(table), .notes(legend), .sentences(conclusions)]
+    }
+
+    private var conclusions: [Sentence] {
+        func names(_ isMeant: (Outcome) -> Bool) -> [String] {
+            locks.filter { isMeant($0.records.map(Outcome.init).max() ?? .unknown) }.map(\.label)
+        }
+        let (safe, unsafe) = (names { $0 <= .fenced }, names { $0 >= .exposed })
+        let isFenced = records.contains { Outcome($0) == .fenced }
+        let condition = isFenced ? ", if the storage refuses a write with an older token" : ""
+        let sentences = [
+            safe.isEmpty ? nil : Sentence(text: "The data was safe with \(safe.listed())\(condition).", tone: .good),
+            unsafe.isEmpty
+                ? nil
+                : Sentence(
+                    text:
+                        "With \(safe.isEmpty || safe.count + unsafe.count < locks.count ? unsafe.listed() : "the others"), two clients could write at once.",
+                    tone: .bad),
+            Sentence(
+                text:
+                    "A trial can show that a lock fails, but not that it never does. Waits include other clients' holds."
+            ),
+        ]
+        return sentences.compactMap(\.self)
+    }
+
+    /// A row for each trial.
+    var details: [Block] {
+        let rows = locks.flatMap { label, own in
+            own.map { record in
+                let fencing = record.verdicts.first { $0.property == "fencing" }?.verdict
+                let tokens = fencing.map { $0.isCorrect ? "rose" : $0.isViolated ? "didn't rise" : "unknown" } ?? "none"
+                return [label, record.plan.group].map { Table.Cell(text: $0) } + [Outcome(record).cell]
+                    + [tokens, Self.wait(in: record)?.words ?? "–"].map { Table.Cell(text: $0) }
+            }
+        }
+        let columns =
+            ["lock", "failure", "holders", "tokens"].map { Table.Column(title: $0) } + [
+                Table.Column(title: "longest wait", isNumber: true)
+            ]
+        return [.section("Each lock in each failure", [.table(Table(columns: columns, rows: rows))])]
+    }
+}
