@@ -6,7 +6,8 @@ import Ranks
 import Records
 
 /// A service of a product that people run. The product starts and finds its servers, and the system adds the clients.
-protocol RealSystem: OutsideSystem, AddressedSystem, SlowableSystem, SpreadSystem, SweepableSystem, SystemOptions
+protocol RealSystem: OutsideSystem, AddressedSystem, SlowableSystem, SpreadSystem, SweepableSystem, InspectableSystem,
+    SystemOptions
 where SystemDriver == ClientDriver<ProvidedService.Operation, ProvidedService.Result> {
     associatedtype Program: Product
     typealias Client = (ProvidedService.Operation, Call<ProvidedService.Result>) -> Void
@@ -73,7 +74,7 @@ extension RealSystem {
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func connect(_ request: DeploymentRequest) throws -> any Deployment {
-        try RealDeployment(connecting: product, request, demand(of: request.plan))
+        try RealDeployment(connecting: product, request, demand(of:))
     }
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")

@@ -41,17 +41,12 @@ struct CleanCommand: ParsableCommand {
     }
 
     func run() throws {
-        var passwords = ServerPasswords.ofEnvironment
-        let systems = system.map { [$0] } ?? []
-        let addresses = passwords.take(fromFlags: connect, for: systems)?.flatMap(\.self) ?? connect
-        let flags: [(field: TrialSetting, values: [String])] = [
-            (.systems, systems), (.connect, addresses), (.keyPrefix, keyPrefix.map { [$0] } ?? []),
-        ]
-        let plan = try Plan([try Scenario(flags: flags)], catalogue: .offered, servers: .none)
+        let servers = try RunningServers(system: system, connect: connect, keyPrefix: keyPrefix)
         // Ctrl-C may end the process at any point, since the next call finds the rest.
         let interruption = Interruption()
         interruption.onReport { Terminal.note($0) }
-        let sweep = try Sweep(plan.trials[0], catalogue: .offered, passwords: passwords, interruption: interruption)
+        let sweep = try Sweep(
+            servers.trial, catalogue: .offered, passwords: servers.passwords, interruption: interruption)
         let findings = try sweep.findings {
             Terminal.note("watching for \(Sweep.watchSeconds) s whether these runs are still going")
         }

@@ -1,8 +1,8 @@
-import Records
 import ArgumentParser
 import Glibc
 import Harness
 import Measurement
+import Records
 import Synchronization
 import UserText
 
@@ -24,7 +24,7 @@ struct Coordbench: ParsableCommand {
               coordbench serve raft --client-port 7000   run a cluster for redis-cli
               coordbench check history.edn --model kv    check a history of any store
               coordbench compare 'raft[batch=1]' raft    compare two variants
-              coordbench doctor                          check this machine for noise
+              coordbench doctor --connect etcd://a:2379  check a cluster's health
               coordbench gate gate.yaml                  check a change for regressions
 
             Results go to standard output, everything else to standard error.
@@ -117,12 +117,14 @@ nonisolated func joiningNegativeNumbers(in arguments: [String]) -> [String] {
 /// Rejects an address with a login anywhere but after `--connect`, before any message can quote it.
 nonisolated func refuseStrayLogin(in arguments: [String]) throws(ScenarioError) {
     for (place, word) in arguments.enumerated() where Credentials.areIn(address: word) {
+        // A drill's command may name another login, as in `ssh://ann@host`.
+        if (try? TimedFault(parsing: word.replacing("--fault=", with: "")))?.command != nil { continue }
         let follows = place > 0 && arguments[place - 1] == "--connect"
-        let takesAddresses = ["run", "compare", "limit", "clean"].contains(arguments[0])
+        let takesAddresses = ["run", "compare", "limit", "clean", "doctor", "tune"].contains(arguments[0])
         guard (follows || word.hasPrefix("--connect=")) && takesAddresses else {
             throw ScenarioError(
-                "this is an address with a login, so it isn't shown; only --connect of run, compare, limit and "
-                    + "clean takes one",
+                "this is an address with a login, so it isn't shown; only --connect of run, compare, limit, "
+                    + "tune, doctor and clean takes one",
                 at: .commandLine("argument \(place + 1)"))
         }
     }

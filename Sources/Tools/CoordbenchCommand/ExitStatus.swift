@@ -11,11 +11,14 @@ import Records
 import ThreadLocks
 import Workload
 
-/// The program's exit codes, which avoid the generic failure code 1.
+/// The program's exit codes. Only `doctor --connect` uses the generic failure code 1.
 enum ExitStatus: Int32, CaseIterable {
     /// Done, pass, correct.
     case done = 0
-    /// A threshold or gate failed, or B is worse than A.
+    /// A cluster's health has a warning. This code and the next two are those of Nagios.
+    case healthWarning = 1
+    case healthFailure = 2
+    /// A threshold or gate failed, B is worse than A, or a cluster's health is unknown.
     case thresholdFailed = 3
     /// A checker found a violation.
     case violated = 4
@@ -78,6 +81,16 @@ enum ExitStatus: Int32, CaseIterable {
         case is MeasurementError, is TrialError, is ServerCommandError, is DeploymentError, is RankError:
             self = .unavailable
         default: return nil
+        }
+    }
+
+    /// The status of a cluster's health.
+    init(_ level: HealthFinding.Level) {
+        switch level {
+        case .ok, .accepted: self = .done
+        case .warning: self = .healthWarning
+        case .failure: self = .healthFailure
+        case .unknown: self = .thresholdFailed
         }
     }
 

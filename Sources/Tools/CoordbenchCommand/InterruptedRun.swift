@@ -43,6 +43,10 @@ struct InterruptedRun {
     /// A system file runs commands, so a results folder alone must not choose one.
     private func refuseUnnamedFiles(of former: RunCommand, named: [String]) throws {
         let plan = try RunRequest(arguments: former.systems, flags: former.load.fields).plan(catalogue: .offered)
+        guard !plan.trials.contains(where: \.isDrill) else {
+            throw ScenarioError(
+                "the run has commands among its faults, which are never taken from a folder; start it anew", at: place)
+        }
         let files = plan.trials.compactMap(\.systemFile).uniqued()
         guard Set(files) != Set(named.map { String($0.prefix { $0 != "[" }) }) else { return }
         throw ScenarioError(

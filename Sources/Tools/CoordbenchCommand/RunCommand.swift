@@ -203,13 +203,19 @@ struct RunCommand: ParsableCommand {
         }
         Terminal.warn(outcome.results.records.flatMap(\.warnings))
         for record in outcome.results.records {
-            let explained = record.hasExplainedErrors ? "\(Validity.Reason.errors.rawValue):" : nil
-            for note in record.validity.gravest where explained.map(note.hasPrefix) != true {
+            // The summary tells of an outage.
+            let explained: [Validity.Reason] =
+                !record.unplannedOutages.isEmpty
+                ? [.errors, .stoodStill, .notSteady] : record.hasExplainedErrors ? [.errors] : []
+            for note in record.validity.gravest where !explained.contains(where: { note.hasPrefix("\($0.rawValue):") })
+            {
                 Terminal.remark("trial \(record.plan.number) is not valid: \(note)")
             }
         }
         Terminal.note(report.map { "report: \($0)" } ?? "nothing was measured, and nothing was written")
-        if outcome.isInterrupted || outcome.failure != nil, report != nil {
+        if outcome.isInterrupted || outcome.failure != nil, report != nil,
+            !outcome.results.records.contains(where: \.plan.isDrill)
+        {
             let words = outcome.results.run.launcher + ["coordbench", "run", "--resume", folder] + files
             Terminal.note("to resume: \(words.joined(separator: " "))")
         }
@@ -229,6 +235,10 @@ struct RunCommand: ParsableCommand {
         if ExitStatus(judgement) == .inconclusive, !allowInvalid, !invalid.isEmpty, invalid.allSatisfy(\.doubts.isEmpty)
         {
             Terminal.note("exit code 5, because operations were left unanswered; see --allow-invalid")
+        } else if ExitStatus(judgement) == .inconclusive, !allowInvalid,
+            invalid.contains(where: { !$0.unplannedOutages.isEmpty })
+        {
+            Terminal.note("exit code 5, because the figures include an outage; see --allow-invalid")
         }
         if judgement != .passed { throw EndedWith(status: ExitStatus(judgement)) }
     }

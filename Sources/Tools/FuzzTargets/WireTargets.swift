@@ -25,6 +25,7 @@ extension FuzzTarget {
         FuzzTarget("wire/protobuf") { AnswerReaders.protobuf($0) },
         FuzzTarget("wire/jute") { AnswerReaders.jute($0) },
         FuzzTarget("wire/limits") { AnswerReaders.limits($0) },
+        FuzzTarget("wire/health") { AnswerReaders.health($0) },
         FuzzTarget("wire/slots") { AnswerReaders.slots($0) },
     ]
 

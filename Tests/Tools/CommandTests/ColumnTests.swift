@@ -32,7 +32,7 @@ struct ColumnTests {
         ),
         (
             "systems: redis, durability: synced, mix: put, key-count: 8, requests: 100, duration: 5m",
-            "\(ofClients) \(ofProcesses) disk_bytes_per_op"
+            "\(ofClients) \(ofProcesses) disk_bytes_per_op outage_max_ns"
         ),
         ("systems: mcs, clients: 2, duration: 200ms", "overtakes acquisitions_to_reacquire server_peak_memory_bytes"),
         (
@@ -64,7 +64,7 @@ struct ColumnTests {
         ("systems: raft, region-matrix: three-regions, duration: 2s", "region_matrix"),
         (
             "systems: raft, rate: 100, durability: synced, duration: 4s, faults: [1s kill leader, 2s restart]",
-            "consistency stale_reads stalest_read_versions stalest_read_us recovery_ns catch_up_ns elections"
+            "consistency stale_reads stalest_read_versions stalest_read_us recovery_ns catch_up_ns elections outage_max_ns"
         ),
         ("systems: raft, rate: 100, durability: synced, duration: 4s, faults: [every 2s kill leader]", "outage_p50_ns"),
         (

@@ -141,7 +141,7 @@ enum Snapshots {
           coordbench serve raft --client-port 7000   run a cluster for redis-cli
           coordbench check history.edn --model kv    check a history of any store
           coordbench compare 'raft[batch=1]' raft    compare two variants
-          coordbench doctor                          check this machine for noise
+          coordbench doctor --connect etcd://a:2379  check a cluster's health
           coordbench gate gate.yaml                  check a change for regressions
 
         Results go to standard output, everything else to standard error.
@@ -183,8 +183,8 @@ enum Snapshots {
                                   algorithm.
           calibrate               Measures how often a paired gate is wrong on this
                                   machine.
-          doctor                  Checks this machine for conditions that distort
-                                  measurements.
+          doctor                  Checks the health of a running cluster, or of this
+                                  machine.
           limit                   Finds how far a setting can go before a condition
                                   holds.
           tune                    Recommends an election timeout for a network and a

@@ -34,6 +34,8 @@ package struct FaultListing: Codable, Sendable {
             has the role at the fault's time; after restart and resume, the one that had it.
             In runs, 'pause holder' pauses the next client that renews or releases a lock.
             'every 5s kill leader for 1s' repeats a fault, and ends each occurrence.
+            With --connect, '10s run: COMMAND' runs your own command, which finds the leader's
+            address in $COORDBENCH_LEADER. Real systems and system files also take 'wipe'.
 
             \(table(faults.filter(\.isForRuns)))
             In simulations only, as in 'run --runtime simulator --fault "1s loss 0.1"':

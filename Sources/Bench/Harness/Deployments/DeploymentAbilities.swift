@@ -15,6 +15,10 @@ public struct DeploymentAbilities {
     let invitation: (() -> String)?
     /// The servers as others use them too, if `coordbench clean` can search them.
     let shared: (any SharedDeployment)?
+    /// Asks running servers who leads, from any thread; empty during an election, or if they don't say.
+    package var findLeaders: (@Sendable () -> [SeenLeader])?
+    /// The addresses under `--connect` that get the load, if some were down at the start.
+    package var presentAddresses: [String]?
 
     package init(
         surround: ((Surroundings?) -> Void)? = nil, snapshots: ((UInt64) -> [(span: Range<UInt64>, bytes: Int)])? = nil,

@@ -60,6 +60,7 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
             interruption.request()
             for session in sessions { session.interrupt() }
         case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
+        case .beginPeriod(let text): for session in sessions { session.beginPeriod(since: text) }
         case .pauseHolder: for session in sessions(first: true) { session.pauseHolder() }
         case .reconnect: for session in sessions { session.reconnect() }
         case .surround(let isOn): for session in sessions { session.surround(isOn) }
@@ -134,6 +135,10 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
                 let own = AvailabilityFigures(
                     records: ledger.records(windowEnd: recorder.windowEnd), silences: ledger.silences)
                 if report.availability?.add(own) == nil { report.availability = own }
+            }
+            if var own = recorder.silences {
+                own.end()
+                if report.silences?.add(own) == nil { report.silences = own }
             }
             guard !session.share.isWhole else { continue }
             report.latenessNanoseconds = max(report.latenessNanoseconds ?? 0, lateness.longest)

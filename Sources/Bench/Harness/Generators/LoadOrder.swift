@@ -12,6 +12,8 @@ enum LoadOrder: Sendable, Codable {
     case interrupt
     /// A fault, as text.
     case strike(String)
+    /// A user's command has been started; the text is its fault's.
+    case beginPeriod(String)
     /// Lets the first generator pause its next client that goes on with a lock.
     case pauseHolder
     case reconnect
@@ -53,6 +55,8 @@ struct LoadReport: Sendable, Codable {
     /// Nil for a process that only hosts nodes.
     var figures: LoadFigures?
     var availability: AvailabilityFigures?
+    /// The times without service in a trial without faults.
+    var silences: Silences?
     var use: ProcessUse
     /// The most by which a generator began a turn late.
     var latenessNanoseconds: UInt64?

@@ -34,14 +34,7 @@ package struct Sweep {
         guard let system = try catalogue.sweepableSystem(for: trial) else {
             throw ScenarioError("clean can't search the servers of \(trial.variant)", at: .commandLine("--connect"))
         }
-        let unmeasured = MachineFloor.Cost(medianNanoseconds: 0, p99Nanoseconds: 0, samples: 0)
-        let floor = MachineFloor(
-            loopbackRoundTrip: unmeasured, sync: unmeasured, syncAmongThree: unmeasured, clockRead: unmeasured,
-            timerLateness: unmeasured, threadHandOver: unmeasured)
-        var environment = TrialEnvironment(
-            host: try HostFacts.current(folder: "/"), floor: floor, allocations: .unavailable, dataFolder: "",
-            executable: "", interruption: interruption)
-        environment.passwords = passwords
+        let environment = try TrialEnvironment(ofRunningServers: passwords, interruption: interruption)
         sweeper = try system.sweeper(DeploymentRequest(plan: trial, folder: "", environment: environment))
         start = trial.workload.keyPrefix
     }
@@ -82,7 +75,7 @@ package struct Sweep {
 
 extension SystemCatalogue {
     /// The system that can search a trial's servers: its own, or for the Redis protocol the one that is Redis itself.
-    fileprivate func sweepableSystem(for trial: PlannedTrial) throws -> (any SweepableSystem)? {
+    func sweepableSystem(for trial: PlannedTrial) throws -> (any SweepableSystem)? {
         if let own = try resolve(trial).outside { return own.sweepable }
         let redis = entries.compactMap(\.client).first { $0.plainRedis != nil }
         return try redis?.outside?.make(VariantOptions()) as? any SweepableSystem

@@ -10,7 +10,7 @@ package protocol SlowableSystem {
     /// Whether this many servers send messages to each other.
     func hasLinks(among members: Int) -> Bool
 
-    /// How to give the product an election timeout, and its makers' rule for one; nil if nothing is to be said.
+    /// How to give the product an election timeout; nil if nothing is to be said.
     func advice(onElection milliseconds: Int) -> (product: String, text: String)?
 }
 
@@ -29,6 +29,23 @@ extension MatrixExpansion {
             }
         }
         return all
+    }
+
+    /// Why a trial can't have a fault of this kind at this time; nil if it can.
+    static func objection(to fault: TimedFault, in trial: PlannedTrial) -> String? {
+        if let command = fault.command {
+            if command.isEmpty { return "'\(fault)' has no command; write it as '10s run: systemctl restart etcd'" }
+            if !trial.subject.sharesServers {
+                return "a command strikes servers that you run, so it needs connect; for others write '2s kill leader'"
+            }
+        } else if !trial.subject.startsNodes {
+            return "\(trial.variant) has no nodes to inject a fault into"
+                + (trial.subject.sharesServers
+                    ? "; strike your servers with a command, as in '10s run: COMMAND', or leave connect out" : "")
+        }
+        guard fault.afterNanoseconds >= trial.windowNanoseconds else { return nil }
+        return "'\(fault.text)' would occur after the window's end; it needs a --duration of more than "
+            + DurationText.write(fault.afterNanoseconds)
     }
 
     /// Refuses the runtime, surroundings, faults and retries that a trial can't have. A slow disk makes `synced` the

@@ -191,12 +191,8 @@ struct MatrixExpansion {
         let faults = try occurrences(in: trial).sorted { $0.value.afterNanoseconds < $1.value.afterNanoseconds }
         for fault in faults {
             func refuse(_ reason: String) -> ScenarioError { ScenarioError(reason, at: fault.place) }
-            guard trial.subject.startsNodes else {
-                throw refuse(
-                    "\(trial.variant) has no nodes to inject a fault into"
-                        + (trial.subject.sharesServers
-                            ? "; faults need servers that coordbench starts, so leave connect out" : ""))
-            }
+            if let objection = Self.objection(to: fault.value, in: trial) { throw refuse(objection) }
+            guard fault.value.command == nil else { continue }
             if fault.value.pausesHolder || fault.value.resumesHolder, !system.entry.service.hasHolders {
                 throw refuse("\(trial.variant) isn't a lock service, so it has no holder")
             }
@@ -212,11 +208,6 @@ struct MatrixExpansion {
                     throw refuse("\(trial.variant) can't do '\(fault.value.text)': \(objection)")
                 }
                 roster?.note(order)
-            }
-            if fault.value.afterNanoseconds >= trial.windowNanoseconds {
-                throw refuse(
-                    "'\(fault.value.text)' would occur after the window's end; it needs a --duration of more than "
-                        + DurationText.write(fault.value.afterNanoseconds))
             }
             if let named = try? fault.value.fault(leader: NodeID(0)),
                 named.nodes.contains(where: { Int($0.rawValue) >= trial.nodes })

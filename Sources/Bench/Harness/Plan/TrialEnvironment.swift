@@ -48,6 +48,19 @@ package struct TrialEnvironment: Sendable {
         self.interruption = interruption
     }
 
+    /// The surroundings of work on running servers that needs neither this machine's floor nor a folder.
+    init(ofRunningServers passwords: ServerPasswords, interruption: Interruption) throws {
+        let unmeasured = MachineFloor.Cost(medianNanoseconds: 0, p99Nanoseconds: 0, samples: 0)
+        let floor = MachineFloor(
+            loopbackRoundTrip: unmeasured, sync: unmeasured, syncAmongThree: unmeasured, clockRead: unmeasured,
+            timerLateness: unmeasured, threadHandOver: unmeasured)
+        // Nothing can be made or removed below a device.
+        self.init(
+            host: try HostFacts.current(folder: "/"), floor: floor, allocations: .unavailable, dataFolder: "/dev/null",
+            executable: "", interruption: interruption)
+        self.passwords = passwords
+    }
+
     /// The record of a trial that begins now, with all that is known before it has run.
     package func record(of plan: PlannedTrial) -> TrialRecord {
         var record = TrialRecord(

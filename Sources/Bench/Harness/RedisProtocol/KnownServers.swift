@@ -72,15 +72,25 @@ package struct KnownServers: Sendable {
 
     /// Asks all servers of the Redis protocol that scenarios name.
     ///
-    /// - Throws: ``TrialError`` if one doesn't answer or refuses the login.
+    /// - Throws: ``TrialError`` if one refuses the login, or doesn't answer and can't be spared.
     package init(of scenarios: [Scenario], passwords: ServerPasswords, catalogue: SystemCatalogue) throws {
         let matrices = scenarios.flatMap(\.matrices).filter { matrix in
             !matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.client?.speaksRedis == false }
         }
-        for address in try matrices.flatMap({ try $0.addresses(in: catalogue) }).map(\.value)
-        where states[address] == nil && !ServerURL.isNeeded(for: address) {
-            let probe = try ServerProbe(address, passwords)
-            (identities[address], states[address]) = (probe.identity(), probe.state)
+        for addresses in try matrices.map({ try $0.addresses(in: catalogue).map(\.value) }) {
+            var silence: (any Error)?
+            for address in addresses where states[address] == nil && !ServerURL.isNeeded(for: address) {
+                do {
+                    let probe = try ServerProbe(address, passwords)
+                    (identities[address], states[address]) = (probe.identity(), probe.state)
+                } catch let error as TrialError {
+                    guard case .cannotReach = error else { throw error }
+                    silence = silence ?? error
+                }
+            }
+            // The driver of Redis finds out whether the others serve without it.
+            let isFollowed = addresses.contains { ServerIdentity.managed.contains(identities[$0]?.system ?? "") }
+            if let silence, !isFollowed { throw silence }
         }
     }
 
@@ -94,8 +104,9 @@ package struct KnownServers: Sendable {
 
     /// The options with which the driver of Redis finds the primaries behind addresses; none if the first is the one.
     func options(for addresses: [String], keyPrefix: String?) -> VariantOptions {
-        let state = states[addresses[0]]
-        let isReplica = addresses.count > 1 && state?.facts["role"] == "slave"
+        let known = addresses.compactMap { states[$0] }
+        let (state, lacksSome) = (known.first, (1..<max(1, addresses.count)).contains(known.count))
+        let isReplica = lacksSome || (addresses.count > 1 && state?.facts["role"] == "slave")
         guard let mode = state?.mode(keyPrefix: keyPrefix) ?? (isReplica ? "single" : nil) else {
             return VariantOptions()
         }

@@ -21,7 +21,9 @@ extension MatrixExpansion {
         if let scheme = schemes[0] { return try systems(withScheme: scheme, at: address.place) }
         let named =
             matrix.systems.isEmpty ? [Placed(Variant(system: Self.anyServer), at: address.place)] : matrix.systems
-        guard let identity = servers[address.value] else { return named }
+        guard let identity = matrix.connect.lazy.compactMap({ [servers] in servers[$0.value] }).first else {
+            return named
+        }
         if let size = identity.pool?.size,
             matrix.systems.isEmpty || matrix.connect.count != size
                 || matrix.connect.enumerated().contains(where: { servers[$1.value]?.pool?.number != $0 })

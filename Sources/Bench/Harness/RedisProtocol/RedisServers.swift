@@ -66,7 +66,14 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
     /// Servers that `coordbench clean` can't search aren't looked after either.
     private var isSweepable: Bool { !lines.isEmpty }
 
-    var abilities: DeploymentAbilities { DeploymentAbilities(shared: isSweepable ? self : nil) }
+    var abilities: DeploymentAbilities {
+        var abilities = DeploymentAbilities(shared: isSweepable ? self : nil)
+        // Among several servers of any kind, the first needn't lead.
+        if addresses.count == 1, case let only = addresses[0], only.port != 0 {
+            abilities.findLeaders = { [SeenLeader(identity: "", address: (only.host, only.port))] }
+        }
+        return abilities
+    }
 
     func danger() -> String? { rooms.compactMap { $0.danger() }.first }
 

@@ -13,7 +13,7 @@ struct TypedValues {
             if setting.isNumeric {
                 try add(CommaList(setting.number == .one ? TypedNumber.ungrouped(flag) : flag), at: [place])
             } else if setting == .faults, flag.contains(";") {
-                texts += flag.split(separator: ";").map { Placed($0.trimmed, at: place) }
+                texts += TimedFault.texts(in: flag).map { Placed($0, at: place) }
             } else if setting.keepsCommas {
                 texts.append(Placed(flag, at: place))
             } else {

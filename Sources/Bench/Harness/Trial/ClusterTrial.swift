@@ -26,6 +26,9 @@ final class ClusterTrial {
     private let handle: LoadHandle
     /// The watch over servers that others use too, and the command that cleans them; nil for other servers.
     private var shared: (watch: HarmWatch, cleaningCommand: String)?
+    private var leaders: (watch: LeaderWatch, changes: [DisruptionRecord.LeaderChange])?
+    /// The length of the window before the current stretch, in nanoseconds.
+    private var measuredNanoseconds: UInt64
     /// The figures of the trial's earlier blocks, and once it has finished, of this one too.
     private(set) var figures: LoadFigures?
     /// The generators' state after the last turn.
@@ -56,6 +59,7 @@ final class ClusterTrial {
         folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
         let trace = try TraceFile.trace(of: plan)
         figures = earlier
+        measuredNanoseconds = earlier?.windowNanoseconds ?? 0
         promise = try system.required(system.judging).promise
         let roles = (plan.faults.isEmpty ? nil : system.roles(nodes: plan.nodes)) ?? .init(fixed: [], hasLeader: false)
         record = environment.record(of: planned)
@@ -65,6 +69,9 @@ final class ClusterTrial {
             deployment = try system.deploy(DeploymentRequest(plan: plan, folder: folder, environment: environment))
             started = deployment
             if environment.server != nil { plan.connect = deployment.addresses.map(\.description) }
+            if let present = deployment.abilities.presentAddresses {
+                (plan.connect, plan.nodes) = (present, present.count)
+            }
             load = try TrialLoad(
                 system, plan, on: deployment, environment, trace: trace, earlier: earlier?.continuation ?? .init())
         } catch {
@@ -87,6 +94,7 @@ final class ClusterTrial {
             environment.interruption.setLastWords(
                 "the load's data is left on \(plan.connect[0]); this removes it: \(command)", about: prefix)
         }
+        leaders = deployment.abilities.findLeaders.map { (LeaderWatch($0), []) }
         environment.live?.begin { [load] in load.progress()?.progress(after: earlier) }
         // The prologue runs asynchronously. `take` blocks until it has ended.
     }
@@ -119,6 +127,7 @@ final class ClusterTrial {
         guard !hasRemovedWrites else { return nil }
         hasRemovedWrites = true
         shared?.watch.stop()
+        leaders?.watch.stop()
         defer { environment.interruption.setLastWords(nil, about: prefix) }
         guard deployment.removesData else { return deleteKeys() ?? finishRemoval() }
         load.ask(.stopClients)
@@ -210,8 +219,17 @@ extension ClusterTrial {
         watch.end()
         load.endTurn()
         status = load.status()
+        noteLeaders()
         try check(after: status)
         return status.windowNanoseconds > 0
+    }
+
+    private func noteLeaders() {
+        let stretch = min(measuredNanoseconds, status.windowNanoseconds)...status.windowNanoseconds
+        if let changes = leaders?.watch.takeChanges(since: status.windowStart, in: stretch) {
+            leaders?.changes += changes
+        }
+        measuredNanoseconds = status.windowNanoseconds
     }
 
     /// Throws if the trial can't go on. After a stop request, what was measured is kept.
@@ -241,15 +259,17 @@ extension ClusterTrial {
 
     private func injectFaults(from start: UInt64) {
         let target = DeployedTarget(
-            deployment: deployment, waitForEnd: load.waitForWindowEnd, pauseHolder: load.pauseHolder
-        ) { [self] fault in
-            environment.live?.strike("\(fault)")
+            deployment: deployment, waitForEnd: load.waitForWindowEnd, pauseHolder: load.pauseHolder,
+            drill: Drill(in: folder, on: deployment, environment.interruption)
+        ) { [self] text, fault in
+            environment.live?.strike(text)
             strikes.append(MonotonicClock.now() &- start)
-            load.tell(.strike("\(fault)"))
+            load.tell(fault == nil ? .beginPeriod(text) : .strike(text))
         }
         record.faults = target.run(
             FaultSchedule(plan, nodes: deployment.addresses.count, resolver: resolver, start: start, polling: .sockets))
         load.tell(.reconnect)
+        if let warning = Drill.warning(about: record.faults) { environment.note(warning) }
     }
 
     /// Reads the final state and judges; nothing more can be measured.
@@ -271,7 +291,7 @@ extension ClusterTrial {
             record.note(snapshots: snapshots, windowStart: self.status.windowStart)
         }
         record.isInterrupted = environment.interruption.isRequested
-        if !record.isInterrupted { record.warnings += status.unmetSettings(of: plan) }
+        if !record.isInterrupted { record.warnings += status.unmetSettings(of: load.plan) }
         judge()
         // Servers that have lost data, such as a table or a shard, may answer with errors.
         if status.lacksFinalState, plan.subject.sharesServers,
@@ -302,6 +322,10 @@ extension ClusterTrial {
         figures?.fill(&record)
         let availability = reports.compactMap(\.availability).joined { $0.add($1) }
         record.availability = availability?.joined(within: [0] + strikes + [record.windowNanoseconds]) ?? []
+        let silences = reports.compactMap(\.silences).joined { $0.add($1) }
+        record.disruptions = DisruptionRecord(
+            outages: silences?.outages(windowNanoseconds: record.windowNanoseconds) ?? [],
+            leaders: leaders?.changes ?? [], inDoubt: figures?.inDoubt(besides: plan.profile.readingKinds) ?? 0)
         watch.fill(&record, generators: reports.map(\.use))
     }
 }

@@ -10,8 +10,9 @@ struct DeployedTarget: FaultTarget {
     let waitForEnd: (_ until: UInt64) -> Bool
     /// Waits until a client that holds a lock has been paused; nil if the window ends first.
     let pauseHolder: () -> LoadStatus.Holder?
-    /// Applies a fault to the clients.
-    let strike: (Fault) -> Void
+    let drill: Drill
+    /// Applies a fault to the clients. A command has only its text.
+    let strike: (_ text: String, Fault?) -> Void
 
     /// Runs a schedule until the window ends. Then ends cuts and pauses, so that the judge can read the final state.
     func run(_ schedule: consuming FaultSchedule) -> [FaultRecord] {
@@ -50,11 +51,22 @@ struct DeployedTarget: FaultTarget {
 
     func apply(_ fault: Fault) throws {
         // Clients notice a kill before it is complete, so its period must begin first.
-        let isKill = if case .kill = fault { true } else { false }
-        if isKill { strike(fault) }
+        let isKill =
+            switch fault {
+            case .kill, .wipe: true
+            default: false
+            }
+        if isKill { strike("\(fault)", fault) }
         try deployment.apply(fault)
-        if !isKill { strike(fault) }
+        if !isKill { strike("\(fault)", fault) }
     }
+
+    func start(_ command: TimedFault) throws {
+        try drill.start(command.command ?? "")
+        strike(command.text, nil)
+    }
+
+    func failure(ofCommand number: Int) -> String? { drill.failure(of: number) }
 
     /// A node on sockets refuses an order while it is applied.
     func refusal(ofOrder number: Int) -> String? { nil }

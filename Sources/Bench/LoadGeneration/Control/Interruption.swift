@@ -12,8 +12,13 @@ package final class Interruption: Sendable {
 
     private let reporter = Mutex<@Sendable (String) -> Void>({ _ in })
     private let pending = Mutex<[String: String]>([:])
+    private let outer: Interruption?
 
-    package init() {}
+    /// - Parameter outer: one whose request is this one's too, and that gets its last words.
+    package init(following outer: Interruption? = nil) {
+        self.outer = outer
+        outer?.onRequest { [weak self] in self?.request() }
+    }
 
     /// Shows the user the progress of work that a request doesn't end, such as the removal of a load's data.
     package func report(_ text: String) { reporter.withLock { $0 }(text) }
@@ -25,7 +30,9 @@ package final class Interruption: Sendable {
     package var lastWords: [String] { pending.withLock { $0.values.sorted() } }
 
     /// Sets or withdraws one of the ``lastWords``.
-    package func setLastWords(_ text: String?, about subject: String) { pending.withLock { $0[subject] = text } }
+    package func setLastWords(_ text: String?, about subject: String) {
+        (outer ?? self).pending.withLock { $0[subject] = text }
+    }
 
     package var isRequested: Bool { requested.load(ordering: .acquiring) }
 

@@ -33,6 +33,8 @@ package struct FaultSchedule {
     private var armed: [(node: Int, record: Int)] = []
     /// The positions of the records of an operator's orders.
     private var orders: [Int] = []
+    /// The positions of the records of the commands that were started.
+    private var commands: [Int] = []
     private var catchUps = CatchUps()
     private var holder = PausedHolder()
 
@@ -61,6 +63,10 @@ package struct FaultSchedule {
         pollDeaths(target)
         var found = found
         while let next = left.first, nextDue <= target.now, found != nil || !target.isOver {
+            if next.command != nil {
+                run(left.removeFirst(), target)
+                continue
+            }
             if next.pausesHolder {
                 awaitsHolder = found == nil
                 guard let (client, time) = found.take() else { return }
@@ -90,11 +96,26 @@ package struct FaultSchedule {
         let survivors = armed.map(\.node)
         for node in survivors { disarm(node, target) }
         for (number, place) in orders.enumerated() { records[place].failure = target.refusal(ofOrder: number) }
+        for (number, place) in commands.enumerated() {
+            guard let failure = target.failure(ofCommand: number) else { continue }
+            (records[place].failure, records[place].wasReached) = (failure, false)
+        }
         records += left.map {
             FaultRecord(fault: $0.text, afterNanoseconds: $0.afterNanoseconds, failure: "the window had ended")
         }
         (left, catchUps, electionDeadline, awaitsHolder) = ([], CatchUps(), nil, false)
         return survivors
+    }
+
+    private mutating func run(_ command: TimedFault, _ target: any FaultTarget) {
+        var failure: String?
+        do {
+            try target.start(command)
+            commands.append(records.count)
+        } catch {
+            failure = "\(error)"
+        }
+        records.append(FaultRecord(fault: command.text, afterNanoseconds: target.now &- start, failure: failure))
     }
 
     private func leader(for text: String, _ target: any FaultTarget) -> NodeID? {

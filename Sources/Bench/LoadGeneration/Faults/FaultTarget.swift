@@ -1,4 +1,6 @@
+import LoopbackRuntime
 import ProtocolKit
+import Records
 
 /// A cluster and its clients, as a ``FaultSchedule`` sees them: on sockets or in the simulator.
 package protocol FaultTarget {
@@ -21,6 +23,18 @@ package protocol FaultTarget {
     func apply(_ fault: Fault) throws
     /// Says why a node has refused an operator's order since it was applied. Orders count from 0.
     func refusal(ofOrder number: Int) -> String?
+    /// Starts a user's command, and doesn't wait for it.
+    func start(_ command: TimedFault) throws
+    /// Waits for a command that was started, and says why it has failed; nil if it has succeeded. They count from 0.
+    func failure(ofCommand number: Int) -> String?
+}
+
+extension FaultTarget {
+    package func start(_ command: TimedFault) throws {
+        throw RuntimeError.unsupportedFault(fault: command.text, reason: "only running servers take a command")
+    }
+
+    package func failure(ofCommand number: Int) -> String? { nil }
 }
 
 package enum NodeState {

@@ -110,8 +110,12 @@ package struct AvailabilityLedger {
 
     mutating func strike(_ fault: Fault, at time: UInt64) {
         if case .partition(let named, _) = fault, nodesOnNamedSide == nil { nodesOnNamedSide = named.count }
+        beginPeriod(since: "\(fault)", at: time)
+    }
+
+    mutating func beginPeriod(since fault: String, at time: UInt64) {
         close(at: time)
-        open("\(fault)", at: time)
+        open(fault, at: time)
     }
 
     private mutating func open(_ fault: String, at time: UInt64) {

@@ -76,6 +76,11 @@ package struct LoadFigures: Sendable, Codable {
         return sum
     }
 
+    /// The operations that weren't answered and may have taken effect, apart from those that only read.
+    package func inDoubt(besides readingKinds: [String]) -> UInt64 {
+        zip(names, kinds).reduce(0) { $0 &+ (readingKinds.contains($1.0) ? 0 : $1.1.indeterminate &+ $1.1.leftOver) }
+    }
+
     /// Puts the figures into a trial's record.
     package func fill(_ record: inout TrialRecord) {
         record.windowNanoseconds = windowNanoseconds
@@ -95,7 +100,8 @@ package struct LoadFigures: Sendable, Codable {
 
 extension LoadRecorder.Kind {
     fileprivate mutating func add(_ other: Self) {
-        for field in [\Self.completed, \.completedInWindow, \.declinedInWindow, \.dropped, \.leftOver] {
+        for field in [\Self.completed, \.completedInWindow, \.declinedInWindow, \.dropped, \.leftOver, \.indeterminate]
+        {
             self[keyPath: field] &+= other[keyPath: field]
         }
         for (place, count) in other.errors.enumerated() { errors[place] &+= count }

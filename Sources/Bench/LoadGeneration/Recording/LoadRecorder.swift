@@ -19,6 +19,8 @@ package struct LoadRecorder {
         /// Operations that were never sent, and those that were still in flight when the drain ended.
         var dropped: UInt64 = 0
         var leftOver: UInt64 = 0
+        /// The errors that may have taken effect.
+        var indeterminate: UInt64 = 0
         /// Lower bounds of the latencies of operations that were never served.
         var unserved = LatencyHistogram()
     }
@@ -39,6 +41,8 @@ package struct LoadRecorder {
     private var servedBefore: UInt64 = 0
     /// Availability between faults; nil in a trial without faults.
     package var availability: AvailabilityLedger?
+    /// The times without service, over all turns; nil in the simulator and in a trial with faults.
+    package var silences: Silences?
     package var windowStart = UInt64.max
     package var windowEnd = UInt64.max
     /// Whether operations that end now belong to the current turn. False once the turn's unfinished operations have
@@ -103,6 +107,18 @@ package struct LoadRecorder {
     /// The measured time elapsed at `time`, excluding the gaps between turns.
     func sinceStart(_ time: UInt64) -> UInt64 { nanosecondsBefore &+ (time &- windowStart) }
 
+    /// The part of a wait that lies in the current window, in measured time; nil if there is none.
+    private func measured(from start: UInt64, to end: UInt64) -> Range<UInt64>? {
+        let (from, to) = (max(start, windowStart), min(end, windowEnd))
+        return isOpen && from <= to ? sinceStart(from)..<sinceStart(to) : nil
+    }
+
+    /// Ends an outage, and counts for nothing else.
+    mutating func noteProbe(on side: Int, servedAt now: UInt64) {
+        availability?.noteProbe(on: side, servedAt: now)
+        if let time = measured(from: now, to: now) { silences?.answer(at: time.upperBound) }
+    }
+
     /// Whether an intended start lies in the window.
     func isCounted(_ intended: UInt64) -> Bool {
         isOpen && intended >= windowStart && intended < windowEnd
@@ -121,6 +137,11 @@ package struct LoadRecorder {
             if !givenUp.isEmpty || missing.isAnyWaiting { served(party(client: client, user: user), at: received) }
             if isInWindow {
                 let (offset, latency) = (sinceStart(received), received &- intended)
+                if latency < OutageRecord.noteworthyNanoseconds / 2 {
+                    silences?.answer(at: offset)
+                } else if let wait = measured(from: intended, to: received) {
+                    _ = silences?.serve(after: wait)
+                }
                 kinds[kind].completedInWindow &+= 1
                 if case .declined = ending { kinds[kind].declinedInWindow &+= 1 }
                 if case .answered = ending, !kinds[kind].isFollowUp {
@@ -129,6 +150,8 @@ package struct LoadRecorder {
                 } else {
                     kinds[kind].timeline.recordLatency(atNanoseconds: offset, latencyNanoseconds: latency)
                 }
+            } else if let wait = measured(from: intended, to: received) {
+                silences?.outlast(wait)
             }
             guard isCounted else { return }
             kinds[kind].completed &+= 1
@@ -138,7 +161,9 @@ package struct LoadRecorder {
             kinds[kind].service.record(received &- sent)
         case .failed(let error), .indeterminate(let error):
             if isInWindow { kinds[kind].timeline.recordError(atNanoseconds: sinceStart(received)) }
+            if let wait = measured(from: intended, to: received) { silences?.fail(after: wait) }
             guard isCounted else { return waited(kind: kind, user: user, since: intended, until: received) }
+            if case .indeterminate = ending { kinds[kind].indeterminate &+= 1 }
             kinds[kind].errors[Int(error.rawValue)] &+= 1
             if error == .timedOut { account.timedOut &+= 1 } else { account.failed &+= 1 }
             notServed(kind: kind, client: client, user: user, intended: intended, at: received)
@@ -171,6 +196,7 @@ package struct LoadRecorder {
     /// Records an operation that is still in flight when the drain ends.
     mutating func leftOver(kind: Int, client: Int = 0, user: Int = 0, intended: UInt64, at now: UInt64) {
         noteDemand(kind: kind, user: user, ending: .indeterminate(.timedOut), intended: intended, at: now)
+        if let wait = measured(from: intended, to: now) { silences?.outlast(wait) }
         guard isCounted(intended) else { return waited(kind: kind, user: user, since: intended, until: now) }
         account.inFlightAtEnd &+= 1
         kinds[kind].leftOver &+= 1

@@ -16,10 +16,13 @@ package struct Silences: Sendable, Codable {
     private var lastAnswer: UInt64 = 0
     /// Shorter silences and waits aren't kept, and failures that lie closer together are joined. It doubles whenever a
     /// list is full.
-    private(set) var shortest: UInt64 = 1_000_000
+    private(set) var shortest: UInt64
 
     /// Reserves all the memory that recording needs.
-    init() {
+    ///
+    /// - Parameter start: when recording begins.
+    init(from start: UInt64 = 0, shortest: UInt64 = 1_000_000) {
+        (lastAnswer, self.shortest) = (start, shortest)
         spans.reserveCapacity(Self.mostSpans + 1)
         waits.reserveCapacity(Self.mostSpans + 1)
         failures.reserveCapacity(Self.mostSpans + 1)
@@ -34,6 +37,11 @@ package struct Silences: Sendable, Codable {
         waits.join(wait, within: 0)
         answer(at: wait.upperBound)
         return unserved
+    }
+
+    /// Records an operation that still waited at the window's end.
+    mutating func outlast(_ wait: Range<UInt64>) {
+        if wait.length >= shortest { waits.join(wait, within: 0) }
     }
 
     /// Records an operation that failed or was declined at the end of its wait.
@@ -58,10 +66,10 @@ package struct Silences: Sendable, Codable {
     }
 
     /// No more answers come.
-    mutating func end() { answer(at: .max) }
+    package mutating func end() { answer(at: .max) }
 
     /// Keeps the times in which another generator was silent too, and adds the waits of its operations.
-    mutating func add(_ other: Silences) {
+    package mutating func add(_ other: Silences) {
         var (common, theirs) = ([Range<UInt64>](), other.spans[...])
         for span in spans {
             theirs = theirs.drop { $0.upperBound <= span.lowerBound }
@@ -75,7 +83,7 @@ package struct Silences: Sendable, Codable {
     }
 
     /// The outages of the window, in order.
-    func outages(windowNanoseconds: UInt64) -> [OutageRecord] {
+    package func outages(windowNanoseconds: UInt64) -> [OutageRecord] {
         var (waits, failures) = (waits[...], failures[...])
         return spans.prefix { $0.lowerBound < windowNanoseconds }.flatMap { span in
             let silence = span.clamped(to: 0..<windowNanoseconds)

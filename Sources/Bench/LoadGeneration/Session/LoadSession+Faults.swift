@@ -25,10 +25,17 @@ extension LoadSession {
         }
     }
 
-    private func beginProbes() {
-        guard probes.isEmpty, driver is any ProbingDriver, let ledger = load.recorder.availability else { return }
+    /// Begins a new period of the ledger, for a fault that leaves the clients alone.
+    package func beginPeriod(since fault: String) {
+        loop.perform { [self] in load.recorder.availability?.beginPeriod(since: fault, at: MonotonicClock.now()) }
+    }
+
+    private func side(ofClient client: Int) -> Int { load.recorder.availability?.side(ofClient: client) ?? 0 }
+
+    func beginProbes() {
+        guard probes.isEmpty, driver is any ProbingDriver else { return }
         let patience = OutageProbes.usualPatienceNanoseconds + 4 * plan.paceOfSurroundings.nanoseconds
-        probes = Dictionary(grouping: 0..<share.clients.count, by: ledger.side).mapValues {
+        probes = Dictionary(grouping: 0..<share.clients.count, by: side).mapValues {
             OutageProbes(clients: $0, patienceNanoseconds: patience)
         }
         probe(at: MonotonicClock.now())
@@ -38,7 +45,7 @@ extension LoadSession {
         guard phase <= .window else { return probes = [:] }
         loop.alarms.set(at: now + OutageProbes.tickNanoseconds) { [unowned self] in probe(at: $0) }
         for side in probes.keys {
-            let own = load.users.filter { load.recorder.availability?.side(ofClient: $0.client) == side }
+            let own = load.users.lazy.filter { self.side(ofClient: $0.client) == side }
             // An idle user's next operation is a probe by itself.
             guard own.allSatisfy(\.isBusy), let latest = own.map(\.sent).max(),
                 let client = probes[side]?.prober(stalledSince: latest, at: now)
@@ -46,7 +53,7 @@ extension LoadSession {
             (driver as? any ProbingDriver)?.probe(by: client, at: now) { [unowned self] served in
                 guard phase == .window else { return }
                 probes[side]?.noteService()
-                load.recorder.availability?.noteProbe(on: side, servedAt: served)
+                load.recorder.noteProbe(on: side, servedAt: served)
             }
         }
     }

@@ -21,7 +21,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var planned: (turn: LoadTurn, start: UInt64)?
     /// The most by which a turn began late, and how much of the windows that has cost, in nanoseconds.
     package private(set) var lateness = (longest: UInt64(0), inWindows: UInt64(0))
-    /// By side; empty until the first fault.
+    /// By side; empty until the first fault, or until the window begins on running servers.
     var probes: [Int: OutageProbes] = [:]
     var isInterrupted = false
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
@@ -51,6 +51,10 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
         (plan, share, recording, history) = (seat.plan, seat.share, seat.recording, service.history)
         (self.driver, self.service, self.calls, self.loop) = (driver, service, calls, loop)
         load = LoadMachine(seat, kinds: service.kinds.all, followUpKinds: service.kinds.followUps)
+        if plan.faults.isEmpty {
+            load.recorder.silences = Silences(
+                from: seat.earlier.windowNanoseconds, shortest: OutageRecord.noteworthyNanoseconds / 2)
+        }
         if recording == .own { history.ownLoop = loop }
         loop.onTimer(next: { [unowned self] in nextTime }) { [unowned self] _ in advance() }
     }
@@ -101,6 +105,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
         load.phase = next
         service.flushHistory()
         onPhase(next, now)
+        if next == .window, plan.subject.sharesServers { beginProbes() }
     }
 
     func shortenWindow(to time: UInt64) {

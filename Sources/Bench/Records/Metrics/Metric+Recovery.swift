@@ -66,6 +66,13 @@ extension Metric {
         ) { $0.ofTrial(middle($0.record.faults.compactMap(\.catchUpNanoseconds))) },
     ]
 
+    static let longestOutage = number(
+        "outage_max_ns", .nanoseconds, .lower, .measured, aliases: ["outage"],
+        "The longest time in which operations waited and none was served; a lower bound if service wasn't back at the "
+            + "end. With faults it counts from the first, and is empty if one was missed. Without, it is 0 below 50 ms, "
+            + "and empty in the simulator."
+    ) { $0.ofTrial($0.record.longestOutage.map { Double($0.nanoseconds) }) }
+
     /// The cost of our own nodes' snapshots, in a window that was measured in one piece.
     static let snapshots: [Metric] = [
         extra("snapshots", .number, "Snapshots that the nodes stored in the window, all nodes together."),

@@ -90,7 +90,7 @@ public struct Metric: Sendable {
     public static let all: [Metric] =
         settings + outcome + latencies + transactions + isolation + fairness + costs + judgements + [
             storage, diskBytes,
-        ] + generators + retries + later
+        ] + generators + retries + later + [longestOutage]
 
     private static let later = surroundings + recovery + snapshots + routing + ledgers + partitions + files
 

@@ -83,6 +83,10 @@ package enum MetricDocumentation {
         ("consistency", "Under faults: the models that the history satisfies, and how stale its reads were."),
         ("costs", "The paper's cost of one operation of each kind: delays, messages, syncs."),
         ("counters", "Messages, bytes, log writes and syncs over the window, all nodes together."),
+        (
+            "disruptions",
+            "Outages that no fault caused, changes of a running cluster's leader, and operations in doubt."
+        ),
         ("events", "The protocol's own events and how often they occurred."),
         ("extras", "Figures that only some families have."),
         ("fairness", "Indices of how evenly `completedPerClient` is spread."),

@@ -10,7 +10,8 @@ public struct FaultRecord: Sendable, Codable, Hashable {
     public var failure: String?
     /// The role of the node that the fault hit, such as `leader` or `participant`; nil if it isn't known.
     package var role: String?
-    /// Whether the node reached the crash point of `kill N at POINT`; nil for other faults, or if it isn't known.
+    /// Whether the node reached the crash point of `kill N at POINT`, and false for a command that was started and failed.
+    /// Nil for other faults, or if it isn't known.
     package var wasReached: Bool?
     /// When the node was seen to have died at its crash point, relative to the window's start.
     package var reachedAfterNanoseconds: UInt64?

@@ -1,4 +1,5 @@
 import ProtocolKit
+import UserText
 
 extension TimedFault {
     /// A fault that is injected again and again: `every 5s kill leader for 1s`.
@@ -13,6 +14,10 @@ extension TimedFault {
             guard words.count > 1, let period = Quantity.duration(words.removeFirst()),
                 (1_000_000...DurationText.bound).contains(period)
             else { throw FaultTextError(repeated: whole, "write it as 'every 5s kill leader', from 1ms to a day") }
+            if case let rest = whole.split(separator: " ", maxSplits: 2)[2], TimedFault.command(in: rest) != nil {
+                (self.period, text) = (period, rest.trimmed)
+                return
+            }
             var lasting: UInt64?
             if words.count > 2, words[words.count - 2] == "for" {
                 lasting = Quantity.duration(words.removeLast())

@@ -24,12 +24,12 @@ public struct TimedFault: Sendable, Hashable, Codable {
         let parts = text.dropFirst(text.hasPrefix("@") ? 1 : 0).split(separator: " ", maxSplits: 1)
         guard parts.count == 2, let time = Quantity.duration(String(parts[0])) else {
             // If the fault itself is invalid, report that instead of the missing time.
-            _ = try Fault(parsing: text) { _ in NodeID(0) }
+            if Self.command(in: text) == nil { _ = try Fault(parsing: text) { _ in NodeID(0) } }
             throw FaultTextError(missingTimeIn: text)
         }
         afterNanoseconds = time
         self.text = String(parts[1])
-        _ = try fault(leader: NodeID(0))
+        if command == nil { _ = try fault(leader: NodeID(0)) }
     }
 
     /// Returns the fault's form, with `leader` in place of every role and of the node that a bare `restart` starts.

@@ -42,7 +42,7 @@ package struct TrialBlocks: Sendable {
         func lost(_ account: ArrivalAccount) -> UInt64 { account.offered &- account.completed }
         let before = coverage == .allBlocks ? sum.map { lost($0.arrivals) } ?? 0 : 0
         return block.verdict.isViolated || lost(block.arrivals) != before
-            || (block.incidents ?? []).contains { $0.end != nil }
+            || (block.incidents ?? []).contains { $0.end != nil } || block.disruptions?.leaders.isEmpty == false
     }
 
     package mutating func add(_ block: TrialRecord) {
@@ -182,6 +182,7 @@ extension TrialRecord {
             }
         let errors = ServerErrorRecord.joined((earlier.serverErrors ?? []) + (serverErrors ?? []))
         serverErrors = errors.isEmpty ? nil : errors
+        if let former = earlier.disruptions { disruptions?.add(earlier: former) }
         warnings = (earlier.warnings + warnings).uniqued()
     }
 

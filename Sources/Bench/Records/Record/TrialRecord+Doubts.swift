@@ -2,7 +2,11 @@ extension TrialRecord {
     /// Whether a fault or an overload explains the trial's errors. They are then a result, and no flaw of the measuring.
     package var hasExplainedErrors: Bool {
         // A fault doesn't explain the errors of a system that was failing before it.
-        let wasServing = availability.filter(\.since.isEmpty).allSatisfy { $0.timelyShare ?? 1 >= 0.9 }
+        let wasServing = availability.filter(\.since.isEmpty).allSatisfy { period in
+            // A user may have waited for a lock from long before the fault that failed its request.
+            period.timelyShare ?? 1 >= 0.9
+                || (plan.longestHoldNanoseconds > 0 && period.kinds.allSatisfy { $0.answered == $0.attempted })
+        }
         let isStruck = wasServing && faults.contains { $0.happenedAfterNanoseconds != nil }
         let isOverCapacity = plan.capacity.map { plan.offeredPerSecond ?? 0 > Double($0.perSecond) } ?? false
         let isOverloaded = plan.faults.isEmpty && (isOverCapacity || (arrivals.dropped > 0 && arrivals.failed == 0))

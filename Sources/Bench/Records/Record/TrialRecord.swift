@@ -67,6 +67,8 @@ public struct TrialRecord: Sendable, Codable {
     public var faults: [FaultRecord] = []
     /// Unplanned events of servers; nil if there were none.
     package var incidents: [IncidentRecord]?
+    /// Outages and changes of leader besides the faults; nil if the trial didn't look for them.
+    package var disruptions: DisruptionRecord?
     /// The errors that servers answered with, and why connections failed; nil if there were none.
     package var serverErrors: [ServerErrorRecord]?
     /// The availability between faults on each side; empty in a trial without faults.

@@ -143,7 +143,9 @@ package enum TrialValidity {
         }
         for incident in record.incidents ?? [] {
             refuse("server \(incident.node)", stoppedFor: incident.stoppedNanoseconds)
-            guard let end = incident.end else { continue }
+            // A drill may restart any server, and a server may refuse to start without its data.
+            let isExpected = record.plan.isDrill || record.faults.contains { $0.fault == "wipe \(incident.node)" }
+            guard let end = incident.end, !isExpected else { continue }
             // A node may refuse to go on after a planned restart.
             let wasRestarted = record.faults.contains { $0.fault == "restart \(incident.node)" && $0.failure == nil }
             let circumstance = wasRestarted ? "after its restart" : "without a planned fault"

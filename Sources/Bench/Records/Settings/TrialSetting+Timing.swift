@@ -42,11 +42,11 @@ extension TrialSetting {
         cell: { $0.requests.map { ["\($0) requests"] } ?? [] })
 
     package static let faults = TrialSetting(
-        name: "faults", appliesTo: \.startsNodes, reading: .init { $0.fault },
+        name: "faults", appliesTo: \.hasConnections, reading: .init { $0.fault },
         help:
             "A fault and when to inject it, such as '2s partition leader,c0|rest' or 'every 5s kill leader'. Repeatable. "
-            + "See 'coordbench list faults'.",
+            + "With --connect: '10s run: COMMAND'. See 'coordbench list faults'.",
         example: "1s partition leader,c0|rest", number: .several,
         keepsCommas: true, values: { $0.faults.asGiven.map { "\($0)" } },
-        cell: { $0.faults.asGiven.map { "\($0)".replacing(",", with: " ") } })
+        cell: { $0.faults.asGiven.map { $0.command == nil ? "\($0)".replacing(",", with: " ") : "\($0)" } })
 }

@@ -94,7 +94,17 @@ enum Doubts {
         let errors = ServerErrorRecord.joined(unexpected.flatMap { $0.serverErrors ?? [] }).sorted {
             $0.count > $1.count
         }
-        return errors.prefix(3).map { Sentence(topic: "Errors", text: "\($0).", tone: .doubt) }
+        // These counts include connections and the warm-up, so they would contradict an outage's count of operations.
+        guard unexpected.contains(where: \.unplannedOutages.isEmpty) else {
+            return errors.prefix(1).map {
+                Sentence(topic: "Errors", text: "Most often \($0.server): \($0.words).", tone: .doubt)
+            }
+        }
+        let rest = errors.dropFirst(3).reduce(UInt64(0)) { $0 &+ $1.count }
+        return errors.prefix(3).enumerated().map { place, error in
+            let more = place == 2 && rest > 0 ? " Other errors came \(RecoverySection.times(Int(clamping: rest)))." : ""
+            return Sentence(topic: "Errors", text: "\(error).\(more)", tone: .doubt)
+        }
     }
 
     private static func unproved(_ records: [TrialRecord]) -> [Sentence] {
@@ -170,5 +180,12 @@ enum Doubts {
             return all == 1 ? (isFirst ? "The trial" : "the trial") : (isFirst ? "All trials" : "all trials")
         }
         return "\(part) of \(all) trials"
+    }
+}
+
+extension ServerErrorRecord {
+    /// The text without the parentheses of a connection's failure.
+    fileprivate var words: String {
+        text.first == "(" && text.last == ")" ? String(text.dropFirst().dropLast()) : "'\(text)'"
     }
 }

@@ -99,8 +99,11 @@ enum TrialTimeline {
                 Plot(
                     x: time, panels: panels,
                     rules: record.faults.compactMap { fault in
-                        fault.happenedAfterNanoseconds.map { Plot.Rule(value: Double($0) / 1e9, text: fault.fault) }
-                    },
+                        fault.happenedAfterNanoseconds.map { Plot.Rule(value: Double($0) / 1e9, text: fault.label) }
+                    }
+                        + (record.disruptions?.leaders ?? []).map {
+                            Plot.Rule(value: min(end, Double($0.afterNanoseconds) / 1e9), text: "\($0.leader) leads")
+                        },
                     bands: bands(in: steps, of: record),
                     isOverTime: true
                 )),
@@ -114,6 +117,12 @@ enum TrialTimeline {
             Plot.Band(
                 range: range.clamped(to: 0...end),
                 text: "no service for \(isLowerBound ? "at least " : "")\(HumanUnits.duration(nanoseconds))")
+        }
+        if record.plan.faults.isEmpty, record.disruptions != nil {
+            return record.unplannedOutages.map { outage in
+                let range = Double(outage.toNanoseconds - outage.nanoseconds) / 1e9...Double(outage.toNanoseconds) / 1e9
+                return band(range, Double(outage.nanoseconds), isLowerBound: outage.end != .served)
+            }
         }
         guard record.listsOutages else {
             return emptySpans(in: steps, of: record).map {
@@ -174,4 +183,9 @@ enum TrialTimeline {
                 ]
             }, isBehindChart: true)
     }
+}
+
+extension FaultRecord {
+    /// The fault on a timeline, which has no room for a long command.
+    var label: String { TimedFault.command(in: fault) != nil && fault.count > 36 ? fault.prefix(35) + "…" : fault }
 }

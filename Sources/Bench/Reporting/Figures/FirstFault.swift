@@ -149,6 +149,7 @@ struct FirstFault {
     }
 
     private var ownWords: String {
+        if TimedFault.command(in: fault.fault) != nil { return "'\(fault.label)'" }
         let words = fault.fault.split(separator: " ").map(String.init)
         guard words.count > 1 else { return "'\(fault.fault)'" }
         switch words[0] {

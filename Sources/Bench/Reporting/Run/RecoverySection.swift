@@ -14,7 +14,9 @@ enum RecoverySection {
     }
 
     /// The sentences on events that no figure of a summary shows.
-    static func events(in records: [TrialRecord]) -> [Sentence] { lostLeaders(records) + overlaps(records) }
+    static func events(in records: [TrialRecord]) -> [Sentence] {
+        Disruptions.sentences(for: records) + lostLeaders(records) + overlaps(records)
+    }
 
     /// The most trials that a sentence names.
     private static let mostNamed = 8
@@ -49,6 +51,7 @@ enum RecoverySection {
     }
 
     private static func overlaps(_ records: [TrialRecord]) -> [Sentence] {
+        guard LockSafetyTable(records) == nil else { return [] }
         let clauses = records.filter { !$0.plan.faults.isEmpty }.compactMap { record -> String? in
             guard let count = record.extra("lock_overlaps"), count >= 1, !record.verdict.isViolated else { return nil }
             return "\(times(Int(min(count, 1e15)))) in trial \(record.plan.number) (\(record.plan.variant))"

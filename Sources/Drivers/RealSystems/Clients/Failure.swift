@@ -7,6 +7,19 @@ struct Failure: Error {
     let text: String
     /// Whether the request may have taken effect, or may still do so.
     let isUnknown: Bool
+    /// Whether a server is there and keeps this client out, for its login, its certificate or its protocol.
+    var isRefusal: Bool
+
+    init(error: OperationError, text: String, isUnknown: Bool) {
+        (self.error, self.text, self.isUnknown) = (error, text, isUnknown)
+        isRefusal = error == .rejected || error == .malformedAnswer
+    }
+
+    func asRefusal(if isRefusal: Bool = true) -> Failure {
+        var failure = self
+        failure.isRefusal = isRefusal
+        return failure
+    }
 
     /// The request certainly had no effect.
     static func notDone(_ error: OperationError, _ text: String) -> Failure {

@@ -73,6 +73,7 @@ final class Route<Link: Connection> {
 
     private func missed(_ cause: Failure) {
         let failure = Failure.notDone(cause.error == .sessionExpired ? cause.error : .unreachable, cause.text)
+            .asRefusal(if: cause.isRefusal)
         failedAttempts += 1
         for (work, _) in waiting { work.setback = failure }
         let isRoundOver = failedAttempts.isMultiple(of: servers.count)

@@ -19,6 +19,7 @@ struct Consul: Product {
 
     /// For HTTP, for Raft and forwarded requests, and for gossip.
     let ports = [PortUse.clients, .peers, .gossip]
+    let sparesAddresses = true
     let contact: Contact
     let asksForCertificate: Bool
     private let raftMultiplier: Int

@@ -6,25 +6,7 @@ import Records
 
 /// The agents of a Consul cluster.
 final class ConsulServers: ServerGroup {
-    /// The parts of the answer to `/v1/agent/self` that say who an agent is.
-    private struct Agent: Decodable {
-        struct Configuration: Decodable {
-            enum CodingKeys: String, CodingKey { case version = "Version" }
-            let version: String
-        }
-
-        struct Member: Decodable {
-            enum CodingKeys: String, CodingKey { case host = "Addr", tags = "Tags" }
-            let host: String
-            let tags: [String: String]
-        }
-
-        enum CodingKeys: String, CodingKey { case configuration = "Config", member = "Member" }
-        let configuration: Configuration
-        let member: Member
-    }
-
-    /// The part of the same answer that has the limit of connections. Its form may change with any version.
+    /// The part of the answer to `/v1/agent/self` that has the limit of connections. Its form may change with any version.
     private struct Limits: Decodable {
         struct Settings: Decodable {
             enum CodingKeys: String, CodingKey { case connections = "HTTPMaxConnsPerClient" }
@@ -39,6 +21,8 @@ final class ConsulServers: ServerGroup {
     let notes = ServerNotes()
     /// The connections that each agent takes from one host, as far as its status has shown them; 0 for any number.
     let connectionLimits = Guarded<[Int: Int]>([:])
+    /// The servers whose status has shown them, by their addresses in Raft.
+    let knownPeers = Guarded<[String: (server: Int, name: String)]>([:])
     /// The header field with the token; empty without one.
     let fields: Bytes
     let prefix: String
@@ -59,19 +43,20 @@ final class ConsulServers: ServerGroup {
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>) {
         let client = ConsulClient(seat, of: self, servers: [member], connections: 1)
         client.request("GET", "/v1/status/leader", expecting: [200, 404], call) { answer in
-            guard answer.status == 200,
-                let leader = try? JSONDecoder().decode(String.self, from: Data(answer.body.array))
-            else { return call.fail(.malformed("it speaks HTTP, but doesn't serve Consul's API")) }
+            guard let leader = Self.leader(in: answer) else {
+                return call.fail(.malformed("it speaks HTTP, but doesn't serve Consul's API"))
+            }
             // A token for the load needn't have the right to read the agent.
             client.request("GET", "/v1/agent/self", expecting: [200, 403], call) { answer in
-                let agent = try? JSONDecoder().decode(Agent.self, from: Data(answer.body.array))
+                let agent = ConsulAgent(answer.body)
+                if let agent, let peer = agent.peer { self.knownPeers.value[peer] = (member, agent.name) }
                 if self.isShared, let limits = try? JSONDecoder().decode(Limits.self, from: Data(answer.body.array)) {
                     self.connectionLimits.value[member] = max(0, limits.settings.connections)
                 }
                 call.answer(
                     MemberStatus(
-                        version: agent.map { "consul \($0.configuration.version)" },
-                        identity: agent.map { "\($0.member.host):\($0.member.tags["port"] ?? "")" } ?? "",
+                        version: agent.map { "consul \($0.version)" },
+                        identity: agent?.peer ?? "",
                         leader: leader.isEmpty ? nil : leader))
             }
         }

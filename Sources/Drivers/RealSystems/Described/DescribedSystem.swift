@@ -104,9 +104,9 @@ struct DescribedSystem<ProvidedService: DescribedService>: OutsideSystem, Slowab
 
     func connect(_ request: DeploymentRequest) throws -> any Deployment {
         if let lender = setup.lender { return try lender.connect(request) }
-        let demand = Demand(
-            service: .other, connections: request.plan.clients * request.plan.inFlight, plan: request.plan)
-        return try RealDeployment(connecting: try DescribedProgram(setup, request), request, demand)
+        return try RealDeployment(connecting: try DescribedProgram(setup, request), request) {
+            Demand(service: .other, connections: $0.clients * $0.inFlight, plan: $0)
+        }
     }
 
     func makeDriver(_ settings: DriverSettings) throws -> SystemDriver {

@@ -17,6 +17,7 @@ struct Etcd: Product {
 
     /// For gRPC, for Raft, and for HTTP beside gRPC with TLS.
     let ports = [PortUse.clients, .peers, .clients]
+    let sparesAddresses = true
     let contact: Contact
     let asksForCertificate: Bool
     private let electionMilliseconds: Int
@@ -25,10 +26,8 @@ struct Etcd: Product {
     /// The free quota of a running cluster as the user states it; 0 if the user doesn't.
     let freeMebibytes: Int
 
-    /// The rule is that of etcd.io/docs/v3.5/tuning.
     static func advice(onElection milliseconds: Int) -> String? {
-        "That is --election-timeout=\(milliseconds) with --heartbeat-interval=\(milliseconds / 10). etcd's own "
-            + "guide asks for a timeout of at least 10 round trips, because real networks vary more than these links did."
+        "That is --election-timeout=\(milliseconds) with --heartbeat-interval=\(milliseconds / 10)."
     }
 
     init(_ options: inout OptionReader) {

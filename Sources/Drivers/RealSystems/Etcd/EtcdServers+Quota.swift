@@ -48,12 +48,8 @@ extension EtcdServers {
     private func space(of member: Int, _ control: Control) throws -> EtcdSpace {
         var space = try status(of: member, within: .seconds(10), control)
         guard space.freeBytes == nil else { return space }
-        let page: Bytes? = try? control.ask(member) { [endpoints] seat, call in
-            Route(seat, servers: [member]) { HTTPConnection(seat, server: $0, at: endpoints[$0]) }.use(call) {
-                $0.request({ $0.write(literal: "GET /metrics") }, call) { call.answer($0.body) }
-            }
-        }
-        space.take(metrics: page?.text ?? "")
+        let text: String? = try? control.ask(member) { self.page("/metrics", of: member, $0, $1) }
+        space.take(metrics: text ?? "")
         return space
     }
 

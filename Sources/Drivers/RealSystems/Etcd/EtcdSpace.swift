@@ -24,11 +24,11 @@ struct EtcdSpace: Equatable {
 
     /// Takes what is still unknown from the page `/metrics`.
     mutating func take(metrics page: String) {
-        let lines = page.split(separator: "\n")
-        func value(_ name: String) -> Int? {
-            lines.first { $0.hasPrefix(name + " ") }.flatMap { Double($0.dropFirst(name.count + 1)) }
-                .flatMap { Int(exactly: $0) }
-        }
+        take(EtcdMetrics(page: page))
+    }
+
+    mutating func take(_ metrics: EtcdMetrics) {
+        func value(_ name: String) -> Int? { metrics[name].flatMap { Int(exactly: $0) } }
         sizeBytes = sizeBytes ?? value("etcd_mvcc_db_total_size_in_bytes").flatMap { $0 > 0 ? $0 : nil }
         quotaBytes = quotaBytes ?? value("etcd_server_quota_backend_bytes").flatMap(Self.quota)
     }

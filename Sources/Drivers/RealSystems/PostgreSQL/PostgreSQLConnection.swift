@@ -101,9 +101,16 @@ final class PostgreSQLConnection: Connection {
             _ = pq.PQsetnonblocking(handle, 1)
             try watch(CLINUX_READABLE)
             if let greetingQuery { handshake(greetingQuery, then: greet) } else { setUp() }
-        default: throw .notDone(.unreachable, lastError)
+        default:
+            let text = lastError
+            throw Failure.notDone(.unreachable, text).asRefusal(if: Self.refusals.contains(where: text.contains))
         }
     }
+
+    /// libpq gives no code for a connection that has failed. These words are about the login, and not the server.
+    private static let refusals = [
+        "password", "authentication", "pg_hba.conf", "does not exist", "permi", "certificate", "support SSL",
+    ]
 
     private func greet(_ rows: Rows) {
         guard let greeting = PostgreSQLGreeting(rows.texts, announced: pq.PQbackendPID(handle)) else {

@@ -47,6 +47,9 @@ struct Redis: Product {
 
     private func mode(of members: Int) -> Mode { mode != .auto ? mode : members == 1 ? .single : .sentinel }
 
+    /// Redlock's majority is of all its addresses.
+    var sparesAddresses: Bool { mode != .independent }
+
     var usualMembers: Int {
         mode == .independent ? 5 : mode == .cluster ? 3 * (1 + replicas) : mode == .sentinel ? 3 : 1
     }

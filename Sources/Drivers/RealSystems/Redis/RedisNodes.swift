@@ -96,7 +96,7 @@ final class RedisNodes: ServerGroup {
     }
 
     /// How a node is asked about the topology.
-    private func purpose(ofAsking node: RedisNode) -> RedisConnection.Purpose {
+    func purpose(ofAsking node: RedisNode) -> RedisConnection.Purpose {
         let isNamed = endpoints.contains { $0.address == node.endpoint.address }
         return isNamed && [.auto, .sentinel].contains(topology.value.mode) ? .sentinel : .guide
     }

@@ -26,6 +26,8 @@ protocol Deployable: Sendable {
     func hasLinks(among members: Int) -> Bool
     /// How members that listen on a network keep strangers out.
     func defence(among members: Int) -> Defence
+    /// Whether a load on running servers can leave out the addresses that are down.
+    var sparesAddresses: Bool { get }
     /// Whether the user wants a ``Defence/certificate`` on loopback too.
     var asksForCertificate: Bool { get }
     /// Throws if a library that the drivers need is missing.
@@ -62,13 +64,14 @@ protocol Product: Deployable where Servers: SharedServers {
     static var largestValueBytes: Int { get }
     /// See ``Deployable/countsElections``.
     static var numbersElections: Bool { get }
-    /// The flags that set an election timeout, and the makers' rule for one.
+    /// The flags that set an election timeout.
     static func advice(onElection milliseconds: Int) -> String?
     /// A note for the user before a cluster is started.
     var startNote: String? { get }
 
     /// The data that a trial would put on running servers.
     func footprint(of demand: Demand) -> Footprint
+    func inspector(of servers: Servers, _ survey: Survey) -> any Inspector
 }
 
 /// A failure that waiting won't mend.
@@ -102,6 +105,7 @@ extension Deployable {
     var startNanoseconds: UInt64 { .seconds(90) }
     var statusNanoseconds: UInt64 { .milliseconds(500) }
     var network: MessageNetwork? { nil }
+    var sparesAddresses: Bool { false }
     var asksForCertificate: Bool { false }
 
     func hasLeader(among members: Int) -> Bool { true }

@@ -18,6 +18,8 @@ final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable
     private let control: Control
     /// The members' processes until the trial stops; nil for running servers.
     private let cluster: Guarded<(any MemberProcesses)?>
+    /// Nil for a managed cluster.
+    private var attendance: Attendance?
     private var settings: [String] = []
     private var version: String?
     /// How members bypassed a cut, if they did.
@@ -53,21 +55,29 @@ final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable
         if kept == nil { try product.warmUp(servers, control) }
     }
 
-    /// Checks running servers, each of which must answer.
-    init(connecting product: Program, _ request: DeploymentRequest, _ demand: Demand) throws {
-        (self.product, self.request, cluster) = (product, request, Guarded(nil))
-        servers = try product.servers(at: try request.servers(), request)
+    /// Checks running servers, and leaves out those that are down if the product can.
+    init(connecting product: Program, _ whole: DeploymentRequest, _ demand: (PlannedTrial) -> Demand) throws {
+        let all = try product.servers(at: try whole.servers(), whole)
+        let attendance = try Attendance(of: all, whole, spares: product.sparesAddresses)
+        let request = whole.connecting(to: attendance.present.map(\.address))
+        (self.product, self.request, self.attendance, cluster) = (product, request, attendance, Guarded(nil))
+        servers = attendance.absences.isEmpty ? all : try product.servers(at: try request.servers(), request)
         direct = servers
         control = try Control(names: request.plan.connect) { request.isCancelled }
-        let outcomes = statuses(of: Array(servers.endpoints.indices), within: .seconds(10))
-        try take(try outcomes.enumerated().map { try control.explained($1, of: $0) })
-        try product.admit(request.allowsEviction ? nil : demand, to: servers, control)
+        try take(attendance.present.map(\.status))
+        // Some products learn their limits from a status.
+        if servers !== all { _ = answers() }
+        do {
+            try product.admit(request.allowsEviction ? nil : demand(request.plan), to: servers, control)
+        } catch {
+            throw attendance.explained(error)
+        }
         do {
             try servers.prepare(control)
         } catch {
             try? servers.removeData(try patientControl())
             servers.leave()
-            throw explained(error)
+            throw attendance.explained(explained(error))
         }
     }
 
@@ -137,9 +147,15 @@ final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable
     var access: (any Sendable)? { servers }
 
     var abilities: DeploymentAbilities {
-        DeploymentAbilities(
+        var abilities = DeploymentAbilities(
             surround: surround, redirectClients: { [self] in servers.redirectClients(control) },
             invitation: invitation, shared: self as? any SharedDeployment)
+        guard let attendance else { return abilities }
+        abilities.presentAddresses = attendance.present.map(\.address)
+        if let shared = servers as? any SharedServers {
+            abilities.findLeaders = { [control] in shared.leaders(control) }
+        }
+        return abilities
     }
 
     private func invitation() -> String {
@@ -199,6 +215,9 @@ final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable
         try cluster.value?.apply(fault)
     }
 
+    /// Only a wipe asks, and it has ended the member at once.
+    func hasDiedAtPoint(_ member: Int) -> Bool? { true }
+
     func usage() -> [MemberUsage?] {
         servers.noteWindowEdge()
         return cluster.value?.usage() ?? addresses.map { _ in nil }
@@ -247,6 +266,10 @@ final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable
 
     func review(_ record: inout TrialRecord) {
         record.subjectVersion = version
+        if let attendance, !attendance.absences.isEmpty {
+            record.warnings += attendance.warnings
+            record.disruptions?.absences = attendance.absences
+        }
         servers.review(&record, control)
         record.serverSettings = settings + servers.notes.all
         servers.reviewDrivers(&record)
@@ -265,8 +288,11 @@ final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable
             record.validity.refuse(.faultMissed, "slow syncs: no node has called fsync or fdatasync")
         }
         // A warning is one line.
-        record.warnings += cluster.incidents().map {
-            cluster.describe($0.node, "ended without a fault").replacing("\n    ", with: " ").replacing(
+        record.warnings += cluster.incidents().map { [faults = record.faults] incident in
+            if faults.contains(where: { $0.fault == "wipe \(incident.node)" }) {
+                return "\(record.plan.variant): node \(incident.node) refused to start without its data"
+            }
+            return cluster.describe(incident.node, "ended without a fault").replacing("\n    ", with: " ").replacing(
                 "\n  ", with: "; ")
         }
     }

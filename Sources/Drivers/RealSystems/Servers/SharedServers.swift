@@ -9,6 +9,8 @@ protocol SharedServers: ServerGroup {
     var ownPrefix: String { get }
     /// Why the load must stop before it harms other users; nil if it may go on.
     func danger(_ control: Control) -> String?
+    /// The members that take writes now. It takes at most about a second.
+    func leaders(_ control: Control) -> [SeenLeader]
     /// Writes the trial's heartbeat.
     func beat(_ number: Int, _ control: Control) throws
     /// Deletes the heartbeat, unless ``ServerGroup/removeData(_:)`` does.
@@ -110,6 +112,12 @@ extension RealSystem {
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func footprint(of plan: PlannedTrial) -> Footprint { product.footprint(of: demand(of: plan)) }
+
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    func inspector(_ request: DeploymentRequest) throws -> any Inspector {
+        let servers = try product.servers(at: try request.servers(), request)
+        return product.inspector(of: servers, try Survey(of: servers.endpoints, request))
+    }
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func sweeper(_ request: DeploymentRequest) throws -> any Sweeper {

@@ -60,6 +60,19 @@ package enum AnswerReaders {
             || !ZooKeeperServers.numbers(in: text).isEmpty
     }
 
+    /// The texts by which servers show their health.
+    package static func health(_ input: UnsafeRawBufferPointer) -> Bool {
+        let (text, bytes) = (String(decoding: input, as: UTF8.self), Bytes(copying: input))
+        let metrics = EtcdMetrics(page: text)
+        _ = (metrics.syncSeconds(at: 0.99, since: metrics), metrics.meanSyncSeconds?.whole)
+        _ = PostgreSQLFacts(text.split(separator: "\n").map(String.init)).awaitedStandbys
+        let members = ZooKeeperInspector.members(in: text) + [RedisInspector.replica(in: text)].compactMap(\.self)
+        let group = MemberGroup(.quorum, asked: Array(members.prefix(1)), listed: members)
+        precondition(group.members.count == members.count, "a member counts once")
+        return !members.isEmpty || metrics.syncSeconds(at: 0.99) != nil || !RedisClusterEntry.all(in: text).isEmpty
+            || ConsulAgent(bytes) != nil || !EtcdMember.all(in: ProtobufMessage(bytes)).isEmpty
+    }
+
     package static func slots(_ input: UnsafeRawBufferPointer) -> Bool {
         let map = (try? RESPValue.parse(input)).flatMap { answer in
             RedisMap(slots: answer.value) { host, port in

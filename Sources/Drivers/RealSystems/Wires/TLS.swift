@@ -107,7 +107,7 @@ final class TLSSession {
             result = Int32(input.fill(Self.piece) { Int(ssl.SSL_read(handle, $0, Int32(Self.piece))) })
         }
         guard ![SSL_ERROR_WANT_READ, SSL_ERROR_ZERO_RETURN].contains(ssl.SSL_get_error(handle, result)) else { return }
-        throw .unknown(.disconnected, "TLS failed: \(reason())")
+        throw Failure.unknown(.disconnected, "TLS failed: \(reason())").asRefusal()
     }
 
     /// Encrypts ``output``, and appends all that is to be sent.

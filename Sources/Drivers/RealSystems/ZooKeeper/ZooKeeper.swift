@@ -16,6 +16,7 @@ struct ZooKeeper: Product {
 
     /// For clients, for followers, and for elections.
     let ports = [PortUse.clients, .peers, .announcing]
+    let sparesAddresses = true
     let contact: Contact
     private let tickMilliseconds: Int
     private let warmUpSeconds: Int

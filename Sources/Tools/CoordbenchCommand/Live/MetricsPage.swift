@@ -7,7 +7,7 @@ struct MetricsPage {
     var moment: LiveMoment?
     var trialsEnded = 0
 
-    private enum Kind: String {
+    enum Kind: String {
         case gauge, counter, summary
     }
 
@@ -45,7 +45,7 @@ struct MetricsPage {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    private static func metric(
+    static func metric(
         _ name: String, _ kind: Kind, _ help: String, _ samples: [(labels: String, value: Double)]
     ) -> [String] {
         let name = "coordbench_\(name)"
@@ -53,7 +53,7 @@ struct MetricsPage {
             + samples.map { "\(name)\($0.labels.isEmpty ? "" : "{\($0.labels)}") \(MetricText.number($0.value))" }
     }
 
-    private static func escaped(_ text: String) -> String {
+    static func escaped(_ text: String) -> String {
         text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"").replacing("\n", with: "\\n")
     }
 }

@@ -35,9 +35,12 @@ struct BystanderServerTests {
         }
 
         /// Runs each system for a moment. A short run may be too short for a verdict.
-        func load(_ systems: String...) async throws {
+        ///
+        /// - Parameter isExamined: whether `doctor` follows, with its own load.
+        func load(_ systems: String..., isExamined: Bool = false) async throws {
             let runs = systems.map { "run '\($0)' --clients 4 --duration 1200ms --no-judge; [ $? -le 5 ] || exit" }
-            let result = try await beside(runs.joined(separator: "\n"))
+            let doctor = "coordbench doctor --connect \(address) | grep -q 'operations were' || exit"
+            let result = try await beside((runs + (isExamined ? [doctor] : [])).joined(separator: "\n"))
             #expect(result.errors.components(separatedBy: "report: ").count == systems.count + 1, "\(result.errors)")
         }
 
@@ -64,10 +67,7 @@ struct BystanderServerTests {
     }
 
     private func redis(_ own: OwnServers, _ flags: String = "") async throws -> Scene {
-        let port = try own.port()
-        try await own.start(
-            "exec redis-server --port \(port) --bind 127.0.0.1 --save '' --enable-debug-command local \(flags)",
-            until: "redis-cli -p \(port) ping")
+        let port = try await own.redis("--enable-debug-command local \(flags)")
         return Scene(own: own, product: "redis", port: port, address: "127.0.0.1:\(port)")
     }
 
@@ -78,7 +78,7 @@ struct BystanderServerTests {
     func redisServices() async throws {
         try await OwnServers.with { own in
             var scene = try await redis(own, "--maxmemory 20mb --maxclients 100")
-            try await scene.load("redis", "redis[mode=single]", "redis-lock", "redis-server-lock")
+            try await scene.load("redis", "redis[mode=single]", "redis-lock", "redis-server-lock", isExamined: true)
             for client in Self.redisClients {
                 try await scene.expectRefusal("\(client) --mix put --key-count 10000 --value-size 4k", "noeviction")
                 try await scene.expectRefusal("\(client) --clients 90", "maxclients")
@@ -136,7 +136,7 @@ struct BystanderServerTests {
         try await OwnServers.with { own in
             let port = try await own.etcd("alone", flags: "--quota-backend-bytes 200000000")
             let scene = Scene(own: own, product: "etcd", port: port, address: "etcd://127.0.0.1:\(port)")
-            try await scene.load("etcd", "etcd-lock", "etcd-watch")
+            try await scene.load("etcd", "etcd-lock", "etcd-watch", isExamined: true)
             try await scene.clean("--key-prefix bench:")
         }
     }
@@ -148,7 +148,7 @@ struct BystanderServerTests {
         try await OwnServers.with { own in
             let port = try await own.zooKeeper("alone", settings: "4lw.commands.whitelist=srvr,mntr")
             let scene = Scene(own: own, product: "zookeeper", port: port, address: "zookeeper://127.0.0.1:\(port)")
-            try await scene.load("zookeeper", "zookeeper-lock", "zookeeper-watch")
+            try await scene.load("zookeeper", "zookeeper-lock", "zookeeper-watch", isExamined: true)
             try await scene.expectRefusal("zookeeper-lock --clients 60", "maxClientCnxns")
             try await scene.expectRefusal("--key-count 1000000 --value-size 1k", "keeps all data in memory")
             try await scene.beside(
@@ -168,7 +168,7 @@ struct BystanderServerTests {
         try await OwnServers.with { own in
             let port = try await own.consul("alone")
             let scene = Scene(own: own, product: "consul", port: port, address: "consul://sesame@127.0.0.1:\(port)")
-            try await scene.load("consul", "consul-lock")
+            try await scene.load("consul", "consul-lock", isExamined: true)
             try await scene.expectRefusal("--clients 50 --in-flight 4", "http_max_conns_per_client")
             try await Command.run(["clean", "--connect", "consul://127.0.0.1:\(port)"])
                 .expect(status: 69, error: "CONSUL_HTTP_TOKEN")

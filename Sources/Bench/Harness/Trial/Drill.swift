@@ -1,0 +1,81 @@
+import Foundation
+import LoadGeneration
+import LoopbackRuntime
+import Measurement
+import Records
+import UserText
+
+/// Runs the user's commands among a trial's faults.
+///
+/// A command is never killed, and neither is anything that it starts. It may be about to bring a server back.
+final class Drill {
+    /// How long commands may go on after the window, in nanoseconds.
+    private static let patience = UInt64.seconds(120)
+
+    private let folder: String
+    private let interruption: Interruption
+    private let findLeaders: (@Sendable () -> [SeenLeader])?
+    private var processes: [pid_t] = []
+    private var deadline: UInt64?
+
+    /// - Parameter folder: the place for the commands' output.
+    init(in folder: String, on deployment: any Deployment, _ interruption: Interruption) {
+        (self.folder, self.interruption, findLeaders) = (folder, interruption, deployment.abilities.findLeaders)
+    }
+
+    private func output(of number: Int) -> String { "\(folder)/command-\(number).log" }
+
+    func start(_ command: String) throws {
+        let known = findLeaders?().first?.variables ?? [:]
+        let names = ["", "_HOST", "_PORT", "_NAME"].map { SeenLeader.variable + $0 }
+        // With an empty variable, a command may strike far more than one server.
+        let words = command.split { !$0.isLetter && !$0.isNumber && $0 != "_" }.map(String.init)
+        if let missing = names.first(where: { words.contains($0) && known[$0] == nil }) {
+            throw DeploymentError("it wasn't run, because the servers show no value for $\(missing)")
+        }
+        try AtomicFile.makeFolder(folder)
+        let input = open("/dev/null", O_RDONLY | O_CLOEXEC)
+        defer { close(input) }
+        let start = ["/usr/bin/env"] + names.flatMap { ["-u", $0] } + known.map { "\($0)=\($1)" }
+        let file = output(of: processes.count)
+        Self.withholdInheritedDescriptors()
+        guard let process = spawnProcess(start + ["/bin/sh", "-c", command], input: input, output: file, errors: file)
+        else { throw DeploymentError("it couldn't be started: \(String(cString: strerror(errno)))") }
+        processes.append(process)
+    }
+
+    /// A server that a command starts would otherwise hold the pipes and locks of coordbench's caller for as long as it runs.
+    private static func withholdInheritedDescriptors() {
+        let open = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []
+        for descriptor in open.compactMap({ Int32($0) }) where descriptor > STDERR_FILENO {
+            _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+        }
+    }
+
+    /// Waits for a command, and says why it has failed; nil if it has succeeded.
+    func failure(of number: Int) -> String? {
+        let end = deadline ?? MonotonicClock.now() + Self.patience
+        deadline = end
+        var (status, isTold) = (Int32(0), false)
+        while waitpid(processes[number], &status, WNOHANG) == 0 {
+            guard MonotonicClock.now() < end, !interruption.isRequested else {
+                return "it hadn't ended, and goes on as process \(processes[number])"
+            }
+            if !isTold { interruption.report("waiting for command \(number + 1) of the drill to end") }
+            isTold = true
+            Pause.milliseconds(20)
+        }
+        guard status != 0 else { return nil }
+        let last = ProcessGroup.lastLines(of: output(of: number)).split(separator: "\n").last
+        let said = last.map { ": \(KnownSecrets.masked(Printable.line(String($0.trimmed.prefix(200)))))" } ?? ""
+        return "it ended \(ProcessGroup.words(of: status))\(said)"
+    }
+
+    /// Says that a drill has ended between two of its commands, which may have left a server down; otherwise nil.
+    static func warning(about faults: [FaultRecord]) -> String? {
+        guard let last = faults.lastIndex(where: { $0.failure == nil || $0.wasReached == false }),
+            let next = faults.dropFirst(last + 1).first.flatMap({ TimedFault.command(in: $0.fault) })
+        else { return nil }
+        return "the drill ended early, so see to your servers; its next command was: \(next)"
+    }
+}

@@ -1,0 +1,29 @@
+import UserText
+
+// `10s run: COMMAND` is a drill: the user's own shell command strikes servers that coordbench hasn't started.
+extension TimedFault {
+    private static let marker = "run:"
+
+    /// The shell command; nil for other faults.
+    package var command: String? { Self.command(in: text) }
+
+    /// The shell command of a fault's text without its time.
+    package static func command(in text: some StringProtocol) -> String? {
+        let words = text.drop { $0 == " " }
+        return words.hasPrefix(marker) ? String(words.dropFirst(marker.count)).trimmed : nil
+    }
+
+    /// Splits faults at semicolons. A command takes the rest of the text, with its own semicolons.
+    package static func texts(in list: String) -> [String] {
+        let parts = list.split(separator: ";", omittingEmptySubsequences: false)
+        let first = parts.firstIndex { $0.contains(" " + marker) } ?? parts.endIndex
+        return (parts[..<first].map(\.trimmed) + [parts[first...].joined(separator: ";").trimmed]).filter {
+            !$0.isEmpty
+        }
+    }
+}
+
+extension PlannedTrial {
+    /// Whether a fault is a user's command.
+    package var isDrill: Bool { faults.contains { $0.command != nil } }
+}

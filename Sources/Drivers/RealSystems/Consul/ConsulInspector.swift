@@ -1,0 +1,195 @@
+import ByteCoding
+import Foundation
+import Harness
+import Measurement
+import Records
+
+extension Consul {
+    func inspector(of servers: ConsulServers, _ survey: Survey) -> any Inspector { ConsulInspector(servers, survey) }
+}
+
+/// The facts of `/v1/agent/self`. A token needs `agent:read` for them.
+struct ConsulAgent: Sendable {
+    let name: String
+    let version: String
+    /// The address under which Raft knows a server; nil for a client agent.
+    let peer: String?
+    let isInMemory: Bool
+    /// The figures of a server's Raft.
+    let raft: [String: String]
+
+    init?(_ body: Bytes) {
+        guard let all = try? JSONSerialization.jsonObject(with: Data(body.array)) as? [String: Any],
+            let configuration = all["Config"] as? [String: Any], let member = all["Member"] as? [String: Any],
+            let tags = member["Tags"] as? [String: String], let host = member["Addr"] as? String
+        else { return nil }
+        (name, version) = (configuration["NodeName"] as? String ?? host, configuration["Version"] as? String ?? "")
+        peer = tags["role"] == "consul" ? "\(host.contains(":") ? "[\(host)]" : host):\(tags["port"] ?? "")" : nil
+        isInMemory = (all["DebugConfig"] as? [String: Any])?["DevMode"] as? Bool == true
+        raft = (all["Stats"] as? [String: Any])?["raft"] as? [String: String] ?? [:]
+    }
+}
+
+/// Examines Consul by its agents and by autopilot. It asks only the agents under `--connect`.
+final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at a time uses it
+    private struct Answer {
+        var readNanoseconds: UInt64 = 0
+        /// The leader's address in Raft; empty without one.
+        var leader = ""
+        var agent: ConsulAgent?
+    }
+
+    /// The answer to `/v1/operator/autopilot/health`.
+    struct Autopilot: Decodable {
+        struct Server: Decodable {
+            enum CodingKeys: String, CodingKey {
+                case name = "Name", address = "Address", gossip = "SerfStatus", isHealthy = "Healthy", votes = "Voter"
+            }
+            let name, address, gossip: String
+            let isHealthy, votes: Bool
+        }
+
+        enum CodingKeys: String, CodingKey { case servers = "Servers" }
+        let servers: [Server]
+    }
+
+    let rules = HealthRules(product: "consul", slowMilliseconds: 200, source: "autopilot's last_contact_threshold")
+    private let servers: ConsulServers
+    private let survey: Survey
+    private var agents: [ConsulAgent] = []
+    /// The servers as an agent has last listed them.
+    private var listing: (peers: [String], autopilot: [Autopilot.Server]) = ([], [])
+
+    init(_ servers: ConsulServers, _ survey: Survey) { (self.servers, self.survey) = (servers, survey) }
+
+    private func get(_ path: String, from server: Int, _ work: Pending, then: @escaping (HTTPResponse) -> Void) {
+        survey.control.kept("\(server)") { ConsulClient($0, of: servers, servers: [server], connections: 1) }
+            .request("GET", path, expecting: [200, 403, 404, 429, 500], work, then: then)
+    }
+
+    private func ask(_ server: Int, _ call: Call<Answer>) {
+        get("/v1/status/leader", from: server, call) { [self] first in
+            guard let leader = first.status == 500 ? "" : ConsulServers.leader(in: first) else {
+                return call.fail(
+                    first.status == 429
+                        ? ConsulClient.failure(first).asRefusal(if: false) : .malformed("it doesn't serve Consul's API")
+                )
+            }
+            // Without a leader, a token can't be looked up, and these requests would wait.
+            guard !leader.isEmpty else { return call.answer(Answer()) }
+            let start = MonotonicClock.now()
+            get(ConsulServers.path(ofPrefix: Consul.keyPrefix(for: survey.absentKey)) + "?stale", from: server, call) {
+                _ in
+                let time = MonotonicClock.now() - start
+                self.get("/v1/agent/self", from: server, call) {
+                    call.answer(Answer(readNanoseconds: time, leader: leader, agent: ConsulAgent($0.body)))
+                }
+            }
+        }
+    }
+
+    private func refreshListing(from server: Int, hasLeader: Bool) {
+        let outcome: Result<[Bytes], Failure> = survey.ask([server]) { [self] server, _, call in
+            get("/v1/status/peers?stale", from: server, call) { peers in
+                guard hasLeader else { return call.answer([peers.body, Bytes()]) }
+                self.get("/v1/operator/autopilot/health", from: server, call) { call.answer([peers.body, $0.body]) }
+            }
+        }[0]
+        guard let bodies = (try? outcome.get())?.map({ Data($0.array) }),
+            let peers = try? JSONDecoder().decode([String].self, from: bodies[0])
+        else { return }
+        listing = (
+            Array(peers.prefix(64)),
+            Array(((try? JSONDecoder().decode(Autopilot.self, from: bodies[1]))?.servers ?? []).prefix(64))
+        )
+    }
+
+    func look() -> ClusterLook {
+        var asked = survey.all.map(survey.member)
+        let answers = survey.ask(survey.all) { server, _, call in self.ask(server, call) }.enumerated().map {
+            asked[$0].take($1)
+        }
+        agents = answers.compactMap { $0?.agent }
+        let term = { (answer: Answer?) in answer?.agent?.raft["term"].flatMap { UInt64($0) } }
+        let guide = answers.indices.filter { answers[$0]?.leader.isEmpty == false }.max {
+            term(answers[$0]) ?? 0 < term(answers[$1]) ?? 0
+        }
+        let leader = guide.flatMap { answers[$0]?.leader }
+        if let server = guide ?? answers.firstIndex(where: { $0 != nil }) {
+            refreshListing(from: server, hasLeader: guide != nil)
+        }
+        for case (let server, let answer?) in answers.enumerated() {
+            guard !answer.leader.isEmpty else {
+                asked[server].trouble = leader == nil ? nil : "knows no leader"
+                continue
+            }
+            (asked[server].readNanoseconds, asked[server].name) = (
+                answer.readNanoseconds, answer.agent?.name ?? asked[server].name
+            )
+            asked[server].identity = answer.agent?.peer ?? asked[server].identity
+            asked[server].role =
+                answer.agent?.peer == nil ? .gateway : answer.agent?.peer == leader ? .leader : .follower
+            asked[server].position = answer.agent?.raft["applied_index"].flatMap { UInt64($0) }
+        }
+        let peers = (listing.peers + listing.autopilot.map(\.address)).uniqued()
+        var group = MemberGroup(.quorum, asked: asked, listed: peers.map { listed($0, leader: leader) })
+        (group.isListed, group.election) = (!peers.isEmpty, guide.flatMap { term(answers[$0]) })
+        group.hasHiddenLeader = leader != nil && peers.isEmpty && group.leaders.isEmpty
+        return ClusterLook(version: agents.first.map { "consul \($0.version)" }, groups: [group])
+    }
+
+    /// A server as autopilot sees it.
+    private func listed(_ peer: String, leader: String?) -> MemberLook {
+        let entry = listing.autopilot.first { $0.address == peer }
+        var member = MemberLook(listedAs: peer, name: entry?.name)
+        member.role = peer == leader ? .leader : entry?.votes == false ? .learner : .follower
+        member.place = hostAndPort(in: peer).map { ($0.host, nil) }
+        guard let entry else {
+            member.state = .hidden(reason: "it needs its address and agent:read, or operator:read")
+            return member
+        }
+        member.state = entry.gossip == "alive" ? .up : .down(reason: "gossip has it as \(entry.gossip)")
+        if !entry.isHealthy { member.trouble = "lags, or has lost contact with the leader, as autopilot says" }
+        return member
+    }
+
+    func findings(on look: ClusterLook) -> [HealthFinding] {
+        let own = agents.filter { $0.peer != nil }
+        let sync =
+            if let agent = own.first(where: \.isInMemory) {
+                HealthFinding(
+                    .warning, .sync,
+                    "\(agent.name) doesn't sync, since it keeps all data in memory; a restart loses it",
+                    advice: "Start it without -dev.", source: "consul agent -help")
+            } else if own.count < look.members.count(where: { $0.role != .gateway && !$0.isDown }) || own.isEmpty {
+                HealthFinding(.unknown, .sync, "only a server's own agent shows whether it runs in memory")
+            } else {
+                HealthFinding(.ok, .sync, "the servers keep their log on disk")
+            }
+        return [
+            sync, HealthFinding(.unknown, .space, "Consul has no quota, and doctor doesn't see its disk or its memory"),
+        ]
+    }
+}
+
+extension ConsulServers {
+    /// The answer to `/v1/status/leader`: empty without a leader, and nil if it is no such answer.
+    static func leader(in response: HTTPResponse) -> String? {
+        response.status == 200 ? try? JSONDecoder().decode(String.self, from: Data(response.body.array)) : nil
+    }
+
+    func leaders(_ control: Control) -> [SeenLeader] {
+        let outcomes: [Result<String?, Failure>] = control.askEach(Array(endpoints.indices), within: .seconds(1)) {
+            [self] member, _, call in
+            control.kept("leader \(member)") { ConsulClient($0, of: self, servers: [member], connections: 1) }
+                .request("GET", "/v1/status/leader", call) { call.answer(Self.leader(in: $0)) }
+        }
+        let named = outcomes.compactMap { (try? $0.get()) ?? nil }.filter { !$0.isEmpty }
+        // Agents differ for a moment after an election.
+        guard let peer = named.first(where: { peer in 2 * named.count { $0 == peer } > named.count }) else { return [] }
+        guard let (server, name) = knownPeers.value[peer] else {
+            return [SeenLeader(identity: peer, address: hostAndPort(in: peer))]
+        }
+        return [SeenLeader(identity: peer, at: endpoints[server], name: name)]
+    }
+}

@@ -1,0 +1,227 @@
+import Harness
+import Measurement
+import Records
+
+extension PostgreSQL {
+    func inspector(of servers: PostgreSQLServers, _ survey: Survey) -> any Inspector {
+        PostgreSQLInspector(servers, survey)
+    }
+}
+
+/// The rows of ``PostgreSQLInspector``'s queries. Each is a kind and its fields, with tabs between them.
+struct PostgreSQLFacts: Sendable {
+    private let rows: [[String]]
+
+    init(_ texts: [String]) {
+        rows = texts.map { $0.split(separator: "\t", omittingEmptySubsequences: false).map(String.init) }
+    }
+
+    /// The rows of a kind that have this many fields. A field that the role may not see is empty.
+    func rows(_ kind: String, fields: Int) -> [[String]] {
+        rows.filter { $0.first == kind && $0.count == fields + 1 }.map { Array($0.dropFirst()) }
+    }
+
+    subscript(kind: String) -> String? { rows(kind, fields: 1).first?[0] }
+
+    /// The query for rows of a kind.
+    static func query(_ kind: String, _ fields: String..., rest: String = "") -> String {
+        "SELECT concat_ws(chr(9), '\(kind)', \(fields.map { "coalesce((\($0))::text, '')" }.joined(separator: ", "))) \(rest);"
+    }
+
+    var isStandby: Bool { self["standby"] == "true" }
+    /// The name, the state, the kind of replication and the replayed position of each standby that it feeds.
+    var standbys: [[String]] { rows("feeds", fields: 4) }
+
+    /// The number of standbys for which a commit waits.
+    var awaitedStandbys: Int {
+        guard let names = self["synchronous_standby_names"], !names.isEmpty,
+            !["off", "local"].contains(self["synchronous_commit"])
+        else { return 0 }
+        return names.contains("(") ? Int(names.prefix { $0 != "(" }.filter(\.isNumber).prefix(4)) ?? 1 : 1
+    }
+}
+
+/// Examines a primary and its standbys, with one session on each.
+final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread at a time uses it
+    private typealias Facts = PostgreSQLFacts
+
+    let rules = HealthRules(product: "postgresql", slowMilliseconds: 100, source: HealthRules.own)
+    private let servers: PostgreSQLServers
+    private let survey: Survey
+    /// The servers that have answered the last look.
+    private var known: [(server: Int, name: String, facts: Facts)] = []
+
+    private static let state =
+        Facts.query("standby", "pg_is_in_recovery()")
+        + Facts.query("start", "extract(epoch FROM pg_postmaster_start_time())")
+        + Facts.query(
+            "position",
+            "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0'")
+        + Facts.query("receivers", "SELECT count(*) FROM pg_stat_wal_receiver")
+        + Facts.query(
+            "feeds", "concat(application_name, ' at ' || host(client_addr), ' (process ', pid, ')')", "state",
+            "sync_state", "replay_lsn - '0/0'",
+            rest: "FROM pg_stat_replication WHERE state IS DISTINCT FROM 'backup' AND pid NOT IN "
+                + "(SELECT active_pid FROM pg_replication_slots WHERE slot_type = 'logical' AND active) ORDER BY replay_lsn, pid LIMIT 64"
+        )
+        + ["server_version", "fsync", "full_page_writes", "synchronous_commit", "synchronous_standby_names"]
+        .map { Facts.query($0, "current_setting('\($0)')") }.joined()
+
+    private static let use =
+        Facts.query(
+            "sessions", "SELECT count(*) FROM pg_stat_activity WHERE datname IS NOT NULL AND usename IS NOT NULL")
+        + Facts.query("most", PostgreSQLQuota.connections(isOwn: "false")[0].limit)
+        + Facts.query("age", "SELECT max(age(datfrozenxid)) FROM pg_database")
+        + Facts.query(
+            "slot", "slot_name", "pg_current_wal_lsn() - restart_lsn",
+            rest:
+                "FROM pg_replication_slots WHERE NOT active AND restart_lsn IS NOT NULL AND NOT pg_is_in_recovery() ORDER BY restart_lsn LIMIT 1"
+        )
+
+    init(_ servers: PostgreSQLServers, _ survey: Survey) { (self.servers, self.survey) = (servers, survey) }
+
+    /// Times the plainest query, and then runs others.
+    private func ask(_ query: String, of servers: [Int]) -> [Result<(nanoseconds: UInt64, facts: Facts), Failure>] {
+        survey.ask(servers) { [self] server, _, call in
+            survey.control.kept("\(server)") { self.servers.controlRoute($0, to: server) }.use(call) { connection in
+                let start = MonotonicClock.now()
+                connection.run("SELECT 1", call) { _ in
+                    let time = MonotonicClock.now() - start
+                    connection.run(query, call) { call.answer((time, Facts($0.texts))) }
+                }
+            }
+        }
+    }
+
+    func look() -> ClusterLook {
+        var members = survey.all.map(survey.member)
+        known = []
+        for (server, outcome) in ask(Self.state, of: survey.all).enumerated() {
+            guard let (time, facts) = members[server].take(outcome) else { continue }
+            // Two addresses may lead to one server.
+            if known.contains(where: { $0.facts["start"] == facts["start"] }) {
+                members[server].role = .gateway
+                continue
+            }
+            known.append((server, members[server].name, facts))
+            (members[server].readNanoseconds, members[server].position) = (
+                time, facts["position"].flatMap { UInt64($0) }
+            )
+            members[server].role = facts.isStandby ? .follower : .leader
+            if facts.isStandby, facts["receivers"] == "0" { members[server].trouble = "isn't connected to a primary" }
+        }
+        // A primary's list doesn't say which address a standby has, so only its surplus is added: the furthest behind.
+        let fed = primary?.facts.standbys ?? []
+        let streaming = members.count { $0.role == .follower && $0.state == .up && $0.trouble == nil }
+        for row in fed.dropLast(streaming) {
+            var member = MemberLook(identity: row[0])
+            member.position = UInt64(row[3])
+            members.append(member)
+        }
+        var group = MemberGroup(.primary, asked: members)
+        group.hasHiddenLeader = primary == nil && streaming > 0 && !members.contains(where: \.isDown)
+        let version = known.first?.facts["server_version"].map { "postgresql \($0.prefix { $0 != " " })" }
+        return ClusterLook(version: version, groups: [group])
+    }
+
+    private var primary: (server: Int, name: String, facts: Facts)? { known.first { !$0.facts.isStandby } }
+
+    func findings(on look: ClusterLook) -> [HealthFinding] {
+        let uses = zip(known, ask(Self.use, of: known.map(\.server))).flatMap { member, outcome in
+            Self.limits(of: member.name, (try? outcome.get())?.facts ?? Facts([]))
+        }
+        let disk = HealthFinding(.unknown, .space, "PostgreSQL doesn't show its free disk")
+        return uses + [disk] + known.map { Self.sync(of: $0.name, $0.facts) }
+            + (primary.map { Self.replication(of: $0.facts, among: look.members) } ?? [])
+    }
+
+    private static func sync(of name: String, _ facts: Facts) -> HealthFinding {
+        let risks = [
+            ("fsync", "doesn't sync, so a power failure can corrupt its data"),
+            ("synchronous_commit", "doesn't sync before it answers, so a crash loses the last commits"),
+            ("full_page_writes", "can't repair a torn page, so a power failure can corrupt its data"),
+        ]
+        guard
+            let (setting, risk) = risks.first(where: {
+                facts[$0.0] == "off" && ($0.0 != "synchronous_commit" || !facts.isStandby)
+            })
+        else { return HealthFinding(.ok, .sync, "commits are synced") }
+        return HealthFinding(
+            .warning, .sync, "\(name) \(risk)", advice: "Set \(setting) = on.",
+            source: "PostgreSQL's manual, non-durable settings")
+    }
+
+    private static func replication(of primary: Facts, among members: [MemberLook]) -> [HealthFinding] {
+        let (fed, awaited) = (primary.standbys, primary.awaitedStandbys)
+        let candidates = fed.count { $0[2] != "async" }
+        if candidates < awaited {
+            return [
+                HealthFinding(
+                    .failure, .replication,
+                    "there is no quorum: commits wait for \(awaited) of the standbys, and \(candidates) can confirm them",
+                    advice: "Bring a standby back, or change synchronous_standby_names.")
+            ]
+        }
+        let sound = members.count { $0.role == .follower && $0.isSound }
+        let failover =
+            if sound == 0 {
+                HealthFinding(
+                    .warning, .failover, "no standby could take over from the primary",
+                    advice: "Add a standby, or mend one.")
+            } else if awaited > 0, candidates == awaited {
+                HealthFinding(
+                    .warning, .failover, "the failure of a synchronous standby stops all commits",
+                    advice: "Name more standbys than commits wait for, as in 'ANY 1 (a, b)'.")
+            } else {
+                HealthFinding(.ok, .failover, "\(sound) \(sound == 1 ? "standby" : "standbys") could be promoted")
+            }
+        guard !fed.isEmpty else { return [failover] }
+        guard awaited == 0 else {
+            return [failover, HealthFinding(.ok, .replication, "commits wait for \(awaited) of the standbys")]
+        }
+        return [
+            failover,
+            HealthFinding(
+                .warning, .replication, "the standbys are asynchronous, so a failover can lose the last commits",
+                advice: "Set synchronous_standby_names, with synchronous_commit = on.",
+                source: "PostgreSQL's manual, synchronous replication"),
+        ]
+    }
+
+    private static func limits(of name: String, _ facts: Facts) -> [HealthFinding] {
+        guard let sessions = facts["sessions"].flatMap({ Double($0) }),
+            let most = facts["most"].flatMap({ Double($0) }),
+            let age = facts["age"].flatMap({ Double($0) })
+        else { return [.connections, .wraparound].map { HealthFinding(.unknown, $0, "\(name) doesn't show it") } }
+        let use = "\(sessions.whole) of \(most.whole) are in use"
+        let connections =
+            HealthFinding.isNearlyFull(sessions, of: most)
+            ? HealthFinding(
+                .warning, .connections, "\(name) is nearly full: \(use)",
+                advice: "Use a pooler, or raise max_connections.",
+                source: "90 %, \(HealthRules.own)")
+            : HealthFinding(.ok, .connections, "\(use) on \(name)")
+        let ids = "\((age / 2_147_483_648 * 100).whole) % of the transaction IDs are in use"
+        let wraparound =
+            age < 1.6e9
+            ? HealthFinding(.ok, .wraparound, ids)
+            : HealthFinding(
+                .warning, .wraparound, "\(ids), and writes stop at 100 %",
+                advice: "Run VACUUM, and end old transactions.",
+                source: "1.6 billion, PostgreSQL's vacuum_failsafe_age")
+        let slots = facts.rows("slot", fields: 2).map { row in
+            HealthFinding(
+                .warning, .space,
+                "nothing reads the slot \(row[0]), so its log fills the disk: \(Quantity.describe(bytes: Double(UInt64(row[1]) ?? 0))) so far",
+                advice: "Bring its standby back, or drop the slot.", source: "PostgreSQL's manual, replication slots")
+        }
+        return [connections, wraparound] + slots
+    }
+}
+
+extension PostgreSQLServers {
+    /// The load's own connections find the primary.
+    func leaders(_ control: Control) -> [SeenLeader] {
+        writers.map { SeenLeader(identity: "\($0)", at: endpoints[$0]) }
+    }
+}

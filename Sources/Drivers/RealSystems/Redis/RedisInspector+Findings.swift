@@ -1,0 +1,183 @@
+import Harness
+import LoopbackRuntime
+import Records
+
+extension RedisInspector {
+    private static let settings = ["appendfsync", "min-slaves-to-write", "min-slaves-max-lag"]
+
+    func findings(on look: ClusterLook) -> [HealthFinding] {
+        let commands = Self.settings.map { ["CONFIG", "GET", $0] } + (mode == .cluster ? [["CLUSTER", "INFO"]] : [])
+        let all = zip(holders, ask(commands, of: holders.map(\.node))).map { seen, outcome in
+            var seen = seen
+            for answer in (try? outcome.get())?.answers ?? [] {
+                seen.facts.merge((try? ControlConnection.facts(answer)) ?? ServerState.pairs(answer)) { $1 }
+            }
+            return seen
+        }
+        let shards = look.groups.filter { $0.scheme == .primary }
+        let replicated = all.filter { seen in
+            seen.member.role == .leader
+                && shards.contains { $0.members.count > 1 && $0.leaders.first?.identity == seen.member.identity }
+        }
+        return all.sorted { $0.number("used_memory") ?? 0 > $1.number("used_memory") ?? 0 }
+            .flatMap {
+                [
+                    Self.sync(of: $0), Self.space(of: $0), Self.connections(of: $0), Self.eviction(of: $0),
+                    Self.slots(of: $0),
+                ]
+            }
+            .compactMap(\.self) + replicated.map(Self.replication) + [failover(among: shards)].compactMap(\.self)
+            + sentinelFindings
+    }
+
+    private static func unknown(_ subject: HealthFinding.Subject, _ seen: Sighting, needs right: String)
+        -> HealthFinding
+    {
+        HealthFinding(.unknown, subject, "\(seen.member.name) doesn't answer this login's \(right)")
+    }
+
+    private static func slots(of seen: Sighting) -> HealthFinding? {
+        guard seen.facts["cluster_state"] == "fail" else { return nil }
+        return HealthFinding(
+            .failure, .members,
+            "\(seen.member.name) refuses all commands, since the cluster has no quorum or slots without a primary",
+            advice: "Bring the primaries back. 'redis-cli --cluster check' lists the slots.")
+    }
+
+    private static func sync(of seen: Sighting) -> HealthFinding {
+        let (name, source) = (seen.member.name, "Redis's documentation of persistence")
+        if ["aof_last_write_status", "rdb_last_bgsave_status"].contains(where: { seen.facts[$0] == "err" }) {
+            return HealthFinding(
+                .failure, .sync, "\(name) couldn't write its data to disk, and by default then refuses writes",
+                advice: "Read its log, and make room on its disk.")
+        }
+        guard let hasLog = seen.facts["aof_enabled"] else { return unknown(.sync, seen, needs: "INFO") }
+        guard hasLog == "1" else {
+            return HealthFinding(
+                .warning, .sync,
+                "\(name) doesn't sync, since it has no log; a restart loses all writes since its last snapshot",
+                advice: "Set appendonly yes and appendfsync always.", source: source)
+        }
+        guard let policy = seen.facts["appendfsync"] else { return unknown(.sync, seen, needs: "CONFIG GET") }
+        guard policy != "always" else { return HealthFinding(.ok, .sync, "each write is synced") }
+        let loss = policy == "everysec" ? "about a second of writes" : "the writes that the kernel still holds"
+        return HealthFinding(
+            .warning, .sync, "\(name) doesn't sync before it answers, so a power failure loses \(loss)",
+            advice: "Set appendfsync always.", source: source)
+    }
+
+    private static func evicts(_ seen: Sighting) -> String? {
+        ServerState(address: "", facts: seen.facts).evictionPolicy
+    }
+
+    private static func eviction(of seen: Sighting) -> HealthFinding? {
+        guard let policy = evicts(seen) else { return nil }
+        return HealthFinding(
+            .warning, .eviction, "\(seen.member.name) deletes keys and locks when it is full (\(policy))",
+            advice: "Unless it is a cache, set maxmemory-policy noeviction.",
+            source: "Redis's documentation of key eviction")
+    }
+
+    private static func space(of seen: Sighting) -> HealthFinding {
+        let own = seen.number("maxmemory") ?? 0
+        guard let used = seen.number("used_memory"), let most = own > 0 ? own : seen.number("total_system_memory"),
+            most > 0
+        else { return unknown(.space, seen, needs: "INFO") }
+        let share =
+            "\(Quantity.describe(bytes: used)) of \(own > 0 ? "" : "its host's ")\(Quantity.describe(bytes: most))"
+        // A cache is meant to be full.
+        guard HealthFinding.isNearlyFull(used, of: most), evicts(seen) == nil else {
+            return HealthFinding(.ok, .space, "\(seen.member.name) uses \(share)")
+        }
+        let advice = own > 0 ? "Delete keys, or raise maxmemory." : "Delete keys, or give it more memory."
+        if own > 0, used - (seen.number("mem_not_counted_for_evict") ?? 0) > most, seen.member.role == .leader {
+            return HealthFinding(
+                .failure, .space, "\(seen.member.name) is full and refuses writes: \(share)", advice: advice)
+        }
+        return HealthFinding(
+            .warning, .space, "\(seen.member.name) is nearly full: \(share)", advice: advice,
+            source: "90 %, \(HealthRules.own)")
+    }
+
+    private static func connections(of seen: Sighting) -> HealthFinding {
+        guard let clients = seen.number("connected_clients"), let most = seen.number("maxclients") else {
+            return HealthFinding(.unknown, .connections, "\(seen.member.name) doesn't show its limit")
+        }
+        let use = "\(clients.whole) of \(most.whole) are in use on \(seen.member.name)"
+        guard HealthFinding.isNearlyFull(clients, of: most) else { return HealthFinding(.ok, .connections, use) }
+        return HealthFinding(
+            .warning, .connections, use, advice: "Raise maxclients.", source: "90 %, \(HealthRules.own)")
+    }
+
+    private static func replication(of primary: Sighting) -> HealthFinding {
+        guard let needed = primary.number("min-slaves-to-write"), let lag = primary.number("min-slaves-max-lag") else {
+            return unknown(.replication, primary, needs: "CONFIG GET")
+        }
+        guard needed > 0, lag > 0 else {
+            return HealthFinding(
+                .warning, .replication,
+                "the replicas are asynchronous, so a failover loses all that a cut-off primary has taken",
+                advice: "Set min-replicas-to-write, which bounds the loss.",
+                source: "Redis's documentation of replication")
+        }
+        guard case let good = primary.number("min_slaves_good_slaves") ?? needed, good < needed else {
+            return HealthFinding(
+                .ok, .replication, "asynchronous; a failover can lose about \(lag.whole) s of writes at most")
+        }
+        return HealthFinding(
+            .failure, .replication,
+            "there is no quorum: \(primary.member.name) writes only with \(needed.whole) replicas, and has \(good.whole)",
+            advice: "Bring a replica back, or lower min-replicas-to-write.")
+    }
+
+    private func failover(among shards: [MemberGroup]) -> HealthFinding? {
+        guard !shards.isEmpty, shards.allSatisfy({ !$0.leaders.isEmpty }) else { return nil }
+        let spares = shards.map {
+            (primary: $0.leaders[0].name, count: $0.members.count { $0.role == .follower && $0.isSound })
+        }
+        let bare = spares.filter { $0.count == 0 }.map(\.primary)
+        if !bare.isEmpty,
+            holders.contains(where: { $0.facts["role"] == nil })
+                || shards.contains(where: { $0.members.contains(where: \.isHidden) })
+        {
+            return HealthFinding(.unknown, .failover, "the replicas aren't shown to this login")
+        }
+        guard bare.isEmpty else {
+            return HealthFinding(
+                .warning, .failover, "no replica could take over from \(HealthFinding.few(bare))",
+                advice: "Add a replica, or mend one.")
+        }
+        guard mode != .cluster || shards.count >= 3 else {
+            return HealthFinding(
+                .warning, .failover, "after the failure of a primary, the others are no majority to replace it",
+                advice: "Run at least 3 primaries.", source: "Redis's cluster specification")
+        }
+        let least = spares.map(\.count).min() ?? 0
+        let replicas = "\(least) \(least == 1 ? "replica" : "replicas")"
+        return HealthFinding(
+            .ok, .failover,
+            mode == .single
+                ? "\(replicas) could be promoted by hand"
+                : "\(replicas) can take over from \(mode == .cluster ? "each" : "the") primary")
+    }
+
+    /// Whether the Sentinels can elect one of them to replace the primary.
+    private var sentinelFindings: [HealthFinding] {
+        guard let view = sentinels.max(by: { $0.reached < $1.reached }) else { return [] }
+        guard view.peers != nil, let total = view.sentinels, let quorum = view.facts["quorum"].flatMap({ UInt16($0) })
+        else {
+            return [HealthFinding(.unknown, .failover, "the Sentinels don't show each other to this login")]
+        }
+        let needed = max(Int(quorum), total / 2 + 1)
+        let count = "\(view.reached) of \(total) Sentinels are in reach, and a failover needs \(needed)"
+        guard view.reached <= needed else { return [] }
+        return [
+            HealthFinding(
+                view.reached < needed ? .failure : .warning, .failover,
+                (view.reached < needed ? "there is no quorum: " : "") + count,
+                advice: view.reached < total
+                    ? "Bring the other Sentinels back." : "Run at least 3 Sentinels, with a quorum of most.",
+                source: "Redis's documentation of Sentinel")
+        ]
+    }
+}

@@ -1,0 +1,43 @@
+import Harness
+import Measurement
+import Records
+import UserText
+
+/// The running servers that can serve at a trial's start, and those that it does without.
+struct Attendance {
+    /// The addresses that get the load, and their statuses.
+    private(set) var present: [(address: String, status: MemberStatus)] = []
+    /// Each of the others with the reason.
+    private(set) var absences: [String] = []
+
+    /// - Parameter spares: whether the load can do without some addresses. Otherwise all must answer.
+    init(of servers: some ServerGroup, _ request: DeploymentRequest, spares: Bool) throws {
+        let names = request.plan.connect
+        let control = try Control(names: names) { request.isCancelled }
+        let outcomes = control.askEach(Array(names.indices), within: .seconds(10)) { servers.status(of: $0, $1, $2) }
+        let answers = outcomes.compactMap { try? $0.get() }
+        for (server, outcome) in outcomes.enumerated() {
+            if case .failure(let failure) = outcome, spares, !failure.isRefusal, !answers.isEmpty {
+                absences.append("\(names[server]) is down (\(Printable.line(String(failure.text.prefix(200)))))")
+                continue
+            }
+            let status = try control.explained(outcome, of: server)
+            if spares, status.version != nil, status.leader == nil, answers.contains(where: { $0.leader != nil }) {
+                absences.append("\(names[server]) knows no leader")
+            } else {
+                present.append((names[server], status))
+            }
+        }
+        guard request.plan.isDrill, !absences.isEmpty, !request.allowsEviction else { return }
+        throw DeploymentError(
+            "\(absences.listed()), so a drill could stop the cluster; mend that first, or add --allow-harm")
+    }
+
+    var warnings: [String] { absences.map { "\($0), so the load went to the other servers" } }
+
+    /// Adds the absences to an error of the others, which may lack a quorum.
+    func explained(_ error: any Error) -> any Error {
+        absences.isEmpty || !(error is DeploymentError)
+            ? error : DeploymentError("\(absences.listed()), and the other servers take no load: \(error)")
+    }
+}

@@ -1,0 +1,234 @@
+import ByteCoding
+import Harness
+import Measurement
+import Records
+
+extension ZooKeeper {
+    func inspector(of servers: ZooKeeperServers, _ survey: Survey) -> any Inspector {
+        ZooKeeperInspector(servers, survey)
+    }
+}
+
+/// Examines an ensemble by `srvr`, `mntr` and the nodes under `/zookeeper`, with one session on each server.
+final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread at a time uses it
+    /// The answer to one of the two questions of a look.
+    private enum Answer {
+        case report(String)
+        /// The session's server, the time of a read, and the ensemble's configuration unless it is hidden.
+        case read(server: UInt64, nanoseconds: UInt64, configuration: String?)
+    }
+
+    let rules = HealthRules(product: "zookeeper", slowMilliseconds: 100, source: "ZooKeeper's Monitor Guide")
+    private let servers: ZooKeeperServers
+    private let survey: Survey
+    /// The servers that have served the last look's read, with their names.
+    private var serving: [(server: Int, name: String)] = []
+
+    init(_ servers: ZooKeeperServers, _ survey: Survey) { (self.servers, self.survey) = (servers, survey) }
+
+    private func session(_ server: Int, _ work: Pending, _ body: @escaping (ZooKeeperConnection) -> Void) {
+        survey.control.kept("\(server)") { servers.route($0, to: [server]) }.use(work, body)
+    }
+
+    private func ask(_ word: String, of server: Int, _ seat: Seat, _ work: Pending, then: @escaping (String) -> Void) {
+        Route(seat, servers: [server]) { [servers] in
+            WholeAnswer(to: word, seat, server: $0, at: servers.endpoints[$0], then: then)
+        }
+        .use(work) { _ in }
+    }
+
+    private func read(on server: Int, _ call: Call<Answer>) {
+        session(server, call) { connection in
+            let start = MonotonicClock.now()
+            connection.request(.exists, { ($0.write(Bytes("/")), $0.write(false)).1 }, call, read: { _ in }) { _ in
+                // A session's ID begins with the number of the server that has opened it.
+                let (number, time) = (connection.session.id >> 56, MonotonicClock.now() - start)
+                let inner = Call<String?>(call.hub, started: start) {
+                    call.answer(.read(server: number, nanoseconds: time, configuration: (try? $0.get()) ?? nil))
+                }
+                connection.get(Bytes("/zookeeper/config"), inner) { inner.answer((try? $0.get())?.value.text) }
+            }
+        }
+    }
+
+    func look() -> ClusterLook {
+        let count = survey.all.count
+        let outcomes: [Result<Answer, Failure>] = survey.ask(Array(0..<2 * count)) { [self] place, seat, call in
+            guard place >= count else { return ask("srvr", of: place, seat, call) { call.answer(.report($0)) } }
+            read(on: place - count, call)
+        }
+        var (asked, modes, epochs) = (survey.all.map(survey.member), [String?](), [UInt64]())
+        var (version, configuration): (String?, String?)
+        serving = []
+        for server in survey.all {
+            let text = if case .success(.report(let text)) = outcomes[server] { text } else { "" }
+            let facts = Self.facts(in: text, separator: ": ")
+            version =
+                version ?? facts["Zookeeper version"].map { "zookeeper \($0.prefix { $0.isNumber || $0 == "." })" }
+            asked[server].position = facts["Zxid"].flatMap { UInt64($0.dropFirst(2), radix: 16) }
+            if text.hasPrefix("This ZooKeeper") || facts["Mode"] == "read-only" {
+                asked[server].trouble = "has no contact with a quorum"
+                continue
+            }
+            asked[server].role =
+                ["leader": .leader, "standalone": .leader, "observer": .learner][facts["Mode"]] ?? .follower
+            if asked[server].role == .leader, let position = asked[server].position { epochs.append(position >> 32) }
+            if case .read(let number, let time, let listing)? = asked[server].take(outcomes[count + server]) {
+                (asked[server].readNanoseconds, configuration) = (time, configuration ?? listing)
+                if listing?.isEmpty == false { asked[server].identity = "server.\(number)" }
+                serving.append((server, asked[server].name))
+            } else if facts["Mode"] != nil, case .down(let reason) = asked[server].state {
+                (asked[server].state, asked[server].trouble) = (.up, "serves no session (\(reason))")
+            }
+            if asked[server].state == .up { modes.append(facts["Mode"]) }
+        }
+        return ClusterLook(version: version, groups: [group(asked, modes: modes, configuration, epoch: epochs.max())])
+    }
+
+    private func group(_ asked: [MemberLook], modes: [String?], _ configuration: String?, epoch: UInt64?) -> MemberGroup
+    {
+        // Each server without an ensemble leads by itself.
+        let isAlone = modes.contains("standalone")
+        var group = MemberGroup(
+            isAlone && asked.count > 1 ? .primary : .quorum, asked: asked, listed: Self.members(in: configuration ?? "")
+        )
+        // A follower doesn't name its leader, but it serves only while it has one.
+        group.hasHiddenLeader =
+            group.leaders.isEmpty && !serving.isEmpty && !group.members.contains { $0.role == .leader }
+            && (group.members.contains(where: \.isHidden) || modes.contains(nil) || configuration == nil)
+        (group.isListed, group.election) = (configuration != nil || isAlone, epoch)
+        return group
+    }
+
+    /// Reads lines such as `server.1=10.0.0.1:2888:3888:participant;0.0.0.0:2181`.
+    static func members(in configuration: String) -> [MemberLook] {
+        facts(in: configuration, separator: "=").filter { $0.key.hasPrefix("server.") }.sorted { $0.key < $1.key }
+            .prefix(64).map { identity, line in
+                var member = MemberLook(listedAs: identity)
+                member.place = (
+                    String(line.prefix { $0 != ":" }),
+                    line.split(separator: ";").dropFirst().first.flatMap { hostAndPort(in: $0)?.port }
+                )
+                member.role = line.contains(":observer") ? .learner : .follower
+                return member
+            }
+    }
+
+    static func facts(in text: String, separator: String) -> [String: String] {
+        let pairs = text.split(whereSeparator: \.isNewline).map { $0.split(separator: separator, maxSplits: 1) }
+        return Dictionary(pairs.filter { $0.count == 2 }.map { (String($0[0]), String($0[1])) }) { first, _ in first }
+    }
+
+    // MARK: Findings
+
+    func findings(on look: ClusterLook) -> [HealthFinding] {
+        let reports: [Result<String, Failure>] = survey.ask(serving.map(\.server)) { server, seat, call in
+            self.ask("mntr", of: server, seat, call, then: call.answer)
+        }
+        let figures = zip(serving.map(\.name), reports).map { name, report in
+            (
+                name: name,
+                values: Self.facts(in: (try? report.get()) ?? "", separator: "\t").compactMapValues { Double($0) }
+            )
+        }
+        guard !figures.isEmpty else { return [] }
+        let unasked = look.members.filter(\.isHidden).map { HealthFinding(.unknown, .sync, "\($0.name) wasn't asked") }
+        return figures.flatMap {
+            [Self.sync(of: $0.name, $0.values), Self.files(of: $0.name, $0.values)].compactMap(\.self)
+        }
+            + unasked + fullQuotas()
+            + [HealthFinding(.unknown, .space, "ZooKeeper shows neither its free disk nor its free heap")]
+    }
+
+    private static func sync(of name: String, _ figures: [String: Double]) -> HealthFinding {
+        guard let syncs = figures["zk_cnt_fsynctime"],
+            let flushes = figures["zk_cnt_sync_processor_queue_flush_time_ms"], flushes > 0
+        else {
+            return HealthFinding(
+                .unknown, .sync, "\(name) doesn't show its syncs",
+                advice: figures.isEmpty ? "Add mntr to 4lw.commands.whitelist." : nil)
+        }
+        guard syncs > 0 else {
+            return HealthFinding(
+                .warning, .sync, "\(name) doesn't sync its log, so a power failure loses acknowledged writes",
+                advice: "Remove forceSync=no.", source: "ZooKeeper Administrator's Guide, unsafe options")
+        }
+        return HealthFinding(.ok, .sync, "the log is synced")
+    }
+
+    private static func files(of name: String, _ figures: [String: Double]) -> HealthFinding? {
+        guard let open = figures["zk_open_file_descriptor_count"], let most = figures["zk_max_file_descriptor_count"]
+        else { return nil }
+        let found = "\(name) has \(open.whole) of \(most.whole) files and connections open"
+        guard HealthFinding.isNearlyFull(open, of: most) else { return HealthFinding(.ok, .connections, found) }
+        return HealthFinding(
+            .warning, .connections, found, advice: "Raise its limit of open files.", source: "90 %, \(HealthRules.own)")
+    }
+
+    /// Visits the nodes under `/zookeeper/quota` for at most two seconds.
+    private func fullQuotas() -> [HealthFinding] {
+        let (root, server, end) = ("/zookeeper/quota", serving[0].server, MonotonicClock.now() + .seconds(2))
+        var (paths, findings) = ([root], [HealthFinding]())
+        while let path = paths.popLast(), MonotonicClock.now() < end {
+            let outcomes: [Result<[String], Failure>] = survey.ask([0, 1, 2]) { question, _, call in
+                self.session(server, call) { connection in
+                    guard question > 0 else {
+                        return connection.children(of: Bytes(path), call) {
+                            call.answer(((try? $0.get()) ?? []).map(\.text))
+                        }
+                    }
+                    connection.get(Bytes("\(path)/zookeeper_\(question == 1 ? "limits" : "stats")"), call) {
+                        call.answer([(try? $0.get())?.value.text ?? ""])
+                    }
+                }
+            }
+            let answers = outcomes.map { (try? $0.get()) ?? [] }
+            paths += answers[0].filter { !$0.hasPrefix("zookeeper_") }.prefix(1_000).map { "\(path)/\($0)" }
+            findings += Self.quotas(
+                of: String(path.dropFirst(root.count)), limits: answers[1].joined(), usage: answers[2].joined())
+        }
+        return findings
+    }
+
+    private static func quotas(of path: String, limits: String, usage: String) -> [HealthFinding] {
+        let (most, used) = (ZooKeeperServers.numbers(in: limits), ZooKeeperServers.numbers(in: usage))
+        let kinds = [("countHardLimit", "count"), ("byteHardLimit", "bytes"), ("count", "count"), ("bytes", "bytes")]
+        return kinds.compactMap { limit, count in
+            guard let most = most[limit], let used = used[count],
+                HealthFinding.isNearlyFull(Double(used), of: Double(most))
+            else { return nil }
+            return HealthFinding(
+                .warning, .space,
+                "\(path) is nearly full: \(used) of its quota of \(most) \(count == "count" ? "nodes" : "bytes")",
+                advice: "Delete nodes there, or raise the quota with 'setquota'.", source: "90 %, \(HealthRules.own)")
+        }
+    }
+}
+
+/// Sends a command of four letters, whose answer ends with the connection.
+private final class WholeAnswer: StreamConnection {
+    private let word: String
+    private let then: (String) -> Void
+
+    init(to word: String, _ seat: Seat, server: Int, at endpoint: Endpoint, then: @escaping (String) -> Void) {
+        (self.word, self.then) = (word, then)
+        super.init(seat, server: server, at: endpoint)
+    }
+
+    override func begin() { write { $0.write(raw: Bytes("\(word)\r\n")) } }
+    override func receive(_ input: UnsafeRawBufferPointer) throws(Failure) -> Int { 0 }
+
+    override func receiveLast(_ input: UnsafeRawBufferPointer) {
+        if !input.isEmpty { then(String(decoding: input.prefix(1 << 20), as: UTF8.self)) }
+    }
+}
+
+extension ZooKeeperServers {
+    func leaders(_ control: Control) -> [SeenLeader] {
+        let statuses = control.askEach(Array(endpoints.indices), within: .seconds(1)) { self.status(of: $0, $1, $2) }
+            .map { try? $0.get() }
+        guard let epoch = statuses.compactMap({ $0?.version == nil ? nil : $0?.epoch }).max() else { return [] }
+        let leader = statuses.firstIndex { $0?.epoch == epoch && $0?.identity == $0?.leader }
+        return [SeenLeader(identity: "\(epoch)", at: leader.map { endpoints[$0] })]
+    }
+}

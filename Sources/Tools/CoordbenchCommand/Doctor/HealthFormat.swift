@@ -1,0 +1,93 @@
+import ArgumentParser
+import Harness
+import Records
+import Reporting
+
+/// The forms in which `doctor` prints a cluster's health.
+enum HealthFormat: String, ExpressibleByArgument, CaseIterable {
+    case text, json, nagios, prometheus
+
+    func text(of report: HealthReport, in style: TextStyle) throws -> String {
+        switch self {
+        case .text: report.lines(in: style).joined(separator: "\n")
+        case .json: try JSONText.of(report)
+        case .nagios: report.pluginLine
+        case .prometheus: report.samples.joined(separator: "\n")
+        }
+    }
+}
+
+extension HealthFinding.Level {
+    fileprivate var mark: String { [.warning: "WARN", .failure: "FAIL"][self] ?? rawValue }
+    fileprivate var code: Double { Double(ExitStatus(self).rawValue) }
+}
+
+extension HealthReport {
+    /// The numbers of findings that aren't ok.
+    private var tally: String {
+        let counts = [HealthFinding.Level.failure, .warning, .unknown, .accepted].compactMap { level -> String? in
+            let count = findings.count { $0.level == level }
+            return count == 0 ? nil : "\(count) \(level.rawValue)\(count > 1 && level > .unknown ? "s" : "")"
+        }
+        let opening: [HealthFinding.Level: String] = [
+            .ok: counts.isEmpty ? "healthy" : "no trouble seen", .unknown: "its health isn't known",
+        ]
+        return ([opening[level]].compactMap(\.self) + counts).joined(separator: ", ")
+    }
+
+    fileprivate func lines(in style: TextStyle) -> [String] {
+        let place = addresses.count > 1 ? "\(addresses[0]) and \(addresses.count - 1) more" : addresses[0]
+        let widths = (findings.map(\.level.mark.count).max() ?? 0, findings.map(\.subject.rawValue.count).max() ?? 0)
+        func padded(_ text: String, to width: Int) -> String {
+            text + String(repeating: " ", count: width + 2 - text.count)
+        }
+        return style.paragraph("\(product) at \(place): \(tally)")
+            + findings.flatMap { finding in
+                let label =
+                    "  " + padded(finding.level.mark, to: widths.0) + padded(finding.subject.rawValue, to: widths.1)
+                let below = finding.level == .accepted ? [] : [finding.advice, finding.source.map { "Rule: \($0)." }]
+                return style.paragraph(finding.found, after: label)
+                    + below.compactMap(\.self).flatMap {
+                        style.paragraph($0, after: String(repeating: " ", count: label.count))
+                    }
+            }
+    }
+
+    /// The line of a plug-in of Nagios: the state, the reasons, and figures behind a bar.
+    fileprivate var pluginLine: String {
+        let state = [.warning: "WARNING", .failure: "CRITICAL", .unknown: "UNKNOWN"][level] ?? "OK"
+        let reasons = findings.filter { $0.level >= max(.unknown, min(level, .warning)) && level != .ok }
+            .sorted { $0.level > $1.level }.map { "\($0.subject.rawValue): \($0.found)" }
+        let words = "\(product): \(reasons.isEmpty ? tally : reasons.joined(separator: " / "))"
+        let times = [
+            ("slowest_read", members.compactMap(\.readNanoseconds)),
+            ("longest_lag", members.compactMap(\.lagNanoseconds)),
+        ]
+        let figures =
+            ["members_up=\(members.count { $0.isUp == true });;;0;\(members.count)"]
+            + times.compactMap { name, all in all.max().map { "\(name)=\(MetricText.number(Double($0) / 1e9))s" } }
+        return "\(state) - \(words.replacing("|", with: "/").prefix(900)) | \(figures.joined(separator: " "))"
+    }
+
+    fileprivate var samples: [String] {
+        let cluster = "cluster=\"\(MetricsPage.escaped(addresses[0]))\""
+        let states = "0 ok, 1 warning, 2 failure, 3 unknown."
+        func ofMembers(_ name: String, _ help: String, _ value: (Member) -> Double?) -> [String] {
+            // Prometheus refuses a page with two equal series.
+            let values = members.orderedGroups(by: \.name).compactMap { name, same in
+                value(same[0]).map { ("\(cluster),member=\"\(MetricsPage.escaped(name))\"", $0) }
+            }
+            return values.isEmpty ? [] : MetricsPage.metric("health_member_\(name)", .gauge, help, values)
+        }
+        return MetricsPage.metric("health_state", .gauge, "The cluster's state: \(states)", [(cluster, level.code)])
+            + MetricsPage.metric(
+                "health_check_state", .gauge, "The state of each check: \(states)",
+                findings.map { ("\(cluster),check=\"\($0.subject.rawValue)\"", $0.level.code) })
+            + ofMembers("up", "Whether the member answers.") { $0.isUp.map { $0 ? 1 : 0 } }
+            + ofMembers("leader", "Whether the member leads.") { $0.role == "leader" ? 1 : 0 }
+            + ofMembers("read_seconds", "The median time of a read.") { $0.readNanoseconds.map { Double($0) / 1e9 } }
+            + ofMembers("lag_seconds", "The longest lag behind the leader.") {
+                $0.lagNanoseconds.map { Double($0) / 1e9 }
+            }
+    }
+}
