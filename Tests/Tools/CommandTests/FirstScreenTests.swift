@@ -17,7 +17,7 @@ struct FirstScreenTests {
             COORDBENCH_QUICK=1 coordbench run unreplicated --find-max 'p99 < 50ms' -o search
             coordbench run ring --allow-debug --duration 100ms -o placement
             coordbench compare raft unreplicated --allow-debug --blocks 9 --duration 100ms --warm-up 50ms -o comparison
-            coordbench tune raft --rtt 20ms --timeouts 100,200,400 --crashes 2 --duration 5s -o tune
+            coordbench tune raft --rtt 20ms --timeouts 100,400,800 --crashes 2 --duration 5s -o tune
             coordbench limit raft --vary sync-latency --until leader-loss --runtime simulator --duration 2s -o limit
             for lesson in lost-write byzantine retry-storm; do coordbench explain $lesson -o $lesson; done
             coordbench simulate 'pbft[twins=2]' --nodes 6 --output fork.html

@@ -80,7 +80,7 @@ struct StudyTests {
     @Test("tune doesn't recommend a timeout below a slow sync that its trials didn't meet")
     func rareSlowSync() async throws {
         let found = try await study(
-            "tune raft --sync-latency 1ms+500ms@0.001% --timeouts 50,100,600 --crashes 1 --duration 1s --key-count 8"
+            "tune raft --sync-latency 1ms+500ms@0.001% --pause 0 --timeouts 50,100,600 --crashes 1 --duration 1s --key-count 8"
         ).figures
         #expect(found["shortest_stable_ms"] == 50 && found["recommended_ms"] == 600)
     }
@@ -97,18 +97,27 @@ struct StudyTests {
         #expect(!found.hasAnswer && found.figures.isEmpty && found.answer[0].contains(words), "\(found.answer)")
     }
 
-    @Test("tune rejects a timeout below the round trip, although it loses no leader without a crash")
+    @Test("tune keeps ten round trips, although a far shorter timeout loses no leader in a perfect network")
     func tune() async throws {
         let found = try await study(
-            "tune raft --rtt 80ms --timeouts 40,100,160 --crashes 3 --duration 3s --key-count 8"
+            "tune raft --rtt 80ms --jitter 0 --pause 0 --timeouts 40,160,800 --crashes 3 --duration 3s --key-count 8"
         ).figures
-        #expect(found["shortest_stable_ms"] == 40 && found["recommended_ms"] == 160)
-        #expect(try #require(found["outage_p50_ns"]) > 160e6)
+        #expect(found["shortest_stable_ms"] == 40 && found["recommended_ms"] == 800)
+        #expect(try #require(found["outage_p50_ns"]) > 800e6)
+    }
+
+    @Test("tune assumes jitter and pauses, says so, and rejects a timeout that a pause outlasts")
+    func assumptions() async throws {
+        let found = try await study(
+            "tune raft --rtt 8ms --timeouts 100,400,800 --crashes 1 --duration 4s --key-count 8")
+        #expect(found.figures["shortest_stable_ms"] == 400 && found.figures["recommended_ms"] == 800)
+        #expect(found.figures["jitter_ns"] == 2e6 && found.figures["makers_rule_ms"] == 80)
+        #expect(found.answer.contains { $0.contains("up to 2 ms late") && $0.contains("pauses for 200 ms") })
     }
 
     @Test("tune rejects a timeout that loses leaders under jitter, and keeps its margin", .enabled(if: Tier.isAll))
     func margin() async throws {
-        let flags = "--crashes 1 --duration 3s --key-count 8"
+        let flags = "--pause 0 --crashes 1 --duration 3s --key-count 8"
         #expect(
             try await study("tune raft --jitter 80ms --timeouts 10,400,800 \(flags)").figures["shortest_stable_ms"]
                 == 400)

@@ -2,11 +2,17 @@ import Analysis
 import Records
 
 extension StudyReport {
-    /// - Parameter advice: the words of the system's makers on the recommended timeout, under the product's name.
-    package init(_ study: TimeoutStudy, advice: (product: String, text: String)? = nil) {
+    /// - Parameters:
+    ///   - advice: how to give a product the recommended timeout, under the product's name.
+    ///   - basis: the delays that the trials had, by their origin.
+    package init(
+        _ study: TimeoutStudy, advice: (product: String, text: String)? = nil,
+        basis: [(topic: String, text: String)] = []
+    ) {
         let top =
             [Sentence(topic: "Timeout", text: Self.answer(of: study), tone: study.recommended == nil ? .doubt : .good)]
-            + (advice.map { [Sentence(topic: $0.product, text: $0.text)] } ?? [])
+            + (advice.map { [Sentence(topic: $0.product, text: $0.text)] } ?? []) + Self.reasons(of: study)
+            + basis.map { Sentence(topic: $0.topic, text: $0.text) }
             + Self.doubts(violations: study.records.filter(\.verdict.isViolated), decisive: study.decisive)
             + Self.settings(of: study.records)
         let replays = study.recommended.map { row -> [Block] in
@@ -22,36 +28,56 @@ extension StudyReport {
 
     private static func answer(of study: TimeoutStudy) -> String {
         guard let longest = study.rows.last else { return "No timeout was measured." }
-        func setting(_ row: TimeoutStudy.Row) -> String { "\(study.option)=\(row.milliseconds)" }
-        guard let stable = study.shortestStable else {
-            return "None can be recommended: even with \(setting(longest)), \(trouble(longest)) without a fault."
-        }
-        let shorter = study.rows.last { $0.milliseconds < stable.milliseconds }
-        let basis =
-            "No leader was lost in \(duration(Double(stable.quiet.windowNanoseconds))) without faults from \(setting(stable)) on"
-            + (shorter.map { "; with \(setting($0)), \(trouble($0))" } ?? ", the shortest that was tried")
-        let least =
-            "at least \(TimeoutStudy.margin) times the shortest stable timeout"
-            + (study.leastNanoseconds > 0
-                ? " and, as a margin for the delays of links and syncs, at least \(duration(Double(study.leastNanoseconds)))"
-                : "")
-        guard let best = study.recommended, let outages = best.crashes?.outages.map({ Double($0.nanoseconds) }) else {
+        guard study.shortestStable != nil else {
             return
-                "None can be recommended. It must be \(least). No such timeout was tried and brought service back after "
-                + "every crash. \(basis)."
+                "None can be recommended: even with \(study.option)=\(longest.milliseconds), \(trouble(longest)) without a crash."
         }
-        let unended = study.rows.filter { $0.crashes?.outages.contains(where: \.isUnended) == true }
-        let stuck =
-            unended.isEmpty ? "" : " With \(unended.map(setting).listed()), service didn't come back after every crash."
-        return "Take \(setting(best)): after a crash of the leader there is no service for "
-            + "\(duration(best.outageNanoseconds.map { Double($0) })) (median of \(outages.count) crashes, "
-            + "\(duration(outages.min())) to \(duration(outages.max()))). \(basis).\(stuck) The recommendation is \(least)."
+        guard let best = study.recommended, let count = best.crashes?.outages.count else {
+            return
+                "None can be recommended: no timeout that was tried has the margin below and brought service back after every crash."
+        }
+        return "Take \(study.option)=\(best.milliseconds). After a crash of the leader there is then no service for "
+            + "\(duration(best.outageNanoseconds.map { Double($0) })) (median of \(count) \(count == 1 ? "crash" : "crashes"))."
+    }
+
+    /// The least timeout that held, the margin, and the makers' rule.
+    private static func reasons(of study: TimeoutStudy) -> [Sentence] {
+        guard let stable = study.shortestStable else { return [] }
+        let shorter = study.rows.last { $0.milliseconds < stable.milliseconds }
+        let held = "\(stable.milliseconds) ms kept the leader for \(duration(Double(stable.quiet.windowNanoseconds)))"
+        let margin = "at least \(TimeoutStudy.margin) times that"
+        let delays = study.leastNanoseconds > UInt64(TimeoutStudy.margin * stable.milliseconds) * 1_000_000
+        let rule =
+            study.ruleNanoseconds > 0
+            ? "here \(duration(Double(study.ruleNanoseconds))), and so does this advice"
+            : "but these links have no delay; give --rtt"
+        let unended = study.rows.filter { $0.crashes?.outages.contains(where: \.isUnended) == true }.map {
+            "\($0.milliseconds) ms"
+        }
+        return [
+            Sentence(
+                topic: "Least that held",
+                text: held
+                    + (shorter.map { ". With \($0.milliseconds) ms, \(trouble($0))." } ?? ". No shorter one was tried.")
+            ),
+            Sentence(
+                topic: "Margin",
+                text: "The advice is \(margin)"
+                    + (delays
+                        ? ", and \(duration(Double(study.leastNanoseconds))) for the delays of links and syncs."
+                        : ", since a short trial misses rare delays.")),
+            Sentence(
+                topic: "Maker's rule",
+                text: "etcd's tuning guide asks for at least \(TimeoutStudy.ruleRoundTrips) round trips, \(rule)."),
+        ]
+            + (unended.isEmpty
+                ? [] : [Sentence(text: "With \(unended.listed()), service didn't come back after every crash.")])
     }
 
     private static func trouble(_ row: TimeoutStudy.Row) -> String {
         switch row.quiet.leaderLosses {
         case nil: "the elections couldn't be counted"
-        case 0: "only \(HumanUnits.percent(row.quiet.allOperations.servedShare)) of the operations were served"
+        case 0: "only \(HumanUnits.percent(row.answeredShare)) of the operations were answered"
         case 1: "the leader was lost once"
         case let count?: "the leader was lost \(count) times"
         }
@@ -60,13 +86,13 @@ extension StudyReport {
     private static func table(of study: TimeoutStudy) -> Table {
         Table(
             caption:
-                "Crashes were tried only with the timeouts that were stable without faults. A crash needs a leader, so it is left out while there is none.",
-            ["#\(study.option)", "#leaders lost needlessly", "#served", "#crashes", "#median outage", "#longest"],
+                "Crashes were tried only with the timeouts that held without them.",
+            ["#\(study.option)", "#leaders lost needlessly", "#answered", "#crashes", "#median outage", "#longest"],
             study.rows.map { row in
                 let outages = row.crashes?.outages ?? []
                 return [
                     "\(row.milliseconds)", row.quiet.leaderLosses.map { "\($0)" } ?? "–",
-                    HumanUnits.percent(row.quiet.allOperations.servedShare), "\(outages.count)",
+                    HumanUnits.percent(row.answeredShare), "\(outages.count)",
                     row.crashes?.medianOutage?.words ?? "–",
                     outages.max { $0.nanoseconds < $1.nanoseconds }?.words ?? "–",
                 ]
@@ -84,7 +110,7 @@ extension StudyReport {
         let all = points { $0.crashes?.outages.map { Double($0.nanoseconds) } ?? [] }
         let panels = [
             Plot.Panel(
-                title: "leaders lost without a fault",
+                title: "leaders lost without a crash",
                 axis: .fromZero(of: losses.map(\.y) + [1], text: HumanUnits.number),
                 lines: [Plot.Line(name: "needless elections", colour: 0, points: losses)]),
             Plot.Panel(

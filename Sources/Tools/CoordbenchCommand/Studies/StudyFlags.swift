@@ -30,7 +30,7 @@ struct StudySubject {
     typealias Settings = [(setting: TrialSetting, value: String)]
 
     let system: ResolvedSystem
-    private let flags: [(field: TrialSetting, values: [String])]
+    private var flags: [(field: TrialSetting, values: [String])]
     /// The settings of the trials, unless a flag gives them.
     var defaults: Settings = []
 
@@ -47,6 +47,15 @@ struct StudySubject {
 
     func isGiven(_ settings: TrialSetting...) -> Bool {
         flags.contains { settings.contains($0.field) && !$0.values.isEmpty }
+    }
+
+    /// Forgets the flags of some settings.
+    mutating func leaveOut(_ settings: [TrialSetting]) { flags.removeAll { settings.contains($0.field) } }
+
+    /// Plans a trial that has only the flags of some settings, and no defaults.
+    func trial(withOnly settings: [TrialSetting]) throws -> PlannedTrial {
+        let own = flags.filter { settings.contains($0.field) }
+        return try RunRequest(arguments: ["\(variant)"], flags: own).plan(catalogue: .offered).trials[0]
     }
 
     /// Throws if a flag gives one of the settings.

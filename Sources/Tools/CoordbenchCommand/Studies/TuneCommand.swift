@@ -11,16 +11,18 @@ struct TuneCommand: ParsableCommand {
         commandName: "tune",
         abstract: "Recommends an election timeout for a network and a disk.",
         discussion: """
-            Tries several timeouts. With each it counts the leaders that are lost although nothing fails, and then kills \
-            the leader again and again to time the outages. coordbench's own algorithms run in the simulator unless \
-            --runtime sockets is given; real systems run on sockets.
-
+            Tries several timeouts. With each it counts the leaders that are lost although nothing crashes, and then \
+            kills the leader again and again to time the outages. It assumes jitter of a quarter of the round trip, and \
+            a leader that pauses now and then. coordbench's own algorithms run in the simulator unless --runtime \
+            sockets is given; real systems run on sockets.
               coordbench tune raft --rtt 80ms --sync-latency 5ms
-              coordbench tune raft --rtt 80ms --jitter 20ms --sync-latency 5ms+500ms@1%
-              coordbench tune etcd --rtt 80ms --sync-latency 5ms
+              coordbench tune raft --rtt 80ms --jitter 5ms --pause 50ms
+              coordbench tune etcd --connect etcd://a:2379,b:2379,c:2379
+            With --connect it only reads from your cluster, to measure its round trips and syncs. The trials run on a \
+            private one with those delays.
 
-            The recommendation is the shortest timeout that is at least twice the shortest stable one, that covers two \
-            round trips with a sync or one with a slow sync, and that brought service back after every crash. --duration is the length of the trials without faults. The exit code is 5 if none can be recommended.
+            The advice is at least twice the least timeout that held, and at least ten round trips. --duration is the \
+            length of the trials without crashes. The exit code is 5 if no timeout can be recommended.
             """)
 
     /// The options that set an election timeout in milliseconds.
@@ -29,7 +31,9 @@ struct TuneCommand: ParsableCommand {
     @OptionGroup var study: StudyFlags
 
     @Option(
-        help: "The timeouts to try in milliseconds, such as 100,200,400. By default six that follow from the delays.")
+        help:
+            "The timeouts to try in milliseconds, such as 100,200,400. By default up to seven that follow from the delays."
+    )
     var timeouts: String?
 
     @Option(
@@ -38,62 +42,97 @@ struct TuneCommand: ParsableCommand {
     )
     var crashes: Int?
 
+    @Option(
+        help: ArgumentHelp(
+            "How long the leader's process pauses now and then; 0 for never. The default is 200ms.", valueName: "time"))
+    var pause: String?
+
     @OptionGroup var load: LoadFlags
 
-    func validate() throws {
+    private var pauseNanoseconds: UInt64? { pause.map(Quantity.duration) ?? TuningBasis.usualPauseNanoseconds }
+
+    mutating func validate() throws {
         guard (1...100).contains(crashes ?? 1) else { throw ValidationError("--crashes takes 1 to 100.") }
+        guard let time = pauseNanoseconds, time <= .seconds(10) else {
+            throw ValidationError("--pause takes a time of at most 10s, such as 200ms.")
+        }
+        load.takePasswords(for: [study.system])
     }
 
     func run() throws {
         var subject = try StudySubject(study, load)
-        try subject.refuse([.faults, .connect], "tune starts its own servers, and injects its own faults")
+        try subject.refuse([.faults], "tune injects its own faults")
+        guard let option = Self.options.first(where: { subject.numbers(ofOption: $0) != nil }),
+            let range = subject.numbers(ofOption: option)?.range
+        else { throw untunable(subject) }
+        try subject.refuse(option: option)
         // Arrivals must go on while operations wait for a dead leader.
         subject.defaults =
             [(.clients, "8"), (.inFlight, "128")]
             + (subject.isGiven(.think, .population, .arrival) ? [] : [(.rate, "100")])
         if subject.entry.cluster != nil { subject.defaults += [(.runtime, "simulator"), (.durability, "synced")] }
-        guard let option = Self.options.first(where: { subject.numbers(ofOption: $0) != nil }),
-            let range = subject.numbers(ofOption: option)?.range, case let sample = try subject.trial(),
-            subject.system.hasLeader(nodes: sample.nodes), sample.nodes >= 3
-        else {
-            throw ScenarioError(
-                "\(subject.variant) can't be tuned: that needs a leader among at least 3 nodes, and one of the options "
-                    + Self.options.joined(separator: " and "), at: .commandLine("systems"))
-        }
-        try subject.refuse(option: option)
+        var basis = TuningBasis()
+        if subject.isGiven(.connect) { try basis.measure(&subject, load) }
+        try basis.assumeJitter(&subject)
+        if pause == nil { basis.assumePause() }
+        let sample = try subject.trial()
+        guard subject.system.hasLeader(nodes: sample.nodes), sample.nodes >= 3 else { throw untunable(subject) }
         let plans = try values(in: range, sample.surroundings).map { value in
-            let quiet = try subject.trial(
-                option: (option, value), usual: [(.duration, sample.runsInSimulator ? "60s" : "15s")])
-            return (
-                value: value, quiet: quiet,
+            (
+                value: value, quiet: try subject.trial(option: (option, value), quietSettings(subject, sample)),
                 crashes: try subject.trial(option: (option, value), crashSettings(value, sample))
             )
         }
         let bench = try StudyBench("tune", study, load, samples: [sample])
         bench.mostTrials = 2 * plans.count
-        var found = TimeoutStudy(option: option)
-        for plan in plans {
-            guard let quiet = bench.measure(plan.quiet, as: "\(option)=\(plan.value), no faults") else { break }
+        var found = TimeoutStudy(option: option, pauseNanoseconds: pauseNanoseconds ?? 0)
+        // On sockets, longer timeouts than the answer would take minutes.
+        for plan in plans where found.recommended == nil || sample.runsInSimulator || timeouts != nil {
+            guard let quiet = bench.measure(plan.quiet, as: "\(option)=\(plan.value), no crashes") else { break }
             var row = TimeoutStudy.Row(milliseconds: plan.value, quiet: quiet, crashes: nil)
             if row.isStable { row.crashes = bench.measure(plan.crashes, as: "\(option)=\(plan.value), crashes") }
             found.rows.append(row)
         }
         let best = found.recommended
+        let advice = best.flatMap { subject.system.slowable?.advice(onElection: $0.milliseconds) }
         try bench.finish(
-            StudyReport(found, advice: best.flatMap { subject.system.slowable?.advice(onElection: $0.milliseconds) }),
+            StudyReport(found, advice: advice, basis: basis.sentences),
             figures: [
                 "recommended_ms": best.map { Double($0.milliseconds) },
                 "outage_p50_ns": best?.outageNanoseconds.map { Double($0) },
                 "shortest_stable_ms": found.shortestStable.map { Double($0.milliseconds) },
+                "makers_rule_ms": Double(found.ruleNanoseconds) / 1e6,
+                "rtt_ns": sample.roundTripNanoseconds.map { Double($0) },
+                "jitter_ns": sample.jitterNanoseconds.map { Double($0) },
+                "pause_ns": pauseNanoseconds.map { Double($0) },
             ], hasAnswer: best != nil, violations: found.records.filter(\.verdict.isViolated), decisive: found.decisive)
     }
 
-    /// The timeouts to try, rising. The usual ones double from half the time of a round trip with a slow sync.
+    private func untunable(_ subject: StudySubject) -> ScenarioError {
+        ScenarioError(
+            "\(subject.variant) can't be tuned: that needs a leader among at least 3 nodes, and one of the options "
+                + Self.options.joined(separator: " and "), at: .commandLine("systems"))
+    }
+
+    /// The leader pauses five times, or less often if it would hardly run between two pauses.
+    private func quietSettings(_ subject: StudySubject, _ sample: PlannedTrial) -> StudySubject.Settings {
+        let asked = subject.isGiven(.duration) ? sample.windowNanoseconds : .seconds(sample.runsInSimulator ? 60 : 15)
+        guard let pause = pauseNanoseconds, pause > 0 else { return [(.duration, DurationText.write(asked))] }
+        let period = max(asked / 6_000_000 * 1_000_000, 3 * pause)
+        return [
+            (.duration, DurationText.write(max(asked, 2 * period))),
+            (.faults, "every \(DurationText.write(period)) pause leader for \(DurationText.write(pause))"),
+        ]
+    }
+
+    /// The timeouts to try, rising. The usual ones double from half the longest delay, and include the makers' rule.
     private func values(in range: ClosedRange<Int>, _ surroundings: Surroundings) throws(ScenarioError) -> [Int] {
         guard let timeouts else {
-            let round = Int(Self.round(in: surroundings) / 1_000_000)
-            let first = max(range.lowerBound, (round / 2 + 9) / 10 * 10)
-            return (0..<6).map { min(range.upperBound, first << $0) }.uniqued()
+            let tens = { (nanoseconds: UInt64) in Int((nanoseconds + 9_999_999) / 10_000_000 * 10) }
+            let first = max(range.lowerBound, tens(max(Self.round(in: surroundings), pauseNanoseconds ?? 0) / 2))
+            let rule = tens(TimeoutStudy.rule(in: surroundings))
+            return Set(((0..<6).map { first << $0 } + (rule > first ? [rule] : [])).map { min(range.upperBound, $0) })
+                .sorted()
         }
         let values = timeouts.split(separator: ",", omittingEmptySubsequences: false).map {
             Int($0.hasSuffix("ms") ? $0.dropLast(2) : $0)
