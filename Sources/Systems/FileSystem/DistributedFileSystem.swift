@@ -4,52 +4,55 @@ import Verification
 import Workload
 
 /// Adds the file system to a registry.
-package func registerFileSystem<Registry: SystemRegistry>(_ registry: inout Registry) {
+@_documentation(visibility: internal)
+@inlinable
+public func registerFileSystem<Registry: SystemRegistry>(_ registry: inout Registry) {
     registry.add(DistributedFileSystem.self)
 }
 
 /// The catalogue entry for a cluster of ``FileNode``.
-package struct DistributedFileSystem: ClusterSystem {
-    package typealias Node = FileNode
-    package typealias Client = FileClient
-    package typealias ProvidedService = FileService
+@_documentation(visibility: internal)
+public struct DistributedFileSystem: ClusterSystem {
+    public typealias Node = FileNode
+    public typealias Client = FileClient
+    public typealias ProvidedService = FileService
 
     private let options: FileSystemOptions
 
-    package static let descriptor = SystemDescriptor(
+    public static let descriptor = SystemDescriptor(
         name: "file-system", family: .consensus,
         summary: "distributed file system: names on Raft, blocks written through pipelines of data nodes",
         source: "Ghemawat, Gobioff & Leung 2003; Shvachko et al. 2010", options: FileSystemOptions.self,
         defaultNodes: 7,
         nodeRange: 2...64)
 
-    package init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
+    public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try FileSystemOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
-    package func check(nodes: Int) throws(OptionError) {
+    public func check(nodes: Int) throws(OptionError) {
         guard nodes < options.nameNodes + options.replicas else { return }
         throw .unsuitable(
             "name-nodes=\(options.nameNodes) and replicas=\(options.replicas) need at least "
                 + "\(options.nameNodes + options.replicas) nodes, not \(nodes)", system: Self.descriptor.name)
     }
 
-    package func objection(to workload: WorkloadOptions) -> String? {
+    public func objection(to workload: WorkloadOptions) -> String? {
         if case .fixed(Transfer.leastBytes...) = workload.valueSize { return nil }
         return "its transfers have one size, of at least \(Transfer.leastBytes) bytes; give such a --value-size"
     }
 
-    package func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
+    public func makeNode(_ id: NodeID, members: [NodeID]) -> Node {
         FileNode(id: id, nodes: members.count, options: options)
     }
 
-    package func makeClient(number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64) -> Client {
+    public func makeClient(number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64) -> Client {
         makeClient(
             number: number, members: members, preferred: preferred, timeoutNanoseconds: timeoutNanoseconds,
             keyPrefix: nil)
     }
 
-    package func makeClient(
+    public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64, keyPrefix: String?
     ) -> Client {
         FileClient(
@@ -57,11 +60,11 @@ package struct DistributedFileSystem: ClusterSystem {
             timeoutNanoseconds: timeoutNanoseconds, keyPrefix: keyPrefix)
     }
 
-    package var promise: FilePromise { FilePromise() }
+    public var promise: FilePromise { FilePromise() }
 
-    package var hasLeader: Bool { true }
+    public var hasLeader: Bool { true }
 
-    package func role(of node: NodeID, nodes: Int) -> String? {
+    public func role(of node: NodeID, nodes: Int) -> String? {
         node.rawValue < options.nameNodes ? "name-node" : ClusterRoles.dataNode
     }
 
@@ -69,7 +72,7 @@ package struct DistributedFileSystem: ClusterSystem {
     /// and back. An append goes down the pipeline, and each further node answers the writer.
     ///
     /// With more data nodes than replicas, the cost of bytes depends on whether the client's node holds the block.
-    package func costs(nodes: Int) -> [OperationCost] {
+    public func costs(nodes: Int) -> [OperationCost] {
         let (names, replicas) = (options.nameNodes, options.replicas)
         func raft(_ kind: FileOperation.Kind, isLogged: Bool, relays: Int = 0) -> OperationCost {
             OperationCost(
@@ -88,15 +91,15 @@ package struct DistributedFileSystem: ClusterSystem {
     }
 
     /// A minority of the name nodes may fail, and fewer data nodes than an append needs. A node that rots is one of them.
-    package func faultModel(nodes: Int) -> FaultModel {
+    public func faultModel(nodes: Int) -> FaultModel {
         let tolerated = min((options.nameNodes - 1) / 2, (options.replicas - 1) / 2)
         return FaultModel(tolerated: max(0, tolerated - (options.rot > 0 ? 1 : 0)), replacesNodes: true)
     }
 
-    package static func replicaState(of node: Node) -> ReplicaState? { node.names?.raft.replicaState }
+    public static func replicaState(of node: Node) -> ReplicaState? { node.names?.raft.replicaState }
 
     /// Frequent checkpoints, tiny blocks, and bits that flip.
-    package static func rareOptions(seed: UInt64) -> VariantOptions {
+    public static func rareOptions(seed: UInt64) -> VariantOptions {
         var random = SeededGenerator(seed: seed)
         var options: [(name: String, value: String)] = []
         if random.chance(0.5) { options.append(("snapshot-bytes", "4096")) }
@@ -106,7 +109,7 @@ package struct DistributedFileSystem: ClusterSystem {
     }
 
     /// Times that fit a simulated run, and the faults that expose each planted fault.
-    package static func circumstances(for mutation: String?) -> Circumstances {
+    public static func circumstances(for mutation: String?) -> Circumstances {
         let logs: Circumstances = ["seeds alike", "workload append=2,read=1", "keys 4"]
         return switch FileSystemFault(named: mutation) {
         case nil: ["options dead-ms=300,lease-ms=500,election-ms=100", "keys 16", "timeout 1s"]
@@ -128,5 +131,5 @@ package struct DistributedFileSystem: ClusterSystem {
         }
     }
 
-    package static var invariants: [InvariantCheck<Node>] { [InvariantCheck(resting: Redundancy())] }
+    public static var invariants: [InvariantCheck<Node>] { [InvariantCheck(resting: Redundancy())] }
 }

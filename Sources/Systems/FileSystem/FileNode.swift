@@ -11,10 +11,11 @@ import ProtocolKit
 ///       │ sync     │── the blocks' stamps and lengths ────────────────▶│ commits them, if the lease holds
 ///       │ read     │── which block? ──────────────────────────────────▶│
 ///       │          │── bytes, unless it has them ─▶│                   │
-package struct FileNode: ProtocolNode {
-    package typealias Message = FileMessage
-    package typealias Request = FileRequest
-    package typealias Response = FileResponse
+@_documentation(visibility: internal)
+public struct FileNode: ProtocolNode {
+    public typealias Message = FileMessage
+    public typealias Request = FileRequest
+    public typealias Response = FileResponse
 
     /// The timer of heartbeats and time-outs. Raft's timers have lower numbers.
     static let tick = TimerID(1_000)
@@ -31,10 +32,10 @@ package struct FileNode: ProtocolNode {
         }
     }
 
-    package mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
+    public mutating func step(_ input: Input<Self>, at now: Now, effects: inout Effects<Self>) {
         names?.step(input, at: now, effects: &effects)
         data?.step(input, at: now.monotonic, effects: &effects)
     }
 
-    package var status: NodeStatus { names?.status ?? data?.status ?? NodeStatus(role: "none", isLeader: false) }
+    public var status: NodeStatus { names?.status ?? data?.status ?? NodeStatus(role: "none", isLeader: false) }
 }

@@ -2,18 +2,19 @@ import ProtocolKit
 import Verification
 
 /// Checks that the names are linearizable, and that reads return the bytes that were synced.
-package struct FileJudge: HistoryJudge {
-    package private(set) var count = 0
+@_documentation(visibility: internal)
+public struct FileJudge: HistoryJudge {
+    public private(set) var count = 0
     private var names = NameHistory()
     private var contents: ContentHistory
     private let movesBytes: Bool
 
-    package init(options: WorkloadOptions, promise: FilePromise) {
+    public init(options: WorkloadOptions, promise: FilePromise) {
         contents = ContentHistory(transferBytes: Transfer.bytes(in: options))
         movesBytes = FileSource.kinds(in: options).contains { $0 == .write || $0 == .append || $0 == .read }
     }
 
-    package mutating func record(
+    public mutating func record(
         client: Int, user: Int, note operation: FileOperation, completion: Completion<FileResult>, sent: UInt64,
         received: UInt64
     ) {
@@ -33,7 +34,7 @@ package struct FileJudge: HistoryJudge {
         contents.record(operation.action, answer, span)
     }
 
-    package func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
+    public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         let deadline = ContinuousClock.now + .nanoseconds(Int64(clamping: budgetNanoseconds))
         return [names.judged(until: deadline)] + (movesBytes || !contents.isEmpty ? [contents.judged()] : [])
     }

@@ -2,13 +2,14 @@ import ByteCoding
 import ProtocolKit
 
 /// A client that sends commands on names to the leader, and opens and reads files at the data nodes in turn.
-package struct FileClient: RetryingClient {
-    package typealias Node = FileNode
-    package typealias Operation = FileOperation
-    package typealias Result = FileResult
+@_documentation(visibility: internal)
+public struct FileClient: RetryingClient {
+    public typealias Node = FileNode
+    public typealias Operation = FileOperation
+    public typealias Result = FileResult
 
     /// An operation's request.
-    package struct Content: Sendable {
+    public struct Content: Sendable {
         enum Route: Sendable {
             case leader, anyDataNode
             case holder(NodeID)
@@ -21,7 +22,7 @@ package struct FileClient: RetryingClient {
     }
 
     /// Its members are the name nodes.
-    package var requests: RequestTable<Content>
+    public var requests: RequestTable<Content>
     private let root: String
     private let dataNodes: [NodeID]
     private var turn: Int
@@ -47,7 +48,7 @@ package struct FileClient: RetryingClient {
         return "/" + String(keyPrefix.suffix(200).map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" })
     }
 
-    package func content(for operation: FileOperation) -> Content {
+    public func content(for operation: FileOperation) -> Content {
         func path(_ text: String) -> FilePath { FilePath(unchecked: root + "/" + text) }
         func name(_ command: NameCommand) -> Content { Content(request: FileRequest(.name(command)), route: .leader) }
         func data(_ command: FileRequest.Command, at handle: FileHandle? = nil) -> Content {
@@ -71,14 +72,14 @@ package struct FileClient: RetryingClient {
         }
     }
 
-    package func isRepeatable(_ content: Content) -> Bool {
+    public func isRepeatable(_ content: Content) -> Bool {
         switch content.request.command {
         case .read, .name(.stat), .name(.list): true
         default: false
         }
     }
 
-    package mutating func send(_ slot: Int, _ now: Now, _ effects: inout ClientEffects<Self>) {
+    public mutating func send(_ slot: Int, _ now: Now, _ effects: inout ClientEffects<Self>) {
         let server: NodeID
         switch requests[slot].route {
         case .leader: server = requests.server
@@ -95,16 +96,16 @@ package struct FileClient: RetryingClient {
         return usable.isEmpty ? dataNodes[turn % dataNodes.count] : usable[turn % usable.count]
     }
 
-    package mutating func noteUnsent(_ slot: Int) {
+    public mutating func noteUnsent(_ slot: Int) {
         if case .holder = requests[slot].route { requests[slot].route = .none }
     }
 
-    package mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now) {
+    public mutating func turnAway(from server: NodeID, because error: OperationError, _ now: Now) {
         requests.turnAway(from: server)
         shunnedUntil[server] = now.monotonic &+ requests.timeout
     }
 
-    package mutating func receive(
+    public mutating func receive(
         _ response: consuming FileResponse, to slot: Int, from server: NodeID, _ now: Now,
         _ effects: inout ClientEffects<Self>
     ) {

@@ -32,7 +32,8 @@ struct FileHandle: Hashable, Sendable {
 }
 
 /// An operation of the load. Its client makes the paths and the bytes.
-package struct FileOperation: Sendable, CustomStringConvertible {
+@_documentation(visibility: internal)
+public struct FileOperation: Sendable, CustomStringConvertible {
     enum Kind: Int, CaseIterable, Sendable {
         /// mdtest's, on a user's own files.
         case create, stat, delete
@@ -69,7 +70,7 @@ package struct FileOperation: Sendable, CustomStringConvertible {
         self.action = action
     }
 
-    package var description: String {
+    public var description: String {
         switch action {
         case .create(let file, let verifier): "create \(file) as \(verifier.label)"
         case .stat(let file): "stat \(file)"
@@ -88,7 +89,8 @@ package struct FileOperation: Sendable, CustomStringConvertible {
 }
 
 /// An answer, and the node that gave it.
-package struct FileResult: Sendable {
+@_documentation(visibility: internal)
+public struct FileResult: Sendable {
     var answer: FileResponse.Answer
     var node: NodeID
 }

@@ -2,8 +2,9 @@ import ProtocolKit
 import Workload
 
 /// Generates one user's operations.
-package struct FileSource: OperationSource {
-    package typealias Result = FileResult
+@_documentation(visibility: internal)
+public struct FileSource: OperationSource {
+    public typealias Result = FileResult
     private typealias Kind = FileOperation.Kind
 
     /// The transfers of a file that a user writes. Its first files are shorter, so that a short run has evidence.
@@ -31,7 +32,7 @@ package struct FileSource: OperationSource {
     /// The transfers that each log was last seen to have.
     private var logLengths: [Int]
 
-    package init(user: Int, users: Int, options: WorkloadOptions) {
+    public init(user: Int, users: Int, options: WorkloadOptions) {
         mix = options.mix
         kinds = Self.kinds(in: options)
         bytes = Transfer.bytes(in: options)
@@ -67,7 +68,7 @@ package struct FileSource: OperationSource {
         return lastNumber
     }
 
-    package mutating func next() -> FileOperation {
+    public mutating func next() -> FileOperation {
         isStepUnderWay = false
         let kind = kinds[mix.next(&random)]
         switch kind {
@@ -127,7 +128,7 @@ package struct FileSource: OperationSource {
     }
 
     /// Learns from an answer. Only the appends to a log follow at once, and a read that got no answer.
-    package mutating func followUp(
+    public mutating func followUp(
         _ operation: FileOperation, _ completion: Completion<FileResult>
     ) -> (operation: FileOperation, delayNanoseconds: UInt64)? {
         let result: FileResult? = if case .answered(let result) = completion { result } else { nil }
@@ -180,7 +181,7 @@ package struct FileSource: OperationSource {
     }
 
     /// Creates the logs, and a file in each directory of shared names.
-    package static func prologue(options: WorkloadOptions) -> [FileOperation] {
+    public static func prologue(options: WorkloadOptions) -> [FileOperation] {
         let logs = (0..<logs(in: options)).map { FileOperation(.create, .create(.log($0), verifier: 1)) }
         guard kinds(in: options).contains(where: { $0 == .rename || $0 == .list }) else { return logs }
         return logs
@@ -190,7 +191,7 @@ package struct FileSource: OperationSource {
     }
 
     /// Counts the users' files, and looks at the logs.
-    package static func epilogue(options: WorkloadOptions) -> [FileOperation] {
+    public static func epilogue(options: WorkloadOptions) -> [FileOperation] {
         let bytes = Transfer.bytes(in: options)
         return [FileOperation(.stat, .census)]
             + (0..<logs(in: options)).flatMap {
@@ -203,7 +204,7 @@ package struct FileSource: OperationSource {
 
     /// Reads the ends of the file that was closed last and of the longest log, so that a loss after the user's last read
     /// shows. The file before is read too if that is still due.
-    package var finalReads: [FileOperation] {
+    public var finalReads: [FileOperation] {
         var ends = written.map { [($0.file, $0.transfers)] } ?? []
         if let (log, length) = logLengths.enumerated().max(by: { $0.element < $1.element }), length > 0 {
             ends.append((.log(log), length))
@@ -212,7 +213,7 @@ package struct FileSource: OperationSource {
             + ends.map { file, transfers in FileOperation(.read, .read(file, position: transfers - 1, bytes: bytes)) }
     }
 
-    package static func removals(options: WorkloadOptions) -> Removals<FileOperation>? {
+    public static func removals(options: WorkloadOptions) -> Removals<FileOperation>? {
         let command = "echo FS.DELETE \(FileClient.root(keyPrefix: options.keyPrefix)) RECURSIVE"
         return Removals(count: 1, shellCommand: command) { _ in FileOperation(.delete, .deleteAll) }
     }

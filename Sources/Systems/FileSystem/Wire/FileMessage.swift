@@ -3,7 +3,8 @@ import Consensus
 import ProtocolKit
 
 /// A message between the nodes of a file system.
-package struct FileMessage: Sendable {
+@_documentation(visibility: internal)
+public struct FileMessage: Sendable {
     enum Content: Sendable {
         case raft(RaftMessage)
 
@@ -76,7 +77,7 @@ struct Orders: Sendable {
 }
 
 extension FileMessage: WireCodable {
-    package func encode(into writer: inout ByteWriter) {
+    public func encode(into writer: inout ByteWriter) {
         switch content {
         case .raft(let message): writer.write(UInt8(1), message)
         case .call(let number, let payload): writer.write(UInt8(2), number, payload)
@@ -99,7 +100,7 @@ extension FileMessage: WireCodable {
         }
     }
 
-    package init(from reader: inout ByteReader) throws(WireError) {
+    public init(from reader: inout ByteReader) throws(WireError) {
         let tag = try reader.read(UInt8.self)
         switch tag {
         case 1: content = .raft(try reader.read())

@@ -3,7 +3,8 @@ import ProtocolKit
 import RESP
 
 /// A command on the client port. Name nodes serve those on names, and data nodes the others.
-package struct FileRequest: ClientRequest, Hashable {
+@_documentation(visibility: internal)
+public struct FileRequest: ClientRequest, Hashable {
     enum Command: Hashable, Sendable {
         case name(NameCommand)
         case open(FilePath, isForced: Bool)
@@ -19,7 +20,7 @@ package struct FileRequest: ClientRequest, Hashable {
 
     init(_ command: Command) { self.command = command }
 
-    package init(_ words: RESPCommand) throws(CommandError) {
+    public init(_ words: RESPCommand) throws(CommandError) {
         let arguments = Arguments(words: words)
         if let name = try Self.nameCommand(arguments) {
             command = .name(name)
@@ -62,7 +63,7 @@ package struct FileRequest: ClientRequest, Hashable {
         }
     }
 
-    package func encode(into writer: inout ByteWriter) {
+    public func encode(into writer: inout ByteWriter) {
         func write(_ name: StaticString, _ first: Bytes, _ second: Bytes? = nil, _ third: Bytes? = nil) {
             writer.writeArrayHeader(2 + (second == nil ? 0 : 1) + (third == nil ? 0 : 1))
             writer.writeBulk(literal: name)

@@ -12,7 +12,8 @@ struct FileStatus: Hashable, Sendable {
 }
 
 /// A node's answer.
-package struct FileResponse: ClientResponse {
+@_documentation(visibility: internal)
+public struct FileResponse: ClientResponse {
     enum Answer: Sendable {
         case refused(Refusal)
         /// Null: the path names nothing.
@@ -45,13 +46,13 @@ package struct FileResponse: ClientResponse {
 
     static func rejected(_ reason: String) -> FileResponse { refusal(.rejected(reason)) }
 
-    package static func refusal(_ refusal: Refusal) -> FileResponse { FileResponse(.refused(refusal)) }
+    public static func refusal(_ refusal: Refusal) -> FileResponse { FileResponse(.refused(refusal)) }
 
-    package var refusal: Refusal? { if case .refused(let refusal) = answer { refusal } else { nil } }
+    public var refusal: Refusal? { if case .refused(let refusal) = answer { refusal } else { nil } }
 
-    package var valueBytes: Int { if case .data(let data, _) = answer { data.count } else { 0 } }
+    public var valueBytes: Int { if case .data(let data, _) = answer { data.count } else { 0 } }
 
-    package init?(_ value: RESPValue) {
+    public init?(_ value: RESPValue) {
         switch value {
         case .null: answer = .missing
         case .integer(let length) where length >= 0: answer = .length(Int(length))
@@ -82,7 +83,7 @@ package struct FileResponse: ClientResponse {
         }
     }
 
-    package func encode(into writer: inout ByteWriter) {
+    public func encode(into writer: inout ByteWriter) {
         switch answer {
         case .missing: writer.writeNull()
         case .done(let status): status.encode(into: &writer) { $0.writeSimple("OK") }
