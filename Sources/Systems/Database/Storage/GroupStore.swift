@@ -8,7 +8,7 @@ import Verification
 /// A node never has a group twice, since it would have forgotten its votes. It drops a group only when its catalogue shows
 /// a later generation, and then never takes that group again.
 struct GroupStore: Sendable {
-    var groups: ContiguousArray<Group> = []
+    var groups = GroupList()
     /// The names alone, which are quicker to search.
     private var names: ContiguousArray<GroupID> = []
     private var id: NodeID?
@@ -148,7 +148,7 @@ extension GroupStore: WrittenState {
 
     func snapshot() -> Checkpoint {
         Checkpoint(
-            groups,
+            groups.all,
             founding: Self.founding(id ?? NodeID(0), nodes: groups[0].members.count, partitioning, PartitionMap()))
     }
 

@@ -18,32 +18,50 @@ struct GroupSafety: Invariant {
     private var terms: [Place: UInt64] = [:]
     /// Each node's groups at its last check.
     private var seen: [[Seen?]] = []
+    /// Each node's incarnation and count of changes at that check.
+    private var checked = GrowingArray<(incarnation: UInt64, changes: Int)>(of: (0, 0))
 
     mutating func check(_ nodes: NodeStates<DatabaseNode>, changed: Int) -> String? {
         if seen.isEmpty { seen = Array(repeating: [], count: nodes.count) }
-        for place in nodes[changed].store.groups.indices {
-            let now = Seen(
-                group: nodes[changed].store.groups[place].id, applied: nodes[changed].store.groups[place].applied,
-                ledTerm: nodes[changed].store.groups[place].role == .leader
-                    ? nodes[changed].store.groups[place].term : nil)
-            if place == seen[changed].count { seen[changed].append(nil) }
-            guard seen[changed][place] != now else { continue }
-            seen[changed][place] = now
-            if let term = now.ledTerm,
-                let other = leaders.updateValue(changed, forKey: Place(group: now.group, number: term.rawValue)),
-                other != changed
-            {
-                return "n\(other) and n\(changed) both lead term \(term) of \(now.group)"
+        let (last, changes) = (checked[changed], nodes[changed].store.groups.changeCount)
+        checked[changed] = (nodes.incarnation(changed), changes)
+        guard last.incarnation == nodes.incarnation(changed), last.changes <= changes,
+            nodes[changed].store.groups.place(ofChange: last.changes) != nil
+        else {
+            for place in nodes[changed].store.groups.indices {
+                if let flaw = check(place, of: nodes, changed) { return flaw }
             }
-            let tag = nodes[changed].store.groups[place].appliedMark.tag
-            if let other = terms.updateValue(tag, forKey: Place(group: now.group, number: now.applied.rawValue)),
-                other != tag
+            return nil
+        }
+        for change in last.changes..<changes {
+            if let place = nodes[changed].store.groups.place(ofChange: change),
+                let flaw = check(place, of: nodes, changed)
             {
-                return
-                    "entry \(now.applied) of \(now.group) was applied with term \(other), and by n\(changed) with term \(tag)"
+                return flaw
             }
         }
         return nil
+    }
+
+    private mutating func check(_ place: Int, of nodes: NodeStates<DatabaseNode>, _ changed: Int) -> String? {
+        let now = Seen(
+            group: nodes[changed].store.groups[place].id, applied: nodes[changed].store.groups[place].applied,
+            ledTerm: nodes[changed].store.groups[place].role == .leader ? nodes[changed].store.groups[place].term : nil)
+        while seen[changed].count <= place { seen[changed].append(nil) }
+        guard seen[changed][place] != now else { return nil }
+        seen[changed][place] = now
+        if let term = now.ledTerm,
+            let other = leaders.updateValue(changed, forKey: Place(group: now.group, number: term.rawValue)),
+            other != changed
+        {
+            return "n\(other) and n\(changed) both lead term \(term) of \(now.group)"
+        }
+        let tag = nodes[changed].store.groups[place].appliedMark.tag
+        guard let other = terms.updateValue(tag, forKey: Place(group: now.group, number: now.applied.rawValue)),
+            other != tag
+        else { return nil }
+        return
+            "entry \(now.applied) of \(now.group) was applied with term \(other), and by n\(changed) with term \(tag)"
     }
 }
 
