@@ -11,6 +11,9 @@ struct InstantCluster {
     private let make: (NodeID) -> StoreNode
     private var effects: [Effects<StoreNode>]
     private var logs: [[LogRecord]]
+    /// The checkpoint that each node is writing, and its last complete one.
+    private(set) var pieces: [Int: (mark: SnapshotMark, data: [Bytes])] = [:]
+    private var checkpoints: [Int: (mark: SnapshotMark, data: Bytes)] = [:]
     private var now = UInt64.seconds(1)
     private var starts: UInt64 = 0
     private var sequence: UInt64 = 0
@@ -30,7 +33,8 @@ struct InstantCluster {
     mutating func restart(_ node: Int) {
         starts += 1
         (nodes[node], effects[node]) = (make(NodeID(UInt32(node))), Effects())
-        step(node, .start(Recovery(incarnation: starts, seed: 1, log: logs[node])))
+        pieces[node] = nil
+        step(node, .start(Recovery(incarnation: starts, seed: 1, snapshot: checkpoints[node], log: logs[node])))
     }
 
     mutating func step(_ node: Int, _ input: Input<StoreNode>) {
@@ -40,6 +44,16 @@ struct InstantCluster {
         let list = effects[node].list
         effects[node].removeAll()
         for case .append(let record) in list { logs[node].append(record) }
+        for effect in list {
+            switch effect {
+            case .beginSnapshot(let mark): pieces[node] = (mark, [])
+            case .writeSnapshot(let data): pieces[node]?.data.append(data)
+            case .commitSnapshot:
+                checkpoints[node] = pieces.removeValue(forKey: node).map { ($0, Bytes($1.flatMap(\.array))) }
+            case .discardPrefix(let last): logs[node].removeAll { $0.index <= last }
+            default: break
+            }
+        }
         for case .reply(let response, let token, _) in list { answers[token.sequence] = response }
         for case .send(let message, let peer, _) in list {
             step(Int(peer.rawValue), .message(message, from: NodeID(UInt32(node))))

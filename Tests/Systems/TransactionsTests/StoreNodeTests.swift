@@ -16,6 +16,20 @@ struct StoreNodeTests {
         #expect(try store.ask("BEGIN", "READ 0 5") == .list(1))
     }
 
+    @Test("a checkpoint is written in pieces beside commits, and a crash after any piece loses none", arguments: 1...12)
+    func checkpoint(passes: Int) throws {
+        var store = try InstantCluster(MultiVersionSystem.self, [("checkpoint", "10")])
+        for key in 0..<12 { try store.ask("BEGIN", "APPEND 0 \(key) 1", "COMMIT 0") }
+        for pass in 1...passes {
+            store.step(0, .passEnded)
+            #expect(store.pieces[0]?.data.count == (pass < 12 ? pass : nil))
+            try store.ask("BEGIN", "APPEND 0 \(pass == 1 ? 11 : 20 + pass) 2", "COMMIT 0")
+        }
+        store.restart(0)
+        #expect(try store.ask("BEGIN", "READ 0 11") == .list(1, 2) && store.ask("READ 0 0") == .list(1))
+        #expect(store.nodes[0].shard.data.versions.keys == 11 + passes)
+    }
+
     @Test("a transaction with too many steps aborts and leaves no lock")
     func tooLarge() throws {
         var store = try InstantCluster(TwoPhaseLockingSystem.self)

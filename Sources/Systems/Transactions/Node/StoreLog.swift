@@ -19,6 +19,10 @@ struct StoreLog: Sendable {
     /// Outcomes need no sync of their own. They are written before the next record, or at the next tick.
     private var outcomes: [(id: UInt64, timestamp: UInt64)] = []
 
+    /// The last piece of the checkpoint in progress; nil without one.
+    private var ending: Bytes?
+
+    var isCheckpointing: Bool { ending != nil }
     var isFlushed: Bool { outcomes.isEmpty }
     var recordsSinceCheckpoint: UInt64 { last.rawValue - checkpoint.rawValue }
 
@@ -45,18 +49,24 @@ struct StoreLog: Sendable {
         outcomes.removeAll(keepingCapacity: true)
     }
 
-    /// Replaces the log by a checkpoint, which also covers the outcomes that weren't written yet.
-    mutating func writeCheckpoint(_ state: borrowing ByteWriter, _ effects: inout Effects<StoreNode>) {
-        outcomes.removeAll(keepingCapacity: true)
+    /// Begins a checkpoint of the state after the last record.
+    ///
+    /// - Parameter ending: its last piece.
+    mutating func beginCheckpoint(ending: Bytes, _ effects: inout Effects<StoreNode>) {
+        // A crash may come before the checkpoint is complete, so the log needs these too.
+        flush(&effects)
         effects.beginSnapshot(SnapshotMark(index: last, tag: 0))
-        let region = state.readable
-        for start in stride(from: 0, to: region.count, by: Self.chunkBytes) {
-            effects.writeSnapshot(
-                Bytes(copying: UnsafeRawBufferPointer(rebasing: region[start...].prefix(Self.chunkBytes))))
+        (checkpoint, self.ending) = (last, ending)
+    }
+
+    /// Completes the checkpoint, and discards the records that it covers.
+    mutating func endCheckpoint(_ effects: inout Effects<StoreNode>) {
+        guard let ending = ending.take() else { return }
+        for start in stride(from: 0, to: ending.count, by: Self.chunkBytes) {
+            effects.writeSnapshot(ending[start..<min(ending.count, start + Self.chunkBytes)])
         }
         effects.commitSnapshot()
-        effects.discardPrefix(through: last)
+        effects.discardPrefix(through: checkpoint)
         effects.count(.snapshotTaken)
-        checkpoint = last
     }
 }

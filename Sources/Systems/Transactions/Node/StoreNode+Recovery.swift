@@ -41,14 +41,26 @@ extension StoreNode {
         }
     }
 
-    /// A checkpoint has all keys, so it is written only after at least as many records.
-    mutating func checkpointIfDue(_ effects: inout Effects<StoreNode>) {
-        guard log.recordsSinceCheckpoint >= max(settings.checkpointInterval, UInt64(shard.data.versions.keys)) else {
-            return
+    /// Writes the next piece of a checkpoint, so that no step takes long. A checkpoint has all keys, so it begins only after
+    /// at least as many records.
+    mutating func continueCheckpoint(at now: UInt64, _ effects: inout Effects<StoreNode>) {
+        let interval = max(settings.checkpointInterval, UInt64(shard.data.versions.keys))
+        guard log.isCheckpointing || log.recordsSinceCheckpoint >= interval else { return }
+        var piece = ByteWriter()
+        if !log.isCheckpointing {
+            shard.writeBranches(into: &piece)
+            decisions.write(into: &piece)
+            log.beginCheckpoint(ending: piece.bytes(), &effects)
+            piece.removeAll()
+            shard.beginWritingKeys(into: &piece)
         }
-        var state = ByteWriter()
-        shard.write(into: &state)
-        decisions.write(into: &state)
-        log.writeCheckpoint(state, &effects)
+        // A full piece has up to about 64 KiB. A short interval has short pieces, so simulations see several too.
+        let hasMore = shard.write(keys: Int(min(768, settings.checkpointInterval / 10)), into: &piece)
+        effects.writeSnapshot(piece.bytes())
+        if hasMore {
+            effects.setTimer(Self.checkpointTimer, at: now &+ .milliseconds(1))
+        } else {
+            log.endCheckpoint(&effects)
+        }
     }
 }

@@ -21,6 +21,7 @@ public struct StoreNode: ProtocolNode {
     public typealias Response = StoreResponse
 
     private static let tickInterval = UInt64.milliseconds(20)
+    static let checkpointTimer = TimerID(2)
 
     let id: NodeID
     let partitions: Partitions
@@ -63,6 +64,8 @@ public struct StoreNode: ProtocolNode {
                 committing.removeFirst()
                 shard.end(id, committingAt: timestamp)
             }
+        // The end of the pass writes the next piece.
+        case .timer(Self.checkpointTimer): break
         case .timer:
             isTicking = false
             tick(at: time, &effects)
@@ -83,7 +86,7 @@ public struct StoreNode: ProtocolNode {
     }
 
     private mutating func endPass(at now: UInt64, _ effects: inout Effects<StoreNode>) {
-        checkpointIfDue(&effects)
+        continueCheckpoint(at: now, &effects)
         guard !isTicking, !isIdle || (id == Partitions.coordinator && announcedHorizon <= oracle.last) else { return }
         isTicking = true
         effects.setTimer(TimerID(1), at: now &+ Self.tickInterval)

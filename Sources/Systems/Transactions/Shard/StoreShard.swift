@@ -195,8 +195,14 @@ struct StoreShard: Sendable {
         if case .committing(let timestamp) = branch.state { end(branch.id, committingAt: timestamp) }
     }
 
-    func write(into writer: inout ByteWriter) {
-        data.versions.write(into: &writer)
+    mutating func beginWritingKeys(into writer: inout ByteWriter) { data.versions.beginWriting(into: &writer) }
+
+    /// Writes the next keys of a checkpoint, and returns whether any are left.
+    mutating func write(keys count: Int, into writer: inout ByteWriter) -> Bool {
+        data.versions.write(keys: count, into: &writer)
+    }
+
+    func writeBranches(into writer: inout ByteWriter) {
         let logged = ids {
             switch $0.state {
             case .prepared, .committing: true

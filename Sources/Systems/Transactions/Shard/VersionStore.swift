@@ -19,6 +19,11 @@ struct VersionStore: Sendable {
     /// Snapshots before this timestamp can't be read any more.
     private(set) var horizon: UInt64 = 0
 
+    /// The keys that the checkpoint in progress has yet to write.
+    private var unwritten = 0..<0
+    /// The versions that those of them had at its beginning, if they have changed since.
+    private var frozen: [Int: Version] = [:]
+
     init(keepsVersions: Bool) { self.keepsVersions = keepsVersions }
 
     var keys: Int { chains.count }
@@ -37,6 +42,7 @@ struct VersionStore: Sendable {
             places[key] = chains.count
             return chains.append((key, [version]))
         }
+        if unwritten.contains(place), frozen[place] == nil { frozen[place] = chains[place].versions.last }
         guard keepsVersions else { return chains[place].versions[0] = version }
         chains[place].versions.append(version)
         successors.append((version.timestamp, place))
@@ -52,12 +58,20 @@ struct VersionStore: Sendable {
         }
     }
 
-    /// Writes the latest versions.
-    func write(into writer: inout ByteWriter) {
+    /// Begins to write the versions that are the latest now. Nothing is copied until a key changes.
+    mutating func beginWriting(into writer: inout ByteWriter) {
         writer.write(UInt32(chains.count))
-        for (key, versions) in chains {
-            writer.write(key, versions[versions.count - 1].timestamp, versions[versions.count - 1].value)
+        (unwritten, frozen) = (chains.indices, [:])
+    }
+
+    /// Writes the next keys, and returns whether any are left.
+    mutating func write(keys count: Int, into writer: inout ByteWriter) -> Bool {
+        for place in unwritten.prefix(count) {
+            let version = frozen.removeValue(forKey: place) ?? chains[place].versions[chains[place].versions.count - 1]
+            writer.write(chains[place].key, version.timestamp, version.value)
         }
+        unwritten = unwritten.dropFirst(count)
+        return !unwritten.isEmpty
     }
 
     mutating func restore(from reader: inout ByteReader) throws(WireError) {
