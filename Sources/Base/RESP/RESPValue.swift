@@ -21,7 +21,9 @@ public enum RESPValue: Hashable, Sendable {
 
     /// The status `OK`; doesn't allocate.
     public static let ok = RESPValue.simple(okBytes)
-    @usableFromInline static let okBytes: Bytes = "OK"
+    @usableFromInline static var okBytes: Bytes { Bytes(okLetters) }
+    /// A literal array is static, so threads don't count references to it.
+    @usableFromInline static let okLetters: [UInt8] = [0x4F, 0x4B]
 }
 
 extension RESPValue {

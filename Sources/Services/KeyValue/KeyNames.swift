@@ -2,35 +2,6 @@ import ProtocolKit
 import ByteCoding
 import Synchronization
 
-/// Blank put requests, indexed by key length and shared by all users of a load.
-enum PutTemplates {
-    /// The largest value that gets a template. For larger values, copying dominates the cost of a put.
-    static let largestValueBytes = 4_096
-    /// The maximum number of digits after the letter in a key's name.
-    private static let mostDigits = 10
-
-    private static let made = Mutex<(valueBytes: Int, prefixBytes: Int, requests: [[UInt8]])>((0, 0, []))
-
-    /// The templates for these lengths of the value and of the keys' prefix. The last ones made are reused if both
-    /// lengths are the same.
-    static func of(valueBytes: Int, prefixBytes: Int) -> [[UInt8]] {
-        guard valueBytes <= largestValueBytes else { return [] }
-        return made.withLock { made in
-            if made.valueBytes != valueBytes || made.prefixBytes != prefixBytes {
-                // No key is shorter than the prefix.
-                let requests =
-                    [[UInt8]](repeating: [], count: prefixBytes)
-                    + (0...1 + mostDigits).map {
-                        KeyValueRequest.putTemplate(
-                            keyBytes: prefixBytes + $0, valueBytes: valueBytes, filling: KeyValueNaming.filling)
-                    }
-                made = (valueBytes, prefixBytes, requests)
-            }
-            return made.requests
-        }
-    }
-}
-
 /// The names of a load's keys, all in one piece of memory, each laid out as a request to read it: neither naming a key
 /// nor coding a read costs an allocation.
 struct KeyNames: Sendable {
@@ -75,6 +46,14 @@ struct KeyNames: Sendable {
         }
         names = Bytes(text)
         self.places = places
+    }
+
+    /// Calls `body` with the name of a key, without counting a reference.
+    @inline(__always)
+    func withName<Result>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+        guard number < places.count else { return self[number].withUnsafeBytes(body) }
+        let place = places[number]
+        return names.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[Int(place.start)..<Int(place.end)])) }
     }
 
     /// The name of a key.

@@ -63,16 +63,14 @@ public struct KeyValueRequest: Hashable, Sendable {
     ///
     /// - Parameter template: from ``putTemplate(keyBytes:valueBytes:filling:)``, for the key's length.
     static func put(
-        key: Bytes, template: consuming [UInt8], _ change: (UnsafeMutableBufferPointer<UInt8>) -> Void
+        key: UnsafeRawBufferPointer, template: consuming [UInt8], _ change: (UnsafeMutableBufferPointer<UInt8>) -> Void
     ) -> KeyValueCommand {
         let start = headerBytes + key.count
         precondition(template.count >= start, "the template is for shorter keys")
         var request = template
         request.withUnsafeMutableBufferPointer { memory in
-            key.withUnsafeBytes { key in
-                UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(memory)[headerBytes..<start])
-                    .copyMemory(from: key)
-            }
+            UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(memory)[headerBytes..<start])
+                .copyMemory(from: key)
             change(UnsafeMutableBufferPointer(rebasing: memory[start...]))
         }
         let whole = Bytes(request)

@@ -17,6 +17,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         var source: ProvidedService.Source
         /// The note on the attempt in flight; nil without one.
         var note: ProvidedService.Note?
+    }
+
+    /// The operations that a user has to send later. Most loads have none, so they stay out of ``Work`` and of the cache.
+    private struct Pending {
         /// The operation that must follow the last one.
         var followUp: Operation?
         /// The last operation, in a load that keeps them.
@@ -46,6 +50,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     /// Whether an operation is kept until it has ended, because it may have to wait or to be sent again.
     private let keepsOperations: Bool
     private var work: ContiguousArray<Work>
+    private var pending: ContiguousArray<Pending>
     private let judged: ServiceHistory<ProvidedService.Judge>
     private var unrecorded: ContiguousArray<Ended> = []
     private var droppedSource: ProvidedService.Source?
@@ -58,12 +63,18 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         _ driver: SystemDriver, promise: ProvidedService.Promise, _ seat: LoadSeat, loop: EventLoop
     ) -> LoadSession
     where SystemDriver.Operation == Operation, SystemDriver.Result == ProvidedService.Result {
-        let erased = ErasedDriver(driver: driver) { driver.invoke($0, $1, $2, at: $3) }
+        let erased = ErasedDriver(driver: driver) { (client, id, operation: consuming Operation, now) in
+            driver.invoke(client, id, consume operation, at: now)
+        }
         let service = ServiceSession(erased, promise: promise, seat)
         let session = service.makeSession(erased, seat, loop: loop)
-        // The session owns the driver and the service, and this is called for every operation.
-        driver.onComplete = { [unowned(unsafe) service, unowned(unsafe) session] in
-            service.ended($1, $2, at: $3, in: session)
+        // The session owns the driver and the service, so both outlive this call. It is made for every operation, and an
+        // unowned reference would be retained each time.
+        let (ownService, ownSession) = (Unmanaged.passUnretained(service), Unmanaged.passUnretained(session))
+        driver.onComplete = { _, id, completion, now in
+            ownService._withUnsafeGuaranteedRef { service in
+                ownSession._withUnsafeGuaranteedRef { service.ended(id, completion, at: now, in: $0) }
+            }
         }
         return session
     }
@@ -72,6 +83,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private init(_ erased: ErasedDriver, promise: ProvidedService.Promise, _ seat: LoadSeat) {
         let (plan, clients) = (seat.plan, seat.share.clients)
         (self.plan, self.clients, invoke) = (plan, clients, erased.invoke)
+        pending = ContiguousArray(repeating: Pending(), count: clients.count * plan.inFlight)
         keepsOperations = plan.retry != nil || plan.strikesClients
         judged =
             seat.history as? ServiceHistory
@@ -103,14 +115,17 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         let user = attempt.user
         switch attempt.origin {
         case .drawn:
-            let (operation, note) = work[user].source.nextNoted()
-            send(operation, note, by: user, at: now, in: session)
+            // A tuple's pattern would copy the operation.
+            let operation: Operation
+            let note: ProvidedService.Note
+            (operation, note) = work[user].source.nextNoted()
+            send(consume operation, note, by: user, at: now, in: session)
         case .followUp:
-            guard let operation = work[user].followUp.take() else { return }
+            guard let operation = pending[user].followUp.take() else { return }
             send(operation, ProvidedService.note(of: operation), by: user, at: now, in: session)
         case .retry, .hedge:
             let owner = if case .hedge(let other) = attempt.origin { other } else { user }
-            guard let (operation, note) = work[owner].kept else { return }
+            guard let (operation, note) = pending[owner].kept else { return }
             send(operation, note, by: user, at: now, in: session)
         }
     }
@@ -121,7 +136,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     ) {
         let kind = ProvidedService.kind(of: operation)
         if keepsOperations {
-            work[user].kept = (copy operation, note)
+            pending[user].kept = (copy operation, note)
             if session.holdsBack(user, kind: kind, at: now) { return }
         }
         session.load.noteSent(by: user, kind: kind, at: now)
@@ -142,7 +157,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         record(client: own.client, user: work[user].number, note, completion, sent: own.sent, now, in: session)
         var pause: UInt64?
         if let (next, delay) = work[user].source.followUp(note, completion) {
-            (work[user].followUp, pause) = (next, delay)
+            (pending[user].followUp, pause) = (next, delay)
         }
         if let next = session.load.end(user, ending, followUpAfter: pause, at: now) { send(next, at: now, in: session) }
     }

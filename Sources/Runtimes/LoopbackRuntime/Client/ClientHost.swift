@@ -77,7 +77,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
 
     /// Starts an operation.
     public func invoke(_ place: Int, _ id: OperationID, _ operation: consuming Client.Operation, at now: UInt64) {
-        step(place, .invoke(id, operation), now)
+        step(place, .invoke(id, consume operation), now)
     }
 
     /// Cuts a client off from servers, replacing any earlier cut: its connections to them end, and new ones aren't
@@ -110,7 +110,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
 
     private func carryOut(_ effect: consuming ClientEffect<Client>, _ place: Int, _ now: UInt64) {
         switch consume effect {
-        case .request(let request, let id, let server): links.connection(place, to: server)?.send(request, id)
+        case .request(let request, let id, let server): links.withConnection(place, to: server) { $0.send(request, id) }
         case .complete(let operation, var completion):
             if isInDoubt, case .failed(.rejected) = completion { completion = .indeterminate(.rejected) }
             onComplete(place, operation, completion, now)

@@ -48,6 +48,8 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
     private let takesNotices: Bool
     private var seats: ContiguousArray<Seat> = []
     private var dirty: ContiguousArray<ServerConnection> = []
+    /// The connection of the latest request. `dirty` keeps it alive; it is forgotten when it is flushed or closed.
+    private var latest: (place: Int, server: NodeID, connection: Unmanaged<ServerConnection>)?
     private var refusals: [Dismissal] = []
     private var nextDeadline = UInt64.max
     private var isStopped = false
@@ -84,7 +86,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
     }
 
     func stop() {
-        isStopped = true
+        (isStopped, latest) = (true, nil)
         for place in seats.indices {
             for connection in seats[place].connections { connection?.channel.close() }
             seats[place].connections = ContiguousArray(repeating: nil, count: addresses.count)
@@ -133,10 +135,20 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
         return connection
     }
 
+    /// Calls `body` with that connection. All but the first request of a pass find it without counting a reference.
+    @inline(__always)
+    func withConnection(_ place: Int, to server: NodeID, _ body: (ServerConnection) -> Void) {
+        if latest?.place != place || latest?.server != server {
+            latest = connection(place, to: server).map { (place, server, .passUnretained($0)) }
+        }
+        latest?.connection._withUnsafeGuaranteedRef(body)
+    }
+
     /// Closes a client's connection at its own request, without an event.
     func disconnect(_ place: Int, from server: NodeID) {
         let server = Int(server.rawValue)
         guard server < addresses.count else { return }
+        latest = nil
         seats[place].connections[server].take()?.channel.close()
     }
 
@@ -197,7 +209,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
     private func lose(_ connection: ServerConnection, _ place: Int, _ server: Int) {
         guard seats[place].connections[server] === connection else { return }
         connection.channel.close()
-        seats[place].connections[server] = nil
+        (seats[place].connections[server], latest) = (nil, nil)
         let node = NodeID(UInt32(server))
         report(place, connection.isUp ? .disconnected(node) : .unreachable(node))
     }
@@ -215,7 +227,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
         var list: ContiguousArray<ServerConnection> = []
         swap(&list, &dirty)
         for connection in list {
-            connection.isDirty = false
+            (connection.isDirty, latest) = (false, nil)
             connection.channel.flush()
         }
         list.removeAll(keepingCapacity: true)
