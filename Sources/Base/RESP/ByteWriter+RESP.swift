@@ -54,8 +54,11 @@ extension ByteWriter {
     private mutating func writeLine(_ tag: UInt8, _ text: UnsafeRawBufferPointer) {
         write(tag)
         _ = fill(text.count) { room in
-            for (place, byte) in text.enumerated() {
-                room.storeBytes(of: byte == 0x0A || byte == 0x0D ? 0x20 : byte, toByteOffset: place, as: UInt8.self)
+            let line = UnsafeMutableRawBufferPointer(start: room, count: text.count)
+            line.copyMemory(from: text)
+            // In place and without a branch, the loop is vectorised.
+            for place in 0..<line.count {
+                line[place] = line[place] == 0x0A || line[place] == 0x0D ? 0x20 : line[place]
             }
             return text.count
         }

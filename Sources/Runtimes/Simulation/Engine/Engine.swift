@@ -61,6 +61,7 @@ final class Engine {
     @exclusivity(unchecked) var current: [Int]
     /// Whether a client and a node are cut off from each other.
     @exclusivity(unchecked) var isClientBlocked: [Bool]
+    @exclusivity(unchecked) @usableFromInline var refusals = RefusalTexts()
     @exclusivity(unchecked) var requests = Slab<ClientFlight>()
     @exclusivity(unchecked) var responses = Slab<ClientFlight>()
 

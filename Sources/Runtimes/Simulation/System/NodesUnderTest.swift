@@ -103,9 +103,9 @@ final class NodesUnderTest<Node: ProtocolNode> {
                     .message(writer.bytes(), to: peer, isOverhead: isOverhead), after: ticket, index, host, cause: cause
                 )
             case .reply(let response, let token, let ticket):
-                engine.say(.reply(encoded(response), to: token), after: ticket, index, host, cause: cause)
+                engine.say(.reply(encoded(response, engine), to: token), after: ticket, index, host, cause: cause)
             case .notify(let notice, let connection, let ticket):
-                engine.say(.notice(encoded(notice), to: connection), after: ticket, index, host, cause: cause)
+                engine.say(.notice(encoded(notice, engine), to: connection), after: ticket, index, host, cause: cause)
             case .reach(let point):
                 // If the node is killed here, its remaining effects are dropped.
                 if engine.reach(point, index, host) { list.removeAll(keepingCapacity: true) }
@@ -135,13 +135,10 @@ final class NodesUnderTest<Node: ProtocolNode> {
     }
 
     @inlinable
-    func encoded(_ response: Node.Response) -> Bytes {
+    func encoded(_ response: Node.Response, _ engine: Engine) -> Bytes {
+        if let refusal = response.refusal { return engine.refusals.text(of: refusal) }
         writer.removeAll()
-        if let refusal = response.refusal {
-            refusal.encode(into: &writer) { node in "127.0.0.1:\(7_000 + node.rawValue)" }
-        } else {
-            response.encode(into: &writer)
-        }
+        response.encode(into: &writer)
         return writer.bytes()
     }
 }

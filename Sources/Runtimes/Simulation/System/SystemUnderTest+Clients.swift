@@ -44,8 +44,9 @@ extension SystemUnderTest {
             clients[index] = makeClient(index)
             return .start(seed: seed)
         case .invoke(let next, let user): return .invoke(engine.users[user].operation, begin(next, user, engine))
-        case .response(let bytes, let id, let server): return .response(try response(bytes), to: id, from: server)
-        case .notice(let bytes, let server): return .notice(try response(bytes), from: server)
+        case .response(let bytes, let id, let server):
+            return .response(try response(bytes, engine), to: id, from: server)
+        case .notice(let bytes, let server): return .notice(try response(bytes, engine), from: server)
         case .connected(let server): return .connected(server)
         case .unreachable(let server): return .unreachable(server)
         case .disconnected(let server): return .disconnected(server)
@@ -68,8 +69,9 @@ extension SystemUnderTest {
     }
 
     @inlinable
-    func response(_ bytes: Bytes) throws -> Node.Response {
+    func response(_ bytes: Bytes, _ engine: Engine) throws -> Node.Response {
         try bytes.withUnsafeBytes { region in
+            if let refusal = engine.refusals.refusal(in: region) { return .refusal(refusal) }
             guard let (value, consumed) = try RESPValue.parse(region), consumed == region.count else {
                 throw WireError.invalid(what: "value")
             }
