@@ -44,7 +44,7 @@ extension DataReader {
             } else {
                 scanner.place = start
                 guard let place = scanner.otherName().flatMap(notes.place(ofSkippedField:)), scanner.skipToValue(),
-                    scanner.next == UInt8(ascii: "\"") ? scanner.plainText() != nil : value(&scanner) != nil
+                    skipValue(&scanner)
                 else { return nil }
                 bit = 256 << place
                 skipped += 1
@@ -107,9 +107,25 @@ extension DataReader {
         return true
     }
 
+    /// Steps over the value of a skipped field, and returns whether it is well-formed.
+    @inline(__always)
+    private mutating func skipValue(_ scanner: inout TokenScanner) -> Bool {
+        if scanner.next == UInt8(ascii: "\"") { return scanner.plainText() != nil }
+        return !scanner.isJSON && scanner.next == UInt8(ascii: ":")
+            ? scanner.otherName() != nil : value(&scanner) != nil
+    }
+
     /// The value of a field; nil if it is malformed or discarded.
     @inline(__always)
     private mutating func value(_ scanner: inout TokenScanner) -> DataValue? {
+        if let plain = scanner.plainValue() { return plain }
+        var ahead = scanner
+        if ahead.skip("["), let first = ahead.plainValue(), !ahead.skipBlank(), let second = ahead.plainValue(),
+            ahead.skip("]")
+        {
+            scanner = ahead
+            return .list([first, second])
+        }
         bytes.scanner = scanner
         guard let value = try? value(depth: 1), !value.isDiscarded else { return nil }
         (scanner.place, scanner.line) = (bytes.scanner.place, bytes.scanner.line)
@@ -121,6 +137,18 @@ extension DataReader {
 }
 
 extension TokenScanner {
+    /// Reads a short integer or nil. At any other token it doesn't move.
+    @inline(__always)
+    mutating func plainValue() -> DataValue? {
+        if let integer = shortInteger() { return .integer(integer) }
+        var ahead = self
+        guard let word = ahead.letters(), word == DataReader.packed("nil") || word == DataReader.packed("null"),
+            ahead.isAtDelimiter
+        else { return nil }
+        place = ahead.place
+        return .some(.null)
+    }
+
     /// A keyword, or a string of JSON, of at most eight small letters, as one number.
     @inline(__always)
     fileprivate mutating func name() -> UInt64? {

@@ -53,8 +53,8 @@ struct DataReader {
                 line, "a closing \(Character(UnicodeScalar(byte))) that nothing opened",
                 "every map must have an even number of keys and values")
         default:
-            if let integer = bytes.scanner.shortInteger() { return .integer(integer) }
-            return skipNull() ? .null : try atom()
+            if let plain = bytes.scanner.plainValue() { return plain }
+            return try atom()
         }
     }
 
@@ -175,16 +175,6 @@ struct DataReader {
                 line, "a floating-point number that 64 bits can't hold", "give it the suffix M, for full precision")
         }
         return .number("\(float == 0 ? 0 : float)")
-    }
-
-    /// Skips `nil` or `null` without allocating a token, if it lies well within the chunk.
-    @inline(__always)
-    private func skipNull() -> Bool {
-        var ahead = bytes.scanner
-        guard let word = ahead.letters(), word == Self.packed("nil") || word == Self.packed("null"), ahead.isAtDelimiter
-        else { return false }
-        bytes.scanner.place = ahead.place
-        return true
     }
 
     /// A word as ``TokenScanner/letters()`` returns it.
