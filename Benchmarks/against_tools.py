@@ -25,6 +25,9 @@ SECONDS = 2
 VALUE = "x" * 256
 # As long as the load's own keys.
 KEY = "coordbench:12345678:k0"
+# The messages of etcd's get and put.
+KEY_FIELD = bytes([0x0A, len(KEY)]) + KEY.encode()
+PUT_MESSAGE = KEY_FIELD + b"\x12\x80\x02" + VALUE.encode()
 
 # Operations a second, and the mean latency in seconds.
 Figures = tuple[float, float]
@@ -72,27 +75,27 @@ def figures(output: str, rate: str, latency: str, trouble: str) -> Figures:
     return float(found_rate[1]), float(found_latency[1]) * {"us": 1e-6, "ms": 1e-3, "s": 1}[found_latency[2]]
 
 
+def h2load(url: str, method: str, message: bytes, flags: str = "") -> Callable[[int], Figures]:
+    Path(method).write_bytes(b"\0" + len(message).to_bytes(4, "big") + message)
+    call = f"-d {method} -H 'content-type: application/grpc' -H 'te: trailers' {url}/etcdserverpb.KV/{method}"
+    return lambda clients: figures(
+        shell(f"h2load -c {clients} -D {SECONDS} {flags} {call}"),
+        r"([\d.]+) req/s",
+        r"time for request: +\S+ +\S+ +([\d.]+)(\w+)",
+        r"[1-9]\d* (failed|errored)",
+    )
+
+
 def etcd(servers: contextlib.ExitStack) -> list[Case]:
     port, peer = free_port(), f"http://127.0.0.1:{free_port()}"
     url = f"http://127.0.0.1:{port}"
     flags = f"--listen-client-urls {url} --advertise-client-urls {url} --listen-peer-urls {peer}"
     servers.enter_context(server(f"etcd {flags}", f"etcdctl --endpoints {url} put {KEY} {VALUE}"))
 
-    def h2load(method: str, message: bytes) -> Callable[[int], Figures]:
-        Path(method).write_bytes(b"\0" + len(message).to_bytes(4, "big") + message)
-        call = f"-d {method} -H 'content-type: application/grpc' -H 'te: trailers' {url}/etcdserverpb.KV/{method}"
-        return lambda clients: figures(
-            shell(f"h2load -c {clients} -D {SECONDS} {call}"),
-            r"([\d.]+) req/s",
-            r"time for request: +\S+ +\S+ +([\d.]+)(\w+)",
-            r"[1-9]\d* (failed|errored)",
-        )
-
-    key = bytes([0x0A, len(KEY)]) + KEY.encode()
     load = f"--connect etcd://127.0.0.1:{port} --key-count 1 --mix"
     return [
-        Case("etcd get, h2load", f"{load} get", h2load("Range", key)),
-        Case("etcd put, h2load", f"{load} put", h2load("Put", key + b"\x12\x80\x02" + VALUE.encode())),
+        Case("etcd get, h2load", f"{load} get", h2load(url, "Range", KEY_FIELD)),
+        Case("etcd put, h2load", f"{load} put", h2load(url, "Put", PUT_MESSAGE)),
     ]
 
 

@@ -2,16 +2,19 @@
 
     python3 Benchmarks/overhead.py .build/release/coordbench [--rounds N] [--earlier REVISION] [PART ...]
 
-It needs etcd, redis-server, redis-benchmark and clang. Each ratio is the median over the rounds, with its range. Where
-two programs are compared, they take turns. The parts are floor, check, etcd, server, generator and simulator; the last
-needs --earlier. That revision is built once, in about ten minutes, and kept in .build/overhead. A program's path will
-do too, if it was built with the same optimisations.
+It needs etcd, h2load, redis-server, redis-benchmark and clang. Each ratio is the median over the rounds, with its
+range. Where two programs are compared, they take turns. The parts are floor, check, processor, etcd, server,
+generator and simulator.
+
+--earlier adds a column for another revision, and the part simulator needs it. That revision is built once, in about ten
+minutes, and kept in .build/overhead. A program's path will do too, if it was built with the same optimisations.
 """
 
 import argparse
 import csv
 import json
 import os
+import resource
 import shlex
 import shutil
 import statistics
@@ -20,16 +23,19 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, ExitStack
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
-from against_tools import free_port, server, shell
+from against_tools import KEY, PUT_MESSAGE, VALUE, free_port, h2load, server, shell
+from against_tools import redis as redis_cluster
 
 HERE = Path(__file__).resolve().parent
 WRITES = "--mix put --value-size 256 --nodes 3 --durability synced"
 CONNECTIONS = 50
+# The requests of redis-benchmark, by the depth of its pipeline.
+REQUESTS = {1: 150_000, 16: 1_200_000}
 # Its clients go to the leader, as raft's do.
 ETCD = "'etcd[contact=leader]'"
 REDIS = ["redis-server", "redis-cli", "redis-benchmark"]
@@ -37,7 +43,8 @@ REDIS = ["redis-server", "redis-cli", "redis-benchmark"]
 PARTS = {
     "floor": ("lower", ["clang"]),
     "check": ("lower", []),
-    "etcd": ("higher", ["etcd"]),
+    "processor": ("lower", REDIS),
+    "etcd": ("higher", ["etcd", "etcdctl", "h2load"]),
     "server": ("higher", REDIS),
     "generator": ("higher", REDIS),
     "simulator": ("higher", []),
@@ -45,112 +52,169 @@ PARTS = {
 # Early revisions don't have these in their manifest, and simulate five times slower without them.
 OPTIMISATIONS = "-Xswiftc -cross-module-optimization -Xswiftc -enforce-exclusivity=unchecked"
 
-# What is compared, and the ratio in each round.
-Row = tuple[str, list[float]]
+# One measurement of a build of coordbench, which is quoted for the shell.
+Measure = Callable[[str], float]
+# What is compared, and how one ratio is measured.
+Row = tuple[str, Measure]
 
 
 @dataclass
 class Bench:
-    """The measurements, each of which yields rows."""
+    """The measurements, each of which yields rows. A row's servers run until the next row is asked for."""
 
-    # Both programs are quoted for the shell.
-    program: str
     earlier: str | None
-    rounds: int
-    # Whether each trial of the current row was valid.
+    # Whether each trial of the current measurement was valid.
     validity: list[bool] = field(default_factory=list)
+    is_other_first: bool = False
 
-    def run(self, arguments: str, column: str = "throughput_per_s") -> dict[str, float]:
-        """A column of one run, by system. A verdict other than `correct` ends the script."""
+    def run(self, program: str, arguments: str, column: str = "throughput_per_s") -> float:
+        """A column of one trial. A verdict other than `correct` ends the script."""
         flags = "--duration 2s --warm-up 500ms --allow-invalid --format csv --output results"
-        lines = shell(f"{self.program} run {arguments} {flags}").splitlines()
-        rows = [row for row in csv.DictReader(lines) if row["operation"] == "all"]
-        self.validity += [row["valid"] == "true" for row in rows]
-        return {row["system"]: float(row[column]) for row in reversed(rows)}
+        lines = shell(f"{program} run {arguments} {flags}").splitlines()
+        row = next(row for row in csv.DictReader(lines) if row["operation"] == "all")
+        self.validity.append(row["valid"] == "true")
+        return float(row[column])
 
-    def in_turn(self, own: Callable[[], float], other: Callable[[], float]) -> list[float]:
-        ratios = []
-        for number in range(self.rounds):
-            before = other() if number % 2 else None
-            ratios.append(own() / (before or other()))
-        return ratios
+    def trial(self, arguments: str, column: str = "throughput_per_s") -> Measure:
+        return partial(self.run, arguments=arguments, column=column)
+
+    def over(self, own: Measure, other: Measure) -> Measure:
+        def ratio(program: str) -> float:
+            before = other(program) if self.is_other_first else None
+            return own(program) / (before or other(program))
+
+        return ratio
 
     def floor(self) -> Iterator[Row]:
         for system, kind, load in ("raft", "put", WRITES), ("2pc", "transfer", "--mix transfer --durability synced"):
-            runs = [self.run(f"{system} {load} --clients 1", "floor_multiple_p50") for _ in range(self.rounds)]
-            yield f"`{system}`'s median {kind}, one client, synced, over its floor", [run[system] for run in runs]
+            multiple = self.trial(f"{system} {load} --clients 1", "floor_multiple_p50")
+            yield f"`{system}`'s median {kind}, one client, synced, over its floor", multiple
         shell(f"clang -O2 -Wall -Werror -pthread -o bare_relay {quoted(HERE / 'bare_relay.c')}")
+        median = self.trial(f"raft {WRITES} --clients 1", "latency_p50_ns")
         yield (
             "`raft`'s median over that of a bare relay in C, with the same messages and syncs",
-            self.in_turn(
-                lambda: self.run(f"raft {WRITES} --clients 1", "latency_p50_ns")["raft"],
-                lambda: float(shell("./bare_relay 2")),
-            ),
+            self.over(median, lambda _: float(shell("./bare_relay 2"))),
         )
+
+    def check(self) -> Iterator[Row]:
+        def ratio(program: str) -> float:
+            run = json.loads(shell(f"{program} check history.edn --model register --format json"))
+            return float(run["readNanoseconds"] / run["judgeNanoseconds"])
+
+        shell(f"{quoted(sys.executable)} {quoted(HERE / 'register_history.py')} 1000000 > history.edn")
+        yield "`check` of 1,000,000 operations: time to read over time to judge", ratio
+        shell("""sed -i 's/}$/, :node "n1", :error :none}/' history.edn""")
+        yield "the same with `:node` and `:error` in each event", ratio
+
+    def processor(self) -> Iterator[Row]:
+        port = free_port()
+
+        def tool(_: str) -> float:
+            before = children_seconds()
+            redis_benchmark(port, 16)
+            return (children_seconds() - before) / REQUESTS[16] * 1e6
+
+        with redis(port):
+            own = self.trial(redis_load(port, 16), "generator_cpu_us_per_op")
+            yield (
+                "the generator's processor time for a write over that of `redis-benchmark -P 16`",
+                self.over(own, tool),
+            )
 
     def etcd(self) -> Iterator[Row]:
         for depth in 256, 1024:
-            load = f"{WRITES} --clients 16 --in-flight {depth // 16}"
-            runs = [self.run(f"raft {ETCD} {load}") for _ in range(self.rounds)]
-            yield f"`raft` against etcd, {depth:,} synced writes in flight", [run["raft"] / run["etcd"] for run in runs]
+            own = self.trial(f"raft {WRITES} --clients 16 --in-flight {depth // 16}")
+            other = partial(etcd_rate, streams=depth // 16)
+            yield f"`raft` against etcd under `h2load`, {depth:,} synced writes in flight", self.over(own, other)
         # A grant and its release are two writes.
         users = "--clients 8 --in-flight 8"
         locks = f"raft-lock --durability synced --mix acquire=1,release=1 --key-count 65 --keys conflict:1 {users}"
         yield (
             "`raft-lock`'s grants, 64 users, 1 % on a shared lock, against half of etcd's writes",
-            self.in_turn(
-                lambda: self.run(f"{locks} --hold 100us")["raft-lock"],
-                lambda: self.run(f"{ETCD} {WRITES} {users}")["etcd"] / 2,
-            ),
+            self.over(self.trial(f"{locks} --hold 100us"), lambda own: self.run(own, f"{ETCD} {WRITES} {users}") / 2),
         )
 
     def server(self) -> Iterator[Row]:
-        own, other = free_port(), free_port()
-        command = f"{self.program} serve unreplicated --durability memory --client-port {own}"
-        with server(command, f"redis-cli -p {own} ping"), redis(other):
-            for depth in 1, 16:
-                ratios = self.in_turn(partial(redis_benchmark, own, depth), partial(redis_benchmark, other, depth))
-                yield f"`unreplicated` in memory against Redis, under `redis-benchmark -P {depth}`", ratios
-
-    def generator(self) -> Iterator[Row]:
         port = free_port()
 
-        def rate(depth: int) -> float:
-            load = f"--mix put --value-size 256 --clients {CONNECTIONS} --in-flight {depth}"
-            return next(iter(self.run(f"--connect 127.0.0.1:{port} {load}").values()))
+        def served(program: str, depth: int) -> float:
+            own = free_port()
+            command = f"{program} serve unreplicated --durability memory --client-port {own}"
+            with server(command, f"redis-cli -p {own} ping"):
+                return redis_benchmark(own, depth)
 
         with redis(port):
             for depth in 1, 16:
-                ratios = self.in_turn(partial(rate, depth), partial(redis_benchmark, port, depth))
-                yield f"the generator, recording a history, against `redis-benchmark -P {depth}` on one Redis", ratios
+                yield (
+                    f"`unreplicated` in memory against Redis, under `redis-benchmark -P {depth}`",
+                    self.over(partial(served, depth=depth), ignoring(partial(redis_benchmark, port, depth))),
+                )
 
-    def check(self) -> Iterator[Row]:
-        shell(f"{quoted(sys.executable)} {quoted(HERE / 'register_history.py')} 1000000 > history.edn")
-        command = f"{self.program} check history.edn --model register --format json"
-        runs = [json.loads(shell(command)) for _ in range(self.rounds)]
-        ratios = [run["readNanoseconds"] / run["judgeNanoseconds"] for run in runs]
-        yield "`check` of 1,000,000 plain operations: time to read over time to judge", ratios
+    def generator(self) -> Iterator[Row]:
+        port = free_port()
+        with redis(port):
+            for depth in 1, 16:
+                yield (
+                    f"the generator, recording a history, against `redis-benchmark -P {depth}` on one Redis",
+                    self.over(self.trial(redis_load(port, depth)), ignoring(partial(redis_benchmark, port, depth))),
+                )
+        with ExitStack() as servers:
+            case = redis_cluster(servers)[0]
+            own = self.trial(f"{case.arguments} --clients 16")
+            yield "the same on a Redis Cluster, 16 clients", self.over(own, lambda _: case.tool(16)[0])
 
     def simulator(self) -> Iterator[Row]:
         def rate(program: str) -> float:
             start = time.monotonic()
-            result = json.loads(shell(f"{program} simulate raft --seeds 1..500 --format json"))
+            result = json.loads(shell(f"{program} simulate raft --seeds 1..300 --format json"))
             return float(result["steps"]) / (time.monotonic() - start)
 
         if not self.earlier:
             print("The simulator's row is left out: it needs --earlier.", file=sys.stderr)
             return
-        ratios = self.in_turn(partial(rate, self.program), partial(rate, self.earlier))
-        yield "checked steps a second of `simulate raft`, over the earlier build's", ratios
+        earlier = ignoring(partial(rate, self.earlier))
+        yield "checked steps a second of `simulate raft`, over the earlier build's", self.over(rate, earlier)
+
+
+def ignoring(measure: Callable[[], float]) -> Measure:
+    """A measurement in which the build has no part."""
+    return lambda _: measure()
+
+
+def children_seconds() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+def etcd_rate(_: str, streams: int) -> float:
+    """The writes a second of three new members. All of h2load's 16 connections go to the leader."""
+    members = [(f"http://127.0.0.1:{free_port()}", f"http://127.0.0.1:{free_port()}") for _ in range(3)]
+    cluster = ",".join(f"m{number}={peer}" for number, (_, peer) in enumerate(members))
+    status = f"etcdctl --endpoints {','.join(url for url, _ in members)} endpoint status -w json"
+    with tempfile.TemporaryDirectory(dir=".") as folder, ExitStack() as servers:
+        for number, (url, peer) in enumerate(members):
+            flags = f"--name m{number} --data-dir {folder}/{number} --initial-cluster {cluster}"
+            flags += f" --listen-client-urls {url} --advertise-client-urls {url}"
+            flags += f" --listen-peer-urls {peer} --initial-advertise-peer-urls {peer}"
+            servers.enter_context(server(f"etcd {flags}", status if number == 2 else "true"))
+        answers = json.loads(shell(status))
+        leader = next(one for one in answers if one["Status"]["leader"] == one["Status"]["header"]["member_id"])
+        return h2load(leader["Endpoint"], "Put", PUT_MESSAGE, f"-m {streams} --warm-up-time 500ms")(16)[0]
 
 
 def redis(port: int) -> AbstractContextManager[None]:
     return server(f"redis-server --bind 127.0.0.1 --port {port} --save ''", f"redis-cli -p {port} ping")
 
 
+def redis_load(port: int, depth: int) -> str:
+    return f"--connect 127.0.0.1:{port} --mix put --value-size 256 --clients {CONNECTIONS} --in-flight {depth}"
+
+
 def redis_benchmark(port: int, depth: int) -> float:
-    load = f"-c {CONNECTIONS} -P {depth} -n {150_000 if depth == 1 else 1_200_000} -r 1000 -d 256 -t set"
-    return float(next(csv.reader(shell(f"redis-benchmark -p {port} {load} --csv").splitlines()[-1:]))[1])
+    """Its keys are as long as the generator's."""
+    command = f"SET {KEY[:12]}__rand_int__ {VALUE}"
+    load = f"-c {CONNECTIONS} -P {depth} -n {REQUESTS[depth]} -r 1000 --csv {command}"
+    return float(next(csv.reader(shell(f"redis-benchmark -p {port} {load}").splitlines()[-1:]))[1])
 
 
 def quoted(path: Path | str) -> str:
@@ -174,18 +238,28 @@ def built(revision: str) -> Path:
     return program
 
 
-def print_tables(bench: Bench, parts: list[str]) -> None:
+def cells(bench: Bench, measure: Measure, programs: list[str], rounds: int) -> list[str]:
+    """For each program the median, the range and the valid trials. The programs take turns."""
+    ratios: list[list[float]] = [[] for _ in programs]
+    validity: list[list[bool]] = [[] for _ in programs]
+    for number in range(rounds):
+        for place, program in enumerate(programs):
+            bench.validity, bench.is_other_first = validity[place], number % 2 == 1
+            ratios[place].append(measure(program))
+    valid = f"{sum(validity[0])} of {len(validity[0])}" if validity[0] else "–"
+    return [f"{statistics.median(own):.2f} ({min(own):.2f} to {max(own):.2f})" for own in ratios] + [valid]
+
+
+def print_tables(bench: Bench, program: str, parts: list[str], rounds: int) -> None:
+    programs = [program, *filter(None, [bench.earlier])]
+    columns = ["this build", "earlier"][: len(programs)] + ["valid trials"]
     heading = None
     for name in parts:
-        better = PARTS[name][0]
-        for title, ratios in getattr(bench, name)():
-            if better != heading:
-                print(f"\n| {better} is better | ratio | range | valid trials |\n|---|--:|--:|--:|")
-                heading = better
-            valid = f"{sum(bench.validity)} of {len(bench.validity)}" if bench.validity else "–"
-            bench.validity.clear()
-            cells = f"{statistics.median(ratios):.2f} | {min(ratios):.2f} to {max(ratios):.2f} | {valid}"
-            print(f"| {title} | {cells} |", flush=True)
+        for title, measure in getattr(bench, name)():
+            if PARTS[name][0] != heading:
+                heading = PARTS[name][0]
+                print(f"\n| {heading} is better | {' | '.join(columns)} |\n|---|{'--:|' * len(columns)}")
+            print(f"| {title} | {' | '.join(cells(bench, measure, programs, rounds))} |", flush=True)
 
 
 def main() -> None:
@@ -206,13 +280,13 @@ def main() -> None:
         if not shutil.which(needed):
             parser.error(f"no program '{needed}'")
     earlier = None
-    if arguments.earlier and "simulator" in parts:
+    if arguments.earlier:
         given = Path(arguments.earlier)
         earlier = quoted(given.resolve() if given.is_file() else built(arguments.earlier))
-    bench = Bench(quoted(Path(shutil.which(arguments.program) or "").resolve()), earlier, arguments.rounds)
+    program = quoted(Path(shutil.which(arguments.program) or "").resolve())
     with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
         os.chdir(folder)
-        print_tables(bench, parts)
+        print_tables(Bench(earlier), program, parts, arguments.rounds)
 
 
 if __name__ == "__main__":
