@@ -15,8 +15,7 @@ struct LockSafetyTable {
             } else if record.extra("lock_overlaps") ?? 0 > 0 {
                 self = isFenced ? .fenced : verdict("fencing") == nil ? .exposed : .unknown
             } else {
-                let hasHappened = !record.isInterrupted && record.faults.allSatisfy { $0.failure == nil }
-                self = hasHappened && verdict("mutual-exclusion")?.isCorrect == true ? .one : .unknown
+                self = LockSafetyTable.gap(in: record) == nil ? .one : .unknown
             }
         }
 
@@ -34,11 +33,29 @@ struct LockSafetyTable {
             switch self {
             case .one: "one holder at a time"
             case .fenced: "two holders, but their fencing tokens can protect the data"
-            case .unknown: "the trial doesn't show it; the details say why"
-            case .exposed: "two holders after a lease or connection had ended, and no token"
-            case .broken: "two holders within their leases, or a token that didn't rise"
+            case .unknown: "the trial didn't put the lock to the test"
+            case .exposed: "two holders and no token, as it warns when a lease or connection ends"
+            case .broken: "a broken promise: two holders within their leases, or a bad token"
             }
         }
+    }
+
+    /// Why a trial without two holders shows nothing; nil if it has put the lock to the test.
+    private static func gap(in record: TrialRecord) -> String? {
+        guard !record.isInterrupted, record.faults.allSatisfy({ $0.failure == nil }) else {
+            return "the failure didn't happen"
+        }
+        guard record.verdicts.contains(where: { $0.property == "mutual-exclusion" && $0.verdict.isCorrect }) else {
+            return "no waiting client got the lock before the trial ended"
+        }
+        let (plan, hold) = (record.plan, record.plan.longestHoldNanoseconds)
+        guard plan.isClosedLoop, plan.workload.keyCount == 1,
+            (0..<plan.clients).allSatisfy({ plan.think(ofClient: $0).meanNanoseconds <= hold / 2 })
+        else { return "the lock may have been free during the failure" }
+        let loss = plan.faults.last { $0.text.hasPrefix("kill") || $0.text.hasPrefix("wipe") }
+        let length = (plan.faults.last?.afterNanoseconds ?? 0) &- ((loss ?? plan.faults.first)?.afterNanoseconds ?? 0)
+        guard loss == nil else { return hold > length &+ 1_000_000_000 ? nil : "no hold outlasted the restart" }
+        return length > plan.workload.leaseNanoseconds ? nil : "the failure was shorter than the lease"
     }
 
     private let records: [TrialRecord]
@@ -86,8 +103,36 @@ struct LockSafetyTable {
                 Table.Column(title: "longest wait", isNumber: true)
             ],
             rows: rows)
-        let legend = Set(records.map(Outcome.init)).sorted().map { "\($0.cell.text): \($0.meaning)" }
-        return [.table(table), .notes(legend), .sentences(conclusions)]
+        let legend =
+            Set(records.map(Outcome.init)).sorted().map { "\($0.cell.text): \($0.meaning)" }
+            + (rows.contains { $0.dropLast().contains { $0.text == "–" } } ? ["–: not tried"] : [])
+        return [.table(table), .notes(legend), .sentences(conclusions + remarks)]
+    }
+
+    /// Says why a cell is unknown, and where a failure wasn't the one that its column names.
+    private var remarks: [Sentence] {
+        locks.flatMap { label, own in
+            own.compactMap { record -> Sentence? in
+                let topic = "\(label), \(record.plan.group)"
+                if Outcome(record) == .unknown {
+                    return Sentence(
+                        topic: topic,
+                        text: "\(Self.gap(in: record)?.capitalisedSentence ?? "Its tokens couldn't be judged").",
+                        tone: .doubt)
+                }
+                let struck = Set(
+                    record.faults.map(\.fault).filter { $0.hasPrefix("kill") || $0.hasPrefix("wipe") }.map {
+                        $0.dropFirst(5)
+                    })
+                if struck.count > 1 {
+                    return Sentence(
+                        topic: topic, text: "That took failures of \(struck.count) of its \(record.plan.nodes) servers."
+                    )
+                }
+                return record.incidents?.contains { $0.end != nil } == true
+                    ? Sentence(topic: topic, text: "The server refused to start again.") : nil
+            }
+        }
     }
 
     private var conclusions: [Sentence] {
@@ -95,10 +140,13 @@ struct LockSafetyTable {
             locks.filter { isMeant($0.records.map(Outcome.init).max() ?? .unknown) }.map(\.label)
         }
         let (safe, unsafe) = (names { $0 <= .fenced }, names { $0 >= .exposed })
+        let open = names { $0 == .unknown }
         let isFenced = records.contains { Outcome($0) == .fenced }
         let condition = isFenced ? ", if the storage refuses a write with an older token" : ""
         let sentences = [
             safe.isEmpty ? nil : Sentence(text: "The data was safe with \(safe.listed())\(condition).", tone: .good),
+            open.isEmpty
+                ? nil : Sentence(text: "No harm was seen with \(open.listed()), but a trial is missing.", tone: .doubt),
             unsafe.isEmpty
                 ? nil
                 : Sentence(
@@ -127,6 +175,9 @@ struct LockSafetyTable {
             ["lock", "failure", "holders", "tokens"].map { Table.Column(title: $0) } + [
                 Table.Column(title: "longest wait", isNumber: true)
             ]
-        return [.section("Each lock in each failure", [.table(Table(columns: columns, rows: rows))])]
+        let note =
+            "The verdicts below judge each lock by its own promise. One that allows two holders after a lease is correct, "
+            + "and one that promises an order of grants is unknown, since these trials are too short to test that."
+        return [.section("Each lock in each failure", [.table(Table(columns: columns, rows: rows)), .paragraph(note)])]
     }
 }

@@ -9,7 +9,9 @@ struct LockSafetyServerTests {
         return (row ?? "").split(separator: " ").dropFirst().dropLast(2).filter { $0 != "≥" }.map(String.init)
     }
 
-    @Test("a paused holder meets its successor, and a server without its data breaks its promise")
+    @Test(
+        "a paused holder meets its successor, a server without its data breaks its promise, and a short pause shows nothing"
+    )
     func twoFailures() async throws {
         let scenario = """
             name: two
@@ -17,13 +19,15 @@ struct LockSafetyServerTests {
             trials:
               - {group: paused, hold: 50ms, lease: 200ms, duration: 4s, faults: [500ms pause holder, 3s resume holder]}
               - {group: wiped, hold: 4s, lease: 9s, duration: 4s, faults: [1s wipe 0, 1s restart]}
+              - {group: brief, hold: 50ms, lease: 9s, duration: 2s, faults: [500ms pause holder, 1s resume holder]}
             """
         let run = try await TemporaryFolder.with { folder in
             try scenario.write(to: folder.appendingPathComponent("two.yaml"), atomically: true, encoding: .utf8)
             return try await RealRun("two.yaml", in: folder)
         }
         #expect(
-            run.result.status == 4 && cells(of: "redis-server-lock", in: run.result.output) == ["TWO", "BROKEN"],
+            run.result.status == 4
+                && cells(of: "redis-server-lock", in: run.result.output) == ["TWO", "BROKEN", "unknown"],
             "\(run.result)")
         #expect(run.records.allSatisfy { $0.faults.allSatisfy { $0.failure == nil } })
     }
