@@ -49,7 +49,7 @@ extension StudyReport {
         let delays = study.leastNanoseconds > UInt64(TimeoutStudy.margin * stable.milliseconds) * 1_000_000
         let rule =
             study.ruleNanoseconds > 0
-            ? "here \(duration(Double(study.ruleNanoseconds))), and so does this advice"
+            ? "here \(duration(Double(study.ruleNanoseconds))). The advice is never below that"
             : "but these links have no delay; give --rtt"
         let unended = study.rows.filter { $0.crashes?.outages.contains(where: \.isUnended) == true }.map {
             "\($0.milliseconds) ms"
@@ -67,7 +67,7 @@ extension StudyReport {
                         ? ", and \(duration(Double(study.leastNanoseconds))) for the delays of links and syncs."
                         : ", since a short trial misses rare delays.")),
             Sentence(
-                topic: "Maker's rule",
+                topic: "Usual rule",
                 text: "etcd's tuning guide asks for at least \(TimeoutStudy.ruleRoundTrips) round trips, \(rule)."),
         ]
             + (unended.isEmpty

@@ -28,6 +28,8 @@ struct Etcd: Product {
 
     static func advice(onElection milliseconds: Int) -> String? {
         "That is --election-timeout=\(milliseconds) with --heartbeat-interval=\(milliseconds / 10)."
+            + (milliseconds < 1_000
+                ? " Its default of 1000 ms also survives stalls that these trials didn't have." : "")
     }
 
     init(_ options: inout OptionReader) {

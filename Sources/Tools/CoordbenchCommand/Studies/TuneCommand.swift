@@ -22,7 +22,8 @@ struct TuneCommand: ParsableCommand {
             private one with those delays.
 
             The advice is at least twice the least timeout that held, and at least ten round trips. --duration is the \
-            length of the trials without crashes. The exit code is 5 if no timeout can be recommended.
+            length of the trials without crashes. The exit code is 5 if no timeout can be recommended, or \
+            if the trials that decide aren't valid and --allow-invalid isn't given.
             """)
 
     /// The options that set an election timeout in milliseconds.
@@ -94,7 +95,10 @@ struct TuneCommand: ParsableCommand {
             found.rows.append(row)
         }
         let best = found.recommended
-        let advice = best.flatMap { subject.system.slowable?.advice(onElection: $0.milliseconds) }
+        // The advice names the usual heartbeat.
+        let advice = ("\(subject.variant)".contains("heartbeat") ? nil : best).flatMap {
+            subject.system.slowable?.advice(onElection: $0.milliseconds)
+        }
         try bench.finish(
             StudyReport(found, advice: advice, basis: basis.sentences),
             figures: [
