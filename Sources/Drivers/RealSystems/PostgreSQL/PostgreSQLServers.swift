@@ -196,6 +196,9 @@ final class PostgreSQLServers: ServerGroup {
 
     // MARK: Before the load
 
+    /// A commit that waits for a silent standby outlives its client, and its table can't be seen or dropped meanwhile.
+    private static let withoutStandbys = "SET LOCAL synchronous_commit = local; "
+
     func prepare(_ control: Control) throws {
         let servers = try find(control, admits: true)
         let columns =
@@ -207,7 +210,8 @@ final class PostgreSQLServers: ServerGroup {
         for server in servers where schema != .locks {
             // With room in its page, a row's next version needs no change of the index.
             try run(
-                "CREATE TABLE IF NOT EXISTS \(table(on: server)) (\(columns)) WITH (fillfactor = 50)", on: server,
+                Self.withoutStandbys
+                    + "CREATE TABLE IF NOT EXISTS \(table(on: server)) (\(columns)) WITH (fillfactor = 50)", on: server,
                 control)
         }
     }
@@ -350,7 +354,7 @@ final class PostgreSQLServers: ServerGroup {
         let prepared =
             "SELECT quote_literal(gid) FROM pg_prepared_xacts WHERE \(isOwn("gid")) AND database = current_database()"
         // A session may still prepare a transaction, which keeps the table locked until the next round.
-        let drop = "SET LOCAL lock_timeout = 500; DROP TABLE IF EXISTS \(table(on: server))"
+        let drop = Self.withoutStandbys + "SET LOCAL lock_timeout = 500; DROP TABLE IF EXISTS \(table(on: server))"
         for _ in 0..<20 {
             for name in try run(prepared, on: server, control) {
                 _ = try attempt("ROLLBACK PREPARED \(name)", on: server, control)
