@@ -74,7 +74,8 @@ extension RealSystem {
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func connect(_ request: DeploymentRequest) throws -> any Deployment {
-        try RealDeployment(connecting: product, request, demand(of:))
+        if request.plan.isDrill, !request.allowsEviction { try inspector(request).admitDrill() }
+        return try RealDeployment(connecting: product, request, demand(of:))
     }
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")

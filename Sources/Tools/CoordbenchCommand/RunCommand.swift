@@ -151,6 +151,9 @@ struct RunCommand: ParsableCommand {
         Terminal.warn(plan.notes)
         for limit in try plan.judgingLimits(catalogue: .offered) { Terminal.remark("note: \(limit)") }
         for note in try SystemCatalogue.offered.startNotes(of: plan.trials) { Terminal.remark("note: \(note)") }
+        if case let drills = plan.trials.count(where: \.isDrill), drills > 1 {
+            Terminal.note("note: your commands run in each of \(drills) trials")
+        }
         if dryRun {
             return try Terminal.write(
                 plan: format == .json ? JSONText.of(plan) : plan.text, of: plan.trials, isJSON: format == .json)
@@ -203,10 +206,11 @@ struct RunCommand: ParsableCommand {
         }
         Terminal.warn(outcome.results.records.flatMap(\.warnings))
         for record in outcome.results.records {
-            // The summary tells of an outage.
+            // The summary tells of an outage, but not that one of our processes was stopped.
             let explained: [Validity.Reason] =
                 !record.unplannedOutages.isEmpty
-                ? [.errors, .stoodStill, .notSteady] : record.hasExplainedErrors ? [.errors] : []
+                ? [.errors, .notSteady] + (record.plan.subject.sharesServers ? [.stoodStill] : [])
+                : record.hasExplainedErrors ? [.errors] : []
             for note in record.validity.gravest where !explained.contains(where: { note.hasPrefix("\($0.rawValue):") })
             {
                 Terminal.remark("trial \(record.plan.number) is not valid: \(note)")
@@ -239,6 +243,11 @@ struct RunCommand: ParsableCommand {
             invalid.contains(where: { !$0.unplannedOutages.isEmpty })
         {
             Terminal.note("exit code 5, because the figures include an outage; see --allow-invalid")
+        } else if ExitStatus(judgement) == .inconclusive, !allowInvalid,
+            let drill = invalid.first(where: \.plan.isDrill)
+        {
+            let reasons = drill.validity.refusals.map(\.rawValue).joined(separator: ", ")
+            Terminal.note("exit code 5, because the row isn't valid (\(reasons)); see --allow-invalid")
         }
         if judgement != .passed { throw EndedWith(status: ExitStatus(judgement)) }
     }

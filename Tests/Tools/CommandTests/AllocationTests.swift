@@ -66,8 +66,8 @@ struct AllocationTests {
 
 @Suite("Exit codes")
 struct ExitStatusTests {
-    @Test("exit codes are the documented ones, and never 1")
+    @Test("exit codes are the documented ones")
     func table() {
-        #expect(ExitStatus.allCases.map(\.rawValue) == [0, 3, 4, 5, 64, 65, 69, 70, 73, 74, 130])
+        #expect(ExitStatus.allCases.map(\.rawValue) == [0, 1, 2, 3, 4, 5, 64, 65, 69, 70, 73, 74, 130])
     }
 }

@@ -63,8 +63,10 @@ package struct ResolvedSystem: Sendable {
     /// Starts a trial's servers, or checks those that run already.
     func deploy(_ request: DeploymentRequest) throws -> any Deployment {
         let addresses = request.plan.connect
+        // Only the product's own driver finds the primary among several servers.
         let isPlainRedis =
             entry.client?.plainRedis != nil && options.values.isEmpty && !addresses.contains(where: ServerURL.isNeeded)
+            && !(addresses.count > 1 && Drill.namesLeader(request.plan))
         if let outside, addresses.isEmpty { return try outside.deploy(request) }
         if let outside, !isPlainRedis { return try outside.connect(request) }
         return try request.plan.subject.startsNodes ? LocalNodes(self, request) : RedisServers(request)

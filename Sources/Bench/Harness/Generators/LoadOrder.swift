@@ -57,6 +57,7 @@ struct LoadReport: Sendable, Codable {
     var availability: AvailabilityFigures?
     /// The times without service in a trial without faults.
     var silences: Silences?
+    var partialOutages: [OutageRecord] = []
     var use: ProcessUse
     /// The most by which a generator began a turn late.
     var latenessNanoseconds: UInt64?

@@ -31,6 +31,8 @@ package struct MemberLook: Sendable {
     /// How much of the log it has applied, in any unit that the group shares.
     package var position: UInt64?
     package var readNanoseconds: UInt64?
+    /// Whether it counts as up only because others are connected to it. A process that hangs keeps its connections.
+    package var isPresumed = false
     var isLagging = false
 
     package init(identity: String, name: String? = nil) { (self.identity, self.name) = (identity, name ?? identity) }
@@ -38,7 +40,9 @@ package struct MemberLook: Sendable {
     package var isDown: Bool { if case .down = state { true } else { false } }
     package var isHidden: Bool { if case .hidden = state { true } else { false } }
     /// Whether it could take over now.
-    package var isSound: Bool { state == .up && trouble == nil && !isLagging }
+    package var isSound: Bool { state == .up && trouble == nil && !isLagging && !isPresumed }
+    /// Whether nothing speaks against it, but it wasn't asked.
+    package var mayBeSound: Bool { isPresumed && trouble == nil && !isLagging }
     var votes: Bool { role == .leader || role == .follower }
 }
 

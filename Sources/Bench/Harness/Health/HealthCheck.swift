@@ -12,7 +12,7 @@ package struct HealthCheck {
     private static let times = (least: UInt64.seconds(5), most: UInt64.seconds(10), load: UInt64.seconds(18))
     private static let pauseMilliseconds = 250
     private static let load: [(field: TrialSetting, values: [String])] = [
-        (.rate, ["100"]), (.arrival, ["constant"]), (.inFlight, ["1"]), (.keyCount, ["8"]), (.valueSize, ["64"]),
+        (.inFlight, ["1"]), (.keyCount, ["8"]), (.valueSize, ["64"]),
         (.warmUp, ["0s"]), (.duration, ["5s"]), (.timeout, ["2s"]),
     ]
 
@@ -73,8 +73,8 @@ package struct HealthCheck {
     }
 
     private func startLoad(on look: ClusterLook, after findings: [HealthFinding], until end: UInt64) -> LightLoad {
-        guard look.isReached, !findings.contains(where: { $0.level == .failure }) else {
-            return LightLoad(HealthFinding.withoutLoad("servers in this state get no load"))
+        if let obstacle = findings.first(where: { $0.level == .failure || !look.isReached }) {
+            return LightLoad(HealthFinding.withoutLoad("no load was sent, because at the start \(obstacle.found)"))
         }
         let unfit = look.members.filter { $0.state != .up || $0.trouble != nil }.compactMap(\.given)
         let addresses = unfit.count < trial.connect.count ? trial.connect.filter { !unfit.contains($0) } : trial.connect
@@ -83,8 +83,11 @@ package struct HealthCheck {
         where variant.options[option[0]] == nil {
             variant.options.values.append((option[0], option[1]))
         }
+        // Users that pause make at most 100 operations a second, and fewer on servers that are slow.
+        let clients = max(4, min(addresses.count, 16))
         let own: [(field: TrialSetting, values: [String])] = [
-            (.systems, ["\(variant)"]), (.connect, addresses), (.clients, ["\(max(4, min(addresses.count, 16)))"]),
+            (.systems, ["\(variant)"]), (.connect, addresses), (.clients, ["\(clients)"]),
+            (.think, ["\(10 * clients)ms"]),
             (.keyPrefix, trial.workload.keyPrefix.map { [$0] } ?? []),
         ]
         return LightLoad(environment, until: end, inspector.rules) { [catalogue] environment in
@@ -120,11 +123,17 @@ private final class LightLoad: Sendable {
                     (findings, warnings) = (HealthFinding.all(in: record, rules), record.warnings)
                 }
             } catch {
-                findings = HealthFinding.withoutLoad("\(error)", advice: "--read-only leaves this check out.")
+                findings = HealthFinding.withoutLoad(after: error)
             }
             // Each warning of data that is left has the command that removes it.
             let left = (warnings + notes.withLock { $0 }).first { $0.contains("coordbench clean ") }
-            outcome.withLock { $0 = findings + (left.map { [HealthFinding(.warning, .cleanup, $0)] } ?? []) }
+            outcome.withLock {
+                $0 =
+                    findings
+                    + (left.map {
+                        [HealthFinding(.warning, .cleanup, $0, advice: "Run that once the servers take writes.")]
+                    } ?? [])
+            }
         }
     }
 

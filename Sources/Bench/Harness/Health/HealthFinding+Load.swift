@@ -8,6 +8,22 @@ extension HealthFinding {
         [HealthFinding(.unknown, .answers, "not checked: \(reason)", advice: advice)]
     }
 
+    /// The findings if the load ended with an error. Servers that answer `doctor` and no write don't serve.
+    static func withoutLoad(after error: any Error) -> [HealthFinding] {
+        // The advice of an error names flags of `run`.
+        let text = "\(error)".split(separator: "; ").enumerated().filter { $0 == 0 || !$1.contains("--") }.map(
+            \.element
+        ).joined(separator: "; ")
+        guard ["timed_out", "timed out", "no answer", "deadline exceeded"].contains(where: { text.contains($0) }) else {
+            return withoutLoad(text, advice: "--read-only leaves this check out.")
+        }
+        return [
+            HealthFinding(
+                .failure, .writes, "the first write got no answer: \(text)",
+                advice: "Read the leader's log, and check its disk.")
+        ]
+    }
+
     static func all(in record: TrialRecord, _ rules: HealthRules) -> [HealthFinding] {
         [writes(in: record, rules), answers(in: record)].compactMap(\.self)
     }
@@ -17,18 +33,22 @@ extension HealthFinding {
         else { return nil }
         let text = Quantity.describe(nanoseconds:)
         let (failed, offered) = (record.allOperations.errorCount, record.arrivals.offered)
-        let cause = record.serverErrors?.max { $0.count < $1.count }.map { ": \($0.server): \($0.text)" } ?? ""
+        let cause =
+            record.serverErrors?.max { $0.count < $1.count }.map {
+                ", most on \($0.server) \($0.text.first == "(" ? $0.text : "(\($0.text))")"
+            } ?? ""
         let times = writes.latency.values(atPercentiles: [50, 90, 99])
         guard let times, failed == 0 else {
+            let isMostly = record.operations.contains { 2 * $0.errorCount > $0.completed }
             return HealthFinding(
-                2 * writes.errorCount > writes.completed ? .failure : .warning, .writes,
+                cause.contains("NOPERM") ? .unknown : isMostly ? .failure : .warning, .writes,
                 "\(failed) of \(offered) operations failed\(cause)", advice: "Read the servers' logs for these seconds."
             )
         }
         let advice = "Check the members' disks and the links between them."
-        if let outage = record.unplannedOutages.map(\.nanoseconds).max() {
+        if let outage = (record.unplannedOutages + [record.partialOutage].compactMap(\.self)).map(\.nanoseconds).max() {
             return HealthFinding(
-                .warning, .writes, "nothing was served for \(text(outage))", advice: advice,
+                .warning, .writes, "operations waited for \(text(outage))", advice: advice,
                 source: "500 ms, \(HealthRules.own)")
         }
         // A few hundred writes carry no higher percentile.
@@ -37,14 +57,15 @@ extension HealthFinding {
                 .warning, .writes, "one in ten takes over \(text(times[1])); the median is \(text(times[0]))",
                 advice: advice, source: "\(text(rules.slow.nanoseconds)), \(rules.slow.source)")
         }
-        return HealthFinding(.ok, .writes, "half take up to \(text(times[0])), and nine in ten \(text(times[1]))")
+        return HealthFinding(.ok, .writes, "median \(text(times[0])), 90th percentile \(text(times[1]))")
     }
 
     private static func answers(in record: TrialRecord) -> HealthFinding {
         let promise = record.promise?.prefix { $0 != "," } ?? "correct"
         if let example = record.verdict.counterexample {
             return HealthFinding(
-                .failure, .answers, "not \(promise): \(example.summary)",
+                .failure, .answers,
+                example.summary.hasPrefix("not ") ? example.summary : "not \(promise): \(example.summary)",
                 advice: "Run 'coordbench run' with the same --connect for the operations that show it.")
         }
         guard record.verdict.isCorrect else {

@@ -32,7 +32,7 @@ extension HealthFinding {
                 isRefused ? .unknown : .failure, .members, (["none answers"] + details).joined(separator: "; "),
                 advice: isRefused
                     ? "Check the address, the login and the certificates."
-                    : "Check the addresses and the network, and start the servers.")
+                    : "Check the addresses, their scheme (such as etcd://) and the network, and start the servers.")
         }
         let leaders = look.groups.flatMap(\.leaders).map(\.name)
         let isSplit = look.groups.contains { $0.scheme == .primary && $0.leaders.count > 1 }
@@ -47,9 +47,12 @@ extension HealthFinding {
             } else {
                 leaders.isEmpty ? "the leader isn't shown" : "\(few(leaders)) \(leaders.count == 1 ? "leads" : "lead")"
             }
+        let (up, presumed) = (own.count { $0.state == .up && !$0.isPresumed }, own.filter(\.isPresumed).map(\.name))
+        let verb = presumed.isEmpty ? (up == 1 ? "is up" : "are up") : (up == 1 ? "answers" : "answer")
         let count =
-            own.isEmpty
-            ? [] : ["\(own.count { $0.state == .up }) of \(own.count) \(own.count == 1 ? "answers" : "answer")"]
+            (own.allSatisfy(\.isHidden) ? [] : ["\(up) of \(own.count) \(verb)"])
+            + (presumed.isEmpty
+                ? [] : ["\(few(presumed)) \(presumed.count == 1 ? "is" : "are") connected, but not asked"])
         let found = (count + [lead] + details).joined(separator: "; ")
         if isSplit {
             return HealthFinding(
@@ -82,21 +85,23 @@ extension HealthFinding {
 
     private static func failover(in group: MemberGroup) -> HealthFinding {
         let voters = group.members.filter(\.votes)
-        let (least, hidden) = (spare(in: group).least, voters.count(where: \.isHidden))
+        let (least, hidden) = (spare(in: group).least, voters.count { $0.isHidden || $0.isPresumed })
         guard group.isListed else {
             return HealthFinding(.unknown, .failover, "the cluster doesn't list its members to this login")
         }
         if least > 0 {
-            return HealthFinding(.ok, .failover, "\(least) of the \(voters.count) voters may still fail")
+            return HealthFinding(.ok, .failover, "it would survive the loss of \(least) of its \(voters.count) voters")
         }
         if least + hidden > 0 {
-            return HealthFinding(.unknown, .failover, "\(hidden) of the \(voters.count) voters can't be seen")
+            return HealthFinding(
+                .unknown, .failover, "\(hidden) of the \(voters.count) voters can't be seen",
+                advice: "Give --connect the address of every member.")
         }
         return HealthFinding(
             .warning, .failover,
             voters.count == 1
                 ? "it has one voter, whose failure stops it" : "the next failure of a voter stops the cluster",
-            advice: voters.count < 3 ? "Run 3 or 5 voters." : "Mend the other members before any restart or upgrade.")
+            advice: voters.count < 3 ? "Run 3 or 5 voters." : "Repair the other members before any restart or upgrade.")
     }
 
     private static func elections(in history: MemberHistory) -> HealthFinding? {
@@ -140,7 +145,7 @@ extension HealthFinding {
                 source: "\(outlier.factor) times the fastest and \(text(outlier.least)), \(HealthRules.own)")
         }
         if let missing = members.first(where: { history.misses(of: $0) > 0 }) {
-            let share = "\(history.misses(of: missing)) of \(history.looks.count) questions"
+            let share = "\(history.misses(of: missing)) of \(history.looks.count) requests for its status"
             return HealthFinding(.warning, .latency, "\(missing.name) didn't answer \(share)", advice: advice)
         }
         let each = times.count <= 3 ? times.map { "\(text($0.time)) on \($0.name)" }.listed() : nil
@@ -167,7 +172,7 @@ extension HealthFinding {
             return HealthFinding(.unknown, .lag, "the leader's position isn't known")
         }
         let unseen = followers.map(\.name).filter { name in !lags.contains { $0.name == name } }
-        guard unseen.isEmpty else { return HealthFinding(.unknown, .lag, "it isn't shown for \(few(unseen))") }
+        guard unseen.isEmpty else { return HealthFinding(.unknown, .lag, "the position of \(few(unseen)) isn't known") }
         let found =
             longest?.lag.nanoseconds == 0
             ? "no member was seen behind the leader" : "\(longest?.name ?? "") was at most \(time) behind"

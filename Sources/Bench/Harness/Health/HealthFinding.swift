@@ -39,6 +39,10 @@ package struct HealthFinding: Sendable, Encodable {
         (self.advice, self.source) = (advice.map(clean), source)
     }
 
+    /// The finding if only replicas that weren't asked could take over.
+    package static let unaskedReplicas = HealthFinding(
+        .unknown, .failover, "the replicas weren't asked", advice: "Give --connect the address of every member.")
+
     /// The worst of some findings on one subject; nil without any.
     package static func worst(of findings: [HealthFinding]) -> HealthFinding? {
         findings.first { $0.level == findings.map(\.level).max() }

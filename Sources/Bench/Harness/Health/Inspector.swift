@@ -22,6 +22,18 @@ package protocol Inspector: AnyObject, Sendable {
 extension Inspector {
     package var loadOptions: [String] { [] }
 
+    /// Throws if a member is down or in trouble, even one that isn't under `--connect`.
+    package func admitDrill() throws {
+        let first = look()
+        guard first.isReached else { return }
+        // Some products learn of the other members with their findings.
+        _ = findings(on: first)
+        guard let odd = look().members.first(where: { $0.isDown || $0.trouble != nil }) else { return }
+        throw DeploymentError(
+            "\(odd.name) \(odd.trouble ?? "is down"), so a drill could stop the cluster; repair that first, or add --allow-harm"
+        )
+    }
+
     package func delays() throws -> ClusterDelays {
         throw DeploymentError("\(rules.product) doesn't show the delays between its members")
     }

@@ -39,9 +39,9 @@ extension MatrixExpansion {
                 return "a command strikes servers that you run, so it needs connect; for others write '2s kill leader'"
             }
         } else if !trial.subject.startsNodes {
-            return "\(trial.variant) has no nodes to inject a fault into"
-                + (trial.subject.sharesServers
-                    ? "; strike your servers with a command, as in '10s run: COMMAND', or leave connect out" : "")
+            return trial.subject.sharesServers
+                ? "coordbench strikes only nodes that it starts; strike yours with a command, as in '10s run: COMMAND', or leave connect out"
+                : "\(trial.variant) has no nodes to inject a fault into"
         }
         guard fault.afterNanoseconds >= trial.windowNanoseconds else { return nil }
         return "'\(fault.text)' would occur after the window's end; it needs a --duration of more than "

@@ -37,6 +37,8 @@ final class ClusterTrial {
     private var windowEnd: UInt64 = 0
     /// When each fault struck, from the window's start.
     private var strikes: [UInt64] = []
+    /// Whether a command of the user's still ran when the window ended.
+    private var isDrillLate = false
     private var isStopped = false
     private var hasRemovedWrites = false
     private let promise: any ServicePromise
@@ -268,6 +270,7 @@ extension ClusterTrial {
         }
         record.faults = target.run(
             FaultSchedule(plan, nodes: deployment.addresses.count, resolver: resolver, start: start, polling: .sockets))
+        isDrillLate = target.drill.hasOutlastedWindow
         load.tell(.reconnect)
         if let warning = Drill.warning(about: record.faults) { environment.note(warning) }
     }
@@ -304,6 +307,7 @@ extension ClusterTrial {
         deployment.review(&record)
         record.placeViolations(windowStart: self.status.windowStart)
         shared?.watch.review(&record)
+        Drill.review(&record, isLate: isDrillLate)
         if isForeign { TrialAssumptions.reviewTimeouts(of: &record) }
         record.subjectVersion = record.subjectVersion.map(KnownSecrets.masked)
         record.serverSettings = record.serverSettings?.map(KnownSecrets.masked)
@@ -325,7 +329,8 @@ extension ClusterTrial {
         let silences = reports.compactMap(\.silences).joined { $0.add($1) }
         record.disruptions = DisruptionRecord(
             outages: silences?.outages(windowNanoseconds: record.windowNanoseconds) ?? [],
-            leaders: leaders?.changes ?? [], inDoubt: figures?.inDoubt(besides: plan.profile.readingKinds) ?? 0)
+            partialOutages: reports.flatMap(\.partialOutages), leaders: leaders?.changes ?? [],
+            inDoubt: figures?.inDoubt(besides: plan.profile.readingKinds) ?? 0)
         watch.fill(&record, generators: reports.map(\.use))
     }
 }

@@ -12,22 +12,37 @@ final class Drill {
     /// How long commands may go on after the window, in nanoseconds.
     private static let patience = UInt64.seconds(120)
 
+    private static let leaderName = "COORDBENCH_LEADER"
+    private static let struckName = "COORDBENCH_STRUCK"
+
     private let folder: String
     private let interruption: Interruption
     private let findLeaders: (@Sendable () -> [SeenLeader])?
     private var processes: [pid_t] = []
     private var deadline: UInt64?
+    /// The leader that the latest command to name one was given, or else the first command.
+    private var struck: SeenLeader?
+    /// Whether a command still ran when the window ended.
+    private(set) var hasOutlastedWindow = false
 
     /// - Parameter folder: the place for the commands' output.
     init(in folder: String, on deployment: any Deployment, _ interruption: Interruption) {
         (self.folder, self.interruption, findLeaders) = (folder, interruption, deployment.abilities.findLeaders)
     }
 
+    /// Whether a command of a trial names the leader.
+    static func namesLeader(_ plan: PlannedTrial) -> Bool {
+        plan.faults.contains { $0.command?.contains(leaderName) == true }
+    }
+
     private func output(of number: Int) -> String { "\(folder)/command-\(number).log" }
 
     func start(_ command: String) throws {
-        let known = findLeaders?().first?.variables ?? [:]
-        let names = ["", "_HOST", "_PORT", "_NAME"].map { SeenLeader.variable + $0 }
+        let leader = findLeaders?().first
+        let known = (leader?.variables(named: Self.leaderName) ?? [:]).merging(
+            struck?.variables(named: Self.struckName) ?? [:]
+        ) { $1 }
+        let names = [Self.leaderName, Self.struckName].flatMap { name in SeenLeader.suffixes.map { name + $0 } }
         // With an empty variable, a command may strike far more than one server.
         let words = command.split { !$0.isLetter && !$0.isNumber && $0 != "_" }.map(String.init)
         if let missing = names.first(where: { words.contains($0) && known[$0] == nil }) {
@@ -41,6 +56,7 @@ final class Drill {
         Self.withholdInheritedDescriptors()
         guard let process = spawnProcess(start + ["/bin/sh", "-c", command], input: input, output: file, errors: file)
         else { throw DeploymentError("it couldn't be started: \(String(cString: strerror(errno)))") }
+        if processes.isEmpty || command.contains(Self.leaderName) { struck = leader }
         processes.append(process)
     }
 
@@ -58,6 +74,7 @@ final class Drill {
         deadline = end
         var (status, isTold) = (Int32(0), false)
         while waitpid(processes[number], &status, WNOHANG) == 0 {
+            hasOutlastedWindow = true
             guard MonotonicClock.now() < end, !interruption.isRequested else {
                 return "it hadn't ended, and goes on as process \(processes[number])"
             }
@@ -69,6 +86,19 @@ final class Drill {
         let last = ProcessGroup.lastLines(of: output(of: number)).split(separator: "\n").last
         let said = last.map { ": \(KnownSecrets.masked(Printable.line(String($0.trimmed.prefix(200)))))" } ?? ""
         return "it ended \(ProcessGroup.words(of: status))\(said)"
+    }
+
+    /// Counts a drill as missed if it has had no effect although it should have, or may have struck after the window.
+    static func review(_ record: inout TrialRecord, isLate: Bool) {
+        guard record.plan.isDrill, !record.isInterrupted, !record.showsDrill,
+            record.faults.allSatisfy({ $0.failure == nil }),
+            let place = isLate
+                ? record.faults.indices.last : record.faults.firstIndex(where: { $0.fault.contains(leaderName) })
+        else { return }
+        let reason = isLate ? "a command was still running at the window's end" : "it names the leader"
+        (record.faults[place].failure, record.faults[place].wasReached) = (
+            "\(reason), and the clients noticed nothing", false
+        )
     }
 
     /// Says that a drill has ended between two of its commands, which may have left a server down; otherwise nil.

@@ -43,6 +43,8 @@ package struct LoadRecorder {
     package var availability: AvailabilityLedger?
     /// The times without service, over all turns; nil in the simulator and in a trial with faults.
     package var silences: Silences?
+    /// Nil in the simulator.
+    package var partialOutages: PartialOutages?
     package var windowStart = UInt64.max
     package var windowEnd = UInt64.max
     /// Whether operations that end now belong to the current turn. False once the turn's unfinished operations have
@@ -55,7 +57,7 @@ package struct LoadRecorder {
     private(set) var earlierNanoseconds: UInt64 = 0
 
     /// The windows of all turns together, in nanoseconds.
-    var windowNanoseconds: UInt64 { nanosecondsBefore &+ (windowEnd &- windowStart) }
+    package var windowNanoseconds: UInt64 { nanosecondsBefore &+ (windowEnd &- windowStart) }
 
     mutating func beginWindow(at start: UInt64, nanoseconds: UInt64) {
         nanosecondsBefore = windowNanoseconds
@@ -113,6 +115,20 @@ package struct LoadRecorder {
         return isOpen && from <= to ? sinceStart(from)..<sinceStart(to) : nil
     }
 
+    /// Records an operation that has failed, or that was served late, even if that was after the window.
+    @inline(never)
+    private mutating func noteSetback(user: Int, isServed: Bool, sent: UInt64, received: UInt64) {
+        guard let start = measured(from: sent, to: received)?.lowerBound else { return }
+        let (wait, offered) = (start..<sinceStart(received), account.offered)
+        let interval =
+            (min(received, windowEnd) &- windowStart &+ nanosecondsBefore &- earlierNanoseconds) / max(1, offered)
+        if isServed {
+            partialOutages?.serve(after: wait)
+        } else {
+            partialOutages?.fail(user: user, after: wait, interval: interval)
+        }
+    }
+
     /// Ends an outage, and counts for nothing else.
     mutating func noteProbe(on side: Int, servedAt now: UInt64) {
         availability?.noteProbe(on: side, servedAt: now)
@@ -135,6 +151,9 @@ package struct LoadRecorder {
         switch ending {
         case .answered, .declined:
             if !givenUp.isEmpty || missing.isAnyWaiting { served(party(client: client, user: user), at: received) }
+            if received &- sent >= OutageRecord.noteworthyNanoseconds {
+                noteSetback(user: user, isServed: true, sent: sent, received: received)
+            }
             if isInWindow {
                 let (offset, latency) = (sinceStart(received), received &- intended)
                 if latency < OutageRecord.noteworthyNanoseconds / 2 {
@@ -160,6 +179,7 @@ package struct LoadRecorder {
             if case .declined = ending { kinds[kind].declined.record(received &- intended) }
             kinds[kind].service.record(received &- sent)
         case .failed(let error), .indeterminate(let error):
+            noteSetback(user: user, isServed: false, sent: sent, received: received)
             if isInWindow { kinds[kind].timeline.recordError(atNanoseconds: sinceStart(received)) }
             if let wait = measured(from: intended, to: received) { silences?.fail(after: wait) }
             guard isCounted else { return waited(kind: kind, user: user, since: intended, until: received) }

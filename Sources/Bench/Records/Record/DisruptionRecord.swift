@@ -17,44 +17,72 @@ package struct DisruptionRecord: Sendable, Codable, Hashable {
 
     /// The longest noteworthy outages, in order. A trial with faults has its outages in its availability.
     package private(set) var outages: [OutageRecord]
+    /// The longest times in which some operations weren't served, whatever became of others, in order.
+    package private(set) var partialOutages: [OutageRecord]?
     /// The first changes.
     package private(set) var leaders: [LeaderChange]
     /// The failed operations that may have taken effect.
     package var inDoubt: UInt64
     /// The running servers that got no load, each with the reason; nil if all got some.
     package var absences: [String]?
+    /// The running servers that got load and were down at the end, each with the reason; nil without any.
+    package var losses: [String]?
 
-    package init(outages: [OutageRecord], leaders: [LeaderChange], inDoubt: UInt64) {
-        let longest = outages.filter { $0.nanoseconds >= OutageRecord.noteworthyNanoseconds }
-            .sorted { $0.nanoseconds > $1.nanoseconds }.prefix(Self.most)
-        self.outages = longest.sorted { $0.fromNanoseconds < $1.fromNanoseconds }
+    package init(outages: [OutageRecord], partialOutages: [OutageRecord] = [], leaders: [LeaderChange], inDoubt: UInt64)
+    {
+        func longest(_ all: [OutageRecord]) -> [OutageRecord] {
+            all.filter { $0.nanoseconds >= OutageRecord.noteworthyNanoseconds }
+                .sorted { $0.nanoseconds > $1.nanoseconds }.prefix(Self.most)
+                .sorted { $0.fromNanoseconds < $1.fromNanoseconds }
+        }
+        (self.outages, self.partialOutages) = (longest(outages), longest(partialOutages))
         (self.leaders, self.inDoubt) = (Array(leaders.prefix(Self.most)), inDoubt)
     }
 
     /// Adds the events of earlier blocks. The count covers them already.
     mutating func add(earlier: DisruptionRecord) {
         let all = ((earlier.absences ?? []) + (absences ?? [])).uniqued()
-        self = Self(outages: earlier.outages + outages, leaders: earlier.leaders + leaders, inDoubt: inDoubt)
-        absences = all.isEmpty ? nil : all
+        let lost = losses
+        self = Self(
+            outages: earlier.outages + outages, partialOutages: (earlier.partialOutages ?? []) + (partialOutages ?? []),
+            leaders: earlier.leaders + leaders, inDoubt: inDoubt)
+        (absences, losses) = (all.isEmpty ? nil : all, lost)
     }
 }
 
 extension TrialRecord {
-    /// The outages that no fault has caused, and that neither the load nor a stop of the generator explains.
-    package var unplannedOutages: [OutageRecord] {
-        guard let all = disruptions?.outages, !all.isEmpty,
-            let median = allOperations.latency.value(atPercentile: 50)
-        else { return [] }
+    /// Whether neither the load nor a stop of the generator explains an outage.
+    private func isUnusual(_ outage: OutageRecord) -> Bool {
+        // A long outage raises the median too.
+        let quick = max(allOperations.latency.value(atPercentile: 1) ?? 0, plan.paceOfSurroundings.nanoseconds / 4)
         let usual = max(2 &* plan.longestHoldNanoseconds, 2 &* (generator.stoppedNanoseconds ?? 0))
         // A busy machine delays all answers now and then, but it fails none.
-        return all.filter { $0.nanoseconds >= max(usual, $0.hasFailures ? 0 : max(500_000_000, 20 &* median)) }
+        return outage.nanoseconds >= max(usual, outage.hasFailures ? 0 : max(500_000_000, 20 &* quick))
     }
 
-    /// The longest time without service, from the first fault on if there are faults. Nil if a fault was missed, or if
-    /// outages weren't recorded.
-    package var longestOutage: Outage? {
+    /// The outages that no fault has caused.
+    package var unplannedOutages: [OutageRecord] {
+        guard let all = disruptions?.outages, !all.isEmpty, allOperations.completed > 0 else { return [] }
+        return all.filter(isUnusual)
+    }
+
+    /// A partition's other side is meant to fail, and a lock's users are meant to wait.
+    private var partialOutages: [OutageRecord] {
+        guard let all = disruptions?.partialOutages, !all.isEmpty, sides.count < 2 else { return [] }
+        return all.filter { ($0.hasFailures || plan.family != .locks) && isUnusual($0) }
+    }
+
+    /// The longest time in which some operations weren't served, if it is clearly longer than any in which none was.
+    package var partialOutage: OutageRecord? {
+        let whole = longestSilence?.nanoseconds ?? 0
+        return partialOutages.filter { $0.nanoseconds > whole + max(whole / 4, OutageRecord.noteworthyNanoseconds) }
+            .max { $0.nanoseconds < $1.nanoseconds }
+    }
+
+    /// The longest time in which no operation was served.
+    private var longestSilence: Outage? {
         guard plan.faults.isEmpty else {
-            guard listsOutages, faults.allSatisfy({ $0.happenedAfterNanoseconds != nil }) else { return nil }
+            guard listsOutages else { return nil }
             return sides.first?.filter { !$0.since.isEmpty }.longestOutage(isCutOff: false)
                 ?? Outage(nanoseconds: 0, isUnended: false, isLowerBound: true)
         }
@@ -64,5 +92,25 @@ extension TrialRecord {
                 isUnended: unplannedOutages.contains { $0.end == .window },
                 isLowerBound: unplannedOutages.contains { $0.end == .idle })
         }
+    }
+
+    /// The longest time without service for all operations or for some. Nil if a fault was missed, or if outages weren't
+    /// recorded.
+    package var longestOutage: Outage? {
+        guard faults.allSatisfy({ $0.happenedAfterNanoseconds != nil }), let whole = longestSilence else { return nil }
+        // A shorter outage may go on after the window. A late answer shows its end, unless a pause ended with the window.
+        let least = plan.subject.sharesServers ? .max : max(OutageRecord.noteworthyNanoseconds, usualOutageNanoseconds)
+        let last = (sides.first ?? []).flatMap { $0.outages ?? [] } + partialOutages
+        let isOpen = last.contains { $0.end == .window && ($0.hasFailures || $0.nanoseconds >= least) }
+        return Outage(
+            nanoseconds: partialOutage?.nanoseconds ?? whole.nanoseconds, isUnended: whole.isUnended || isOpen,
+            isLowerBound: whole.isLowerBound)
+    }
+
+    /// Whether the clients have noticed anything of a drill: an error, a change of leader or an unusual wait.
+    package var showsDrill: Bool {
+        allOperations.errorCount > 0 || serverErrors != nil || incidents?.contains { $0.end != nil } == true
+            || disruptions?.leaders.isEmpty == false || disruptions?.losses != nil
+            || disruptions?.partialOutages?.contains { $0.nanoseconds > usualOutageNanoseconds } == true
     }
 }

@@ -169,7 +169,8 @@ package struct FieldReader {
         do throws(FaultTextError) {
             return try TimedFault(parsing: text)
         } catch {
-            throw refuse(text, "\(error)")
+            let isCommand = text.split(separator: " ").prefix(2).contains { ["run", "run:"].contains($0) }
+            throw refuse(text, isCommand ? "a command needs a time and a colon, as in '10s run: COMMAND'" : "\(error)")
         }
     }
 

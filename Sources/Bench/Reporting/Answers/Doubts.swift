@@ -63,7 +63,14 @@ enum Doubts {
             let trials = own.count == 1 ? "Trial \(own[0].number)" : "\(own.count) trials"
             let cause = own[0].reason.prefix { !$0.isNewline }.prefix(300)
             return Sentence(topic: "Missing", text: "\(trials) of \(variant) could not be run: \(cause).", tone: .doubt)
-        } + problems.map { Sentence(topic: "Incomplete", text: "\($0).", tone: .doubt) }
+        }
+            + problems.map { problem in
+                guard case .cutOff = problem, results.records.contains(where: \.plan.isDrill) else {
+                    return Sentence(topic: "Incomplete", text: "\(problem).", tone: .doubt)
+                }
+                return Sentence(
+                    topic: "Incomplete", text: "The drill was cut off, so see to your servers.", tone: .doubt)
+            }
     }
 
     private static func doubt(_ text: String) -> Sentence { Sentence(topic: "In doubt", text: text, tone: .doubt) }

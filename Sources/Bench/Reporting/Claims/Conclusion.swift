@@ -34,7 +34,10 @@ struct Conclusion {
     }
 
     var overload: String? {
-        let rows = contest.overloaded
+        // Servers that refuse some operations cause a backlog too.
+        let rows = contest.overloaded.filter {
+            !$0.plan.subject.sharesServers || $0.records.allSatisfy { $0.partialOutage?.hasFailures != true }
+        }
         return rows.isEmpty
             ? nil : "The load was too high for \(labels.list(rows)): a backlog grew, and the latency with it."
     }
@@ -43,7 +46,8 @@ struct Conclusion {
     var noOutage: String? {
         let gaps = contest.rows.compactMap(figure.reading)
         guard figure.title == Figure.worstOutage.title, let longest = gaps.map(\.high).max(),
-            longest <= Double(OutageRecord.noteworthyNanoseconds), gaps.allSatisfy({ $0.certainty == .measured })
+            longest <= Double(OutageRecord.noteworthyNanoseconds), gaps.allSatisfy({ $0.certainty == .measured }),
+            contest.rows.allSatisfy({ $0.records.allSatisfy { $0.partialOutage == nil } })
         else { return nil }
         let subject = Figure.minorityOutage.isShown(for: contest.rows) ? "On the main side, service" : "Service"
         return "\(subject) went on: no gap was longer than \(HumanUnits.duration(longest))."

@@ -71,7 +71,7 @@ struct ResultRow: Sendable {
     /// Noise must not hide a graver reason.
     var gravestDoubt: Validity.Reason? {
         let reasons = records.flatMap(\.doubts)
-        let gravest: [Validity.Reason] = [.serverLost, .nothingCompleted, .errors]
+        let gravest: [Validity.Reason] = [.serverLost, .nothingCompleted, .faultMissed, .errors]
         return gravest.first(where: reasons.contains) ?? reasons.first { !$0.isOfMachine } ?? reasons.first
     }
 

@@ -18,31 +18,56 @@ enum Disruptions {
                     .joined(separator: " "),
                 tone: record.plan.faults.isEmpty ? .doubt : .plain)
         }
-        let absences = records.flatMap { $0.disruptions?.absences ?? [] }.uniqued()
-        let absent = "\(Array(absences.prefix(most)).listed()), so the figures are those of the other servers."
-        return (absences.isEmpty ? [] : [Sentence(topic: "At the start", text: absent, tone: .doubt)]) + told
-            + (struck.count > most
-                ? [Sentence(text: "\(struck.count - most) more trials had such events.", tone: .doubt)] : [])
+        let more = Sentence(text: "\(struck.count - most) more trials had such events.", tone: .doubt)
+        return members(
+            "At the start", records.flatMap { $0.disruptions?.absences ?? [] },
+            ", so the figures are those of the other servers.")
+            + told + (struck.count > most ? [more] : []) + records.compactMap(partialOutage).prefix(most)
+            + members("At the end", records.last?.disruptions?.losses ?? [], ".") + unnoticedDrill(in: records)
     }
 
-    private static func moment(_ nanoseconds: UInt64) -> String {
-        "\(HumanUnits.fixed(Double(nanoseconds) / 1e9, 1)) s"
+    private static func members(_ topic: String, _ states: [String], _ ending: String) -> [Sentence] {
+        states.isEmpty
+            ? [] : [Sentence(topic: topic, text: Array(states.uniqued().prefix(most)).listed() + ending, tone: .doubt)]
+    }
+
+    private static func partialOutage(of record: TrialRecord) -> Sentence? {
+        guard record.plan.subject.sharesServers, record.plan.search == nil, let outage = record.partialOutage else {
+            return nil
+        }
+        let text = "Some operations \(outage.hasFailures ? "kept failing" : "got no answer") for \(length(of: outage))."
+        return Sentence(topic: "Longer outage", text: text, tone: .doubt)
+    }
+
+    private static func unnoticedDrill(in records: [TrialRecord]) -> [Sentence] {
+        let isUnnoticed = records.contains {
+            $0.plan.isDrill && !$0.showsDrill && $0.faults.allSatisfy { $0.failure == nil }
+        }
+        let text = "The clients saw no error, no long wait and no change of leader. Check that your command struck."
+        return isUnnoticed ? [Sentence(topic: "No effect", text: text, tone: .doubt)] : []
+    }
+
+    /// The length and the place of an outage.
+    private static func length(of outage: OutageRecord) -> String {
+        (outage.end == .served ? "" : "at least ") + HumanUnits.duration(Double(outage.nanoseconds))
+            + ", from second \(HumanUnits.fixed(Double(outage.fromNanoseconds) / 1e9, 1))"
+            + (outage.end == .window ? " to the end" : " on")
     }
 
     private static func outages(of record: TrialRecord) -> String? {
         let all = record.unplannedOutages
         guard let longest = all.max(by: { $0.nanoseconds < $1.nanoseconds }) else { return nil }
-        let length = (longest.end == .served ? "" : "at least ") + HumanUnits.duration(Double(longest.nanoseconds))
         let more = all.count == 1 ? "" : " That was the longest of \(all.count == 16 ? "at least " : "")\(all.count)."
-        return
-            "No service for \(length), from \(moment(longest.fromNanoseconds))\(longest.end == .window ? " to the end" : "").\(more)"
+        return "No service for \(length(of: longest)).\(more)"
     }
 
     private static func leaders(of record: TrialRecord) -> String? {
         guard let changes = record.disruptions?.leaders, !changes.isEmpty else { return nil }
-        let named = changes.prefix(most).map { "\($0.leader) by \(moment($0.afterNanoseconds))" }
+        let named = changes.prefix(most).map {
+            "\($0.leader) was leader from about second \(HumanUnits.fixed(Double($0.afterNanoseconds) / 1e9, 1))"
+        }
         return
-            "The lead went to \((named + (changes.count > most ? ["to \(changes.count - most) more"] : [])).listed())."
+            "\(Array(named).listed())\(changes.count > most ? "; \(changes.count - most) more changes followed" : "")."
     }
 
     private static func losses(of record: TrialRecord) -> String {

@@ -26,7 +26,7 @@ extension Validity.Reason {
     var sentence: String {
         let meaning =
             switch self {
-            case .generatorLimited: "the system may be faster than the load generator"
+            case .generatorLimited: "the load generator was late or too busy"
             case .serverLost: "a server ended although no fault was planned"
             case .stoodStill: "a server or the generator was stopped for a while"
             case .notSteady: "the rate drifted, so another run may differ"

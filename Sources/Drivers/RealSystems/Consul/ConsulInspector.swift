@@ -53,7 +53,7 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
         let servers: [Server]
     }
 
-    let rules = HealthRules(product: "consul", slowMilliseconds: 200, source: "autopilot's last_contact_threshold")
+    let rules = HealthRules(product: "consul", slowMilliseconds: 200, source: HealthRules.own)
     private let servers: ConsulServers
     private let survey: Survey
     private var agents: [ConsulAgent] = []
@@ -188,7 +188,8 @@ extension ConsulServers {
         // Agents differ for a moment after an election.
         guard let peer = named.first(where: { peer in 2 * named.count { $0 == peer } > named.count }) else { return [] }
         guard let (server, name) = knownPeers.value[peer] else {
-            return [SeenLeader(identity: peer, address: hostAndPort(in: peer))]
+            // A peer's port is that of Raft, and not that of clients.
+            return [SeenLeader(identity: peer, address: hostAndPort(in: peer).map { ($0.0, nil) })]
         }
         return [SeenLeader(identity: peer, at: endpoints[server], name: name)]
     }

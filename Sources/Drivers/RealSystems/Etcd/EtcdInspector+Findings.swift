@@ -100,7 +100,14 @@ extension EtcdInspector {
         }
         let time = { (seconds: Double) in Quantity.describe(nanoseconds: (seconds * 1e9).whole) }
         let recent = growth(\.syncCount) ?? 0 >= 20 ? last.syncSeconds(at: 0.9, since: first)?.above ?? 0 : 0
-        guard recent >= 0.01 || (count >= 1_000 && usual.above >= 0.01) else {
+        // A few slow syncs at a member's start are the p99 of a few hundred.
+        let isProved = count >= 1_000 || (count >= 100 && last.syncSeconds(at: 0.95)?.above ?? 0 >= 0.01)
+        guard recent >= 0.01 || (isProved && usual.above >= 0.01) else {
+            guard usual.above < 0.01 else {
+                return HealthFinding(
+                    .unknown, .sync,
+                    "some syncs of \(name) took over \(time(usual.above)), but \(count.whole) are too few to judge")
+            }
             return HealthFinding(
                 .ok, .sync, "the log is synced; on \(name) a sync takes \(time(last.meanSyncSeconds ?? 0)) on average")
         }

@@ -99,6 +99,7 @@ final class EtcdInspector: Inspector, @unchecked Sendable {  // one thread at a 
                 || page.series("etcd_server_id", by: "server_id").contains { $0.label == member.identity }
         }
         member.state = isLinked ? .up : .down(reason: "the others have no connection to it")
+        member.isPresumed = isLinked
         return member
     }
 

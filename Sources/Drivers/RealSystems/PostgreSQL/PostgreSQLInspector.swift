@@ -30,7 +30,8 @@ struct PostgreSQLFacts: Sendable {
 
     var isStandby: Bool { self["standby"] == "true" }
     /// The name, the state, the kind of replication and the replayed position of each standby that it feeds.
-    var standbys: [[String]] { rows("feeds", fields: 4) }
+    /// An archiver, such as pg_receivewal, replays nothing and is no standby.
+    var standbys: [[String]] { rows("feeds", fields: 4).filter { $0[1] != "streaming" || !$0[3].isEmpty } }
 
     /// The number of standbys for which a commit waits.
     var awaitedStandbys: Int {
@@ -57,6 +58,11 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
         + Facts.query(
             "position",
             "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0'")
+        + Facts.query("confirmers", "SELECT count(*) FROM pg_stat_replication WHERE sync_state <> 'async'")
+        + Facts.query(
+            "readonly", "source",
+            rest: "FROM pg_settings WHERE name = 'default_transaction_read_only' AND setting = 'on' "
+                + "AND source IN ('configuration file', 'command line', 'database')")
         + Facts.query("receivers", "SELECT count(*) FROM pg_stat_wal_receiver")
         + Facts.query(
             "feeds", "concat(application_name, ' at ' || host(client_addr), ' (process ', pid, ')')", "state",
@@ -108,6 +114,7 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
                 time, facts["position"].flatMap { UInt64($0) }
             )
             members[server].role = facts.isStandby ? .follower : .leader
+            if !facts.isStandby, facts["readonly"] != nil { members[server].trouble = "is set to be read-only" }
             if facts.isStandby, facts["receivers"] == "0" { members[server].trouble = "isn't connected to a primary" }
         }
         // A primary's list doesn't say which address a standby has, so only its surplus is added: the furthest behind.
@@ -115,7 +122,7 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
         let streaming = members.count { $0.role == .follower && $0.state == .up && $0.trouble == nil }
         for row in fed.dropLast(streaming) {
             var member = MemberLook(identity: row[0])
-            member.position = UInt64(row[3])
+            (member.position, member.isPresumed) = (UInt64(row[3]), true)
             members.append(member)
         }
         var group = MemberGroup(.primary, asked: members)
@@ -153,7 +160,13 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
 
     private static func replication(of primary: Facts, among members: [MemberLook]) -> [HealthFinding] {
         let (fed, awaited) = (primary.standbys, primary.awaitedStandbys)
-        let candidates = fed.count { $0[2] != "async" }
+        guard !fed.contains(where: { $0[1].isEmpty }) else {
+            return [.failover, .replication].map {
+                HealthFinding(
+                    .unknown, $0, "this login doesn't see the standbys' state", advice: "Grant it pg_monitor.")
+            }
+        }
+        let candidates = primary["confirmers"].flatMap { Int($0) } ?? 0
         if candidates < awaited {
             return [
                 HealthFinding(
@@ -164,10 +177,12 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
         }
         let sound = members.count { $0.role == .follower && $0.isSound }
         let failover =
-            if sound == 0 {
+            if sound == 0, members.contains(where: \.mayBeSound) {
+                HealthFinding.unaskedReplicas
+            } else if sound == 0 {
                 HealthFinding(
                     .warning, .failover, "no standby could take over from the primary",
-                    advice: "Add a standby, or mend one.")
+                    advice: "Add a standby, or repair one.")
             } else if awaited > 0, candidates == awaited {
                 HealthFinding(
                     .warning, .failover, "the failure of a synchronous standby stops all commits",

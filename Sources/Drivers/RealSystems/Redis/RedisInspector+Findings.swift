@@ -3,7 +3,9 @@ import LoopbackRuntime
 import Records
 
 extension RedisInspector {
-    private static let settings = ["appendfsync", "min-slaves-to-write", "min-slaves-max-lag"]
+    private static let settings = [
+        "appendfsync", "min-slaves-to-write", "min-slaves-max-lag", "stop-writes-on-bgsave-error",
+    ]
 
     func findings(on look: ClusterLook) -> [HealthFinding] {
         let commands = Self.settings.map { ["CONFIG", "GET", $0] } + (mode == .cluster ? [["CLUSTER", "INFO"]] : [])
@@ -28,6 +30,9 @@ extension RedisInspector {
             }
             .compactMap(\.self) + replicated.map(Self.replication) + [failover(among: shards)].compactMap(\.self)
             + sentinelFindings
+            + look.members.filter(\.isPresumed).prefix(1).map {
+                HealthFinding(.unknown, .sync, "nothing wrong was seen, but \($0.name) wasn't asked")
+            }
     }
 
     private static func unknown(_ subject: HealthFinding.Subject, _ seen: Sighting, needs right: String)
@@ -37,6 +42,11 @@ extension RedisInspector {
     }
 
     private static func slots(of seen: Sighting) -> HealthFinding? {
+        if let assigned = seen.number("cluster_slots_assigned"), assigned < 16_384 {
+            return HealthFinding(
+                .failure, .members, "\((16_384 - assigned).whole) slots have no primary, so their keys aren't served",
+                advice: "Run 'redis-cli --cluster fix'.")
+        }
         guard seen.facts["cluster_state"] == "fail" else { return nil }
         return HealthFinding(
             .failure, .members,
@@ -47,8 +57,11 @@ extension RedisInspector {
     private static func sync(of seen: Sighting) -> HealthFinding {
         let (name, source) = (seen.member.name, "Redis's documentation of persistence")
         if ["aof_last_write_status", "rdb_last_bgsave_status"].contains(where: { seen.facts[$0] == "err" }) {
+            let goesOn =
+                seen.facts["aof_last_write_status"] != "err" && seen.facts["stop-writes-on-bgsave-error"] == "no"
             return HealthFinding(
-                .failure, .sync, "\(name) couldn't write its data to disk, and by default then refuses writes",
+                goesOn ? .warning : .failure, .sync,
+                "\(name) couldn't write its \(goesOn ? "last snapshot" : "data to disk, and by default then refuses writes")",
                 advice: "Read its log, and make room on its disk.")
         }
         guard let hasLog = seen.facts["aof_enabled"] else { return unknown(.sync, seen, needs: "INFO") }
@@ -85,8 +98,12 @@ extension RedisInspector {
         else { return unknown(.space, seen, needs: "INFO") }
         let share =
             "\(Quantity.describe(bytes: used)) of \(own > 0 ? "" : "its host's ")\(Quantity.describe(bytes: most))"
-        // A cache is meant to be full.
-        guard HealthFinding.isNearlyFull(used, of: most), evicts(seen) == nil else {
+        // A cache is meant to be full. The other policies evict only keys with an expiry.
+        let expires = seen.facts.contains {
+            $0.key.hasPrefix("db") && $0.value.contains("expires=") && !$0.value.contains("expires=0")
+        }
+        let isCache = evicts(seen).map { $0.hasPrefix("allkeys") || expires } == true
+        guard HealthFinding.isNearlyFull(used, of: most), !isCache else {
             return HealthFinding(.ok, .space, "\(seen.member.name) uses \(share)")
         }
         let advice = own > 0 ? "Delete keys, or raise maxmemory." : "Delete keys, or give it more memory."
@@ -142,10 +159,13 @@ extension RedisInspector {
         {
             return HealthFinding(.unknown, .failover, "the replicas aren't shown to this login")
         }
+        if !bare.isEmpty, shards.contains(where: { $0.members.contains(where: \.mayBeSound) }) {
+            return .unaskedReplicas
+        }
         guard bare.isEmpty else {
             return HealthFinding(
                 .warning, .failover, "no replica could take over from \(HealthFinding.few(bare))",
-                advice: "Add a replica, or mend one.")
+                advice: "Add a replica that may be promoted, or repair one.")
         }
         guard mode != .cluster || shards.count >= 3 else {
             return HealthFinding(

@@ -27,6 +27,8 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         product: "redis", slowMilliseconds: 100, source: "the example of Redis's latency monitoring")
     private let servers: RedisNodes
     private let survey: Survey
+    /// Whether the servers are known to be no Sentinels.
+    private var wantsLogin = false
     private(set) var mode = Redis.Mode.single
     /// The servers with data that have answered the last look.
     private(set) var holders: [Sighting] = []
@@ -41,10 +43,12 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
     func ask(_ commands: [[String]], of nodes: [RedisNode]) -> [Result<
         (nanoseconds: UInt64, answers: [RESPValue]), Failure
     >] {
-        survey.ask(Array(nodes.indices)) { [self] place, _, call in
+        // A Sentinel may have no login, so the first look makes none unless a server asks for it.
+        let logsIn = wantsLogin
+        return survey.ask(Array(nodes.indices)) { [self] place, _, call in
             let node = nodes[place]
-            let route = survey.control.kept("\(node.endpoint.address)") {
-                servers.route($0, to: node, for: servers.purpose(ofAsking: node))
+            let route = survey.control.kept("\(node.endpoint.address) \(logsIn)") {
+                servers.route($0, to: node, for: logsIn ? .guide : servers.purpose(ofAsking: node))
             }
             route.use(call) { connection in
                 let start = MonotonicClock.now()
@@ -76,6 +80,8 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
             let isPrimary = seen.facts["role"].map { $0 == "master" } ?? (greeting["role"] == "master")
             (seen.member.readNanoseconds, seen.member.role) = (time, isPrimary ? .leader : .follower)
             seen.member.position = seen.number(isPrimary ? "master_repl_offset" : "slave_repl_offset")?.whole
+            // Sentinel never promotes such a replica.
+            if !isPrimary, mode == .sentinel, seen.facts["slave_priority"] == "0" { seen.member.role = .learner }
             if seen.facts["master_link_status"] == "down" { seen.member.trouble = "has no link to its primary" }
             return seen
         }
@@ -85,6 +91,7 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         let given = sight(survey.all.map(servers.node))
         let up = given.filter { $0.member.state == .up }
         mode = up.lazy.compactMap { Redis.Mode(rawValue: $0.facts["mode"] ?? "") }.first ?? .single
+        if !up.isEmpty { wantsLogin = mode != .sentinel }
         let groups = mode == .sentinel ? watched(by: given) : mode == .cluster ? shards(of: given) : [replicaSet(given)]
         let version = (holders + up).lazy.compactMap { seen in
             ["valkey", "redis"].lazy.compactMap { name in seen.facts["\(name)_version"].map { "\(name) \($0)" } }.first
@@ -98,10 +105,24 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         let primary = holders.first { $0.member.role == .leader }
         let replicas = (0..<Self.mostNodes).compactMap { primary?.facts["slave\($0)"] }.compactMap(Self.replica)
         let own = primary.map { [MemberLook(identity: $0.member.identity)] } ?? []
-        var group = MemberGroup(.primary, asked: given.map(\.member), listed: own + replicas)
+        var group = MemberGroup(.primary, asked: Self.members(given), listed: own + replicas)
         group.hasHiddenLeader =
             primary == nil && holders.contains { $0.member.trouble == nil } && !given.contains(where: \.member.isDown)
         return group
+    }
+
+    /// The members, of which a replica has trouble if it has none of the primaries' data.
+    private static func members(_ all: [Sighting]) -> [MemberLook] {
+        let own = all.filter { $0.member.role == .leader }.flatMap {
+            [$0.facts["master_replid"], $0.facts["master_replid2"]]
+        }.compactMap(\.self)
+        return all.map { seen in
+            var member = seen.member
+            if !own.isEmpty, member.trouble == nil, let source = seen.facts["master_replid"], !own.contains(source) {
+                (member.trouble, member.position) = ("is the replica of another primary", nil)
+            }
+            return member
+        }
     }
 
     /// Reads `ip=10.0.0.2,port=6379,state=online,offset=14,lag=0`.
@@ -110,6 +131,9 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         guard let host = facts["ip"], let port = facts["port"].flatMap({ UInt16($0) }) else { return nil }
         var member = MemberLook(identity: "\(host):\(port)")
         (member.place, member.position) = ((host, port), facts["offset"].flatMap { UInt64($0) })
+        member.isPresumed = true
+        // A replica reports once a second.
+        if let lag = facts["lag"].flatMap({ UInt32($0) }), lag >= 3 { member.trouble = "has long been silent" }
         if facts["state"] != "online" { member.trouble = "is still copying its primary's data" }
         return member
     }
@@ -150,7 +174,7 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         var seen = sight(Array(nodes.prefix(Self.mostNodes)))
         if seen[0].member.isHidden { seen[0].member.role = .leader }
         holders = seen.filter { $0.member.state == .up }
-        return [MemberGroup(.primary, asked: seen.map(\.member)), MemberGroup(.idle, asked: guides)]
+        return [MemberGroup(.primary, asked: Self.members(seen)), MemberGroup(.idle, asked: guides)]
     }
 
     private func shards(of given: [Sighting]) -> [MemberGroup] {
@@ -172,7 +196,7 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         let seen = entries.compactMap { entry, node in
             (given + others).first { $0.node.endpoint.address == node.endpoint.address }.map { own in
                 var own = own
-                own.member.role = entry.primary == nil ? .leader : .follower
+                own.member.role = entry.primary == nil ? .leader : entry.mayTakeOver ? .follower : .learner
                 if entry.hasFailed { own.member.trouble = own.member.trouble ?? "counts as failed in the cluster" }
                 return (entry: entry, own: own)
             }
@@ -202,6 +226,7 @@ struct RedisClusterEntry {
     let primary: String?
     let hasFailed: Bool
     let hasSlots: Bool
+    let mayTakeOver: Bool
 
     static func all(in text: String) -> [RedisClusterEntry] {
         text.split(whereSeparator: \.isNewline).map { $0.split(separator: " ") }.compactMap { words in
@@ -210,7 +235,8 @@ struct RedisClusterEntry {
             else { return nil }
             return RedisClusterEntry(
                 id: String(words[0]), host: host, port: port, primary: words[3] == "-" ? nil : String(words[3]),
-                hasFailed: flags.contains("fail") || flags.contains("fail?"), hasSlots: words.count > 8)
+                hasFailed: flags.contains("fail") || flags.contains("fail?"), hasSlots: words.count > 8,
+                mayTakeOver: !flags.contains("nofailover"))
         }
     }
 }
@@ -218,13 +244,28 @@ struct RedisClusterEntry {
 extension RedisNodes {
     func leaders(_ control: Control) -> [SeenLeader] {
         let found = topology.value
-        let maps: [Result<RedisMap, Failure>] =
-            found.guides.isEmpty
-            ? [.success(found.map)]
-            : control.askEach([0], within: .seconds(1)) { [self] _, _, call in
+        let primaries: [RedisNode]
+        if found.mode == .independent {
+            primaries = []
+        } else if found.guides.isEmpty {
+            primaries = onlyPrimary(control).map { [$0] } ?? []
+        } else {
+            let maps: [Result<RedisMap, Failure>] = control.askEach([0], within: .seconds(1)) { [self] _, _, call in
                 askForMap(found, control.kept("leader") { route($0, toGuides: found.guides) }, call, then: call.answer)
             }
-        let primaries = found.mode == .independent ? [] : (try? maps[0].get())?.primaries ?? []
+            primaries = (try? maps[0].get())?.primaries ?? []
+        }
         return primaries.map { SeenLeader(identity: "\($0.endpoint.address)", at: $0.endpoint) }
+    }
+
+    /// The server that says now that it is the primary; nil unless there is exactly one.
+    private func onlyPrimary(_ control: Control) -> RedisNode? {
+        let answers: [Result<RESPValue, Failure>] = control.askEach(Array(endpoints.indices), within: .seconds(1)) {
+            [self] server, _, call in
+            control.kept("role \(server)") { route($0, to: node(server), for: purpose(ofAsking: node(server))) }
+                .use(call) { connection in connection.ask(["HELLO", "2"], call) { call.answer($0) } }
+        }
+        let primaries = answers.indices.filter { (try? answers[$0].get()).map(ServerState.pairs)?["role"] == "master" }
+        return primaries.count == 1 ? node(primaries[0]) : nil
     }
 }

@@ -18,7 +18,7 @@ struct Attendance {
         let answers = outcomes.compactMap { try? $0.get() }
         for (server, outcome) in outcomes.enumerated() {
             if case .failure(let failure) = outcome, spares, !failure.isRefusal, !answers.isEmpty {
-                absences.append("\(names[server]) is down (\(Printable.line(String(failure.text.prefix(200)))))")
+                absences.append(Self.absence(of: names[server], failure))
                 continue
             }
             let status = try control.explained(outcome, of: server)
@@ -28,9 +28,21 @@ struct Attendance {
                 present.append((names[server], status))
             }
         }
-        guard request.plan.isDrill, !absences.isEmpty, !request.allowsEviction else { return }
-        throw DeploymentError(
-            "\(absences.listed()), so a drill could stop the cluster; mend that first, or add --allow-harm")
+    }
+
+    /// The servers that don't answer at a trial's end, each with the reason.
+    static func losses(of servers: some ServerGroup, _ request: DeploymentRequest) -> [String] {
+        let names = request.plan.connect
+        guard !request.isCancelled, let control = try? Control(names: names, isCancelled: { request.isCancelled })
+        else { return [] }
+        let outcomes = control.askEach(Array(names.indices), within: .seconds(2)) { servers.status(of: $0, $1, $2) }
+        return zip(names, outcomes).compactMap { name, outcome in
+            if case .failure(let failure) = outcome, !failure.isRefusal { absence(of: name, failure) } else { nil }
+        }
+    }
+
+    private static func absence(of name: String, _ failure: Failure) -> String {
+        "\(name) is down (\(Printable.line(String(failure.text.prefix(200)))))"
     }
 
     var warnings: [String] { absences.map { "\($0), so the load went to the other servers" } }
@@ -38,6 +50,8 @@ struct Attendance {
     /// Adds the absences to an error of the others, which may lack a quorum.
     func explained(_ error: any Error) -> any Error {
         absences.isEmpty || !(error is DeploymentError)
-            ? error : DeploymentError("\(absences.listed()), and the other servers take no load: \(error)")
+            ? error
+            : DeploymentError(
+                "\(absences.listed()), and the other servers take no load, as if they had no quorum: \(error)")
     }
 }

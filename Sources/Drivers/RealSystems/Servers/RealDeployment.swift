@@ -75,9 +75,11 @@ final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable
         do {
             try servers.prepare(control)
         } catch {
-            try? servers.removeData(try patientControl())
+            let isRemoved = (try? servers.removeData(try patientControl())) != nil
             servers.leave()
-            throw attendance.explained(explained(error))
+            let cause = attendance.explained(explained(error))
+            guard !isRemoved, cause is DeploymentError else { throw cause }
+            throw DeploymentError("\(cause); if it has left any data, 'coordbench clean' finds that")
         }
     }
 
@@ -269,6 +271,9 @@ final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable
         if let attendance, !attendance.absences.isEmpty {
             record.warnings += attendance.warnings
             record.disruptions?.absences = attendance.absences
+        }
+        if attendance != nil, case let lost = Attendance.losses(of: servers, request), !lost.isEmpty {
+            record.disruptions?.losses = lost
         }
         servers.review(&record, control)
         record.serverSettings = settings + servers.notes.all

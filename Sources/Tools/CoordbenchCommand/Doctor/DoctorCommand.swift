@@ -12,7 +12,7 @@ struct DoctorCommand: ParsableCommand {
         abstract: "Checks the health of a running cluster, or of this machine.",
         discussion: """
             With --connect it examines etcd, ZooKeeper, Consul, PostgreSQL or Redis in at most 30 s: members and \
-            leader, latency and lag, space, risky settings, and the answers to 500 small reads and writes.
+            leader, latency and lag, space, risky settings, and the answers to up to 500 small reads and writes.
               coordbench doctor --connect etcd://a:2379,b:2379,c:2379
               coordbench doctor --connect db:6379 --read-only --format nagios
             Exit codes then: 0 ok; 1 warning; 2 failure; 3 unknown.
@@ -53,7 +53,16 @@ struct DoctorCommand: ParsableCommand {
     }
 
     func run() throws {
-        guard connect.isEmpty else { return try checkCluster() }
+        guard connect.isEmpty else {
+            do {
+                return try checkCluster()
+            } catch  where !(error is EndedWith) {
+                // A monitor takes no other exit code, and reads only standard output.
+                guard let text = format.text(ofError: error) else { throw error }
+                try Terminal.write(text)
+                throw EndedWith(status: ExitStatus(HealthFinding.Level.unknown))
+            }
+        }
         let findings = try MachineState.look(at: folder).findings
         try Terminal.write(format == .json ? JSONText.of(findings) : Self.text(of: findings, width: Terminal.width))
         if findings.contains(where: { $0.level == .bad }) { throw EndedWith(status: .inconclusive) }
@@ -67,7 +76,8 @@ struct DoctorCommand: ParsableCommand {
         }
         let servers = try RunningServers(system: system, connect: connect, keyPrefix: keyPrefix)
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping; the check's data is removed (Ctrl-C again to quit now)")
+        let watch = SignalWatch(
+            interruption, says: "\nstopping; the check's data is removed (Ctrl-C again to quit now)")
         var report = try HealthCheck(
             servers.trial, catalogue: .offered, passwords: servers.passwords, interruption: interruption
         ).run(writes: !readOnly)

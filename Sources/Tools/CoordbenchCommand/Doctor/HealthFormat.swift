@@ -1,7 +1,9 @@
 import ArgumentParser
 import Harness
+import LoadGeneration
 import Records
 import Reporting
+import UserText
 
 /// The forms in which `doctor` prints a cluster's health.
 enum HealthFormat: String, ExpressibleByArgument, CaseIterable {
@@ -13,6 +15,16 @@ enum HealthFormat: String, ExpressibleByArgument, CaseIterable {
         case .json: try JSONText.of(report)
         case .nagios: report.pluginLine
         case .prometheus: report.samples.joined(separator: "\n")
+        }
+    }
+
+    /// What a monitor reads if the check can't begin; nil in the other formats.
+    func text(ofError error: any Error) -> String? {
+        let reason = Printable.line(String(KnownSecrets.masked("\(error)").prefix(900))).replacing("|", with: "/")
+        return switch self {
+        case .text, .json: nil
+        case .nagios: "UNKNOWN - \(reason)"
+        case .prometheus: "# \(reason)\n# TYPE coordbench_health_state gauge\ncoordbench_health_state 3"
         }
     }
 }
@@ -61,7 +73,7 @@ extension HealthReport {
         let words = "\(product): \(reasons.isEmpty ? tally : reasons.joined(separator: " / "))"
         let times = [
             ("slowest_read", members.compactMap(\.readNanoseconds)),
-            ("longest_lag", members.compactMap(\.lagNanoseconds)),
+            ("longest_lag", members.filter { $0.role != "leader" }.compactMap(\.lagNanoseconds)),
         ]
         let figures =
             ["members_up=\(members.count { $0.isUp == true });;;0;\(members.count)"]

@@ -27,10 +27,15 @@ struct DrillServerTests {
             result.expect(status: 3, error: "'outage > 300ms' holds")
             #expect(
                 result.output.contains("the longest time without service") && record?.verdict == .correct, "\(result)")
+            #expect(record?.disruptions?.losses?.count == 1 && result.output.contains("At the end"), "\(result)")
             let (struck, successor) = (try await own.shell("cat struck"), record?.disruptions?.leaders.last?.leader)
             #expect(struck.hasPrefix("node") && successor?.hasPrefix("node") == true && successor != struck)
-            try await run("\(address) --duration 2s", faults: [kill], in: own).0.expect(
-                status: 69, error: "a drill could stop the cluster")
+            let survivor = try #require(
+                members.first { record?.disruptions?.losses?[0].contains(":\($0.port) ") == false })
+            for addresses in [address, "--connect etcd://127.0.0.1:\(survivor.port)"] {
+                try await run("\(addresses) --duration 2s", faults: [kill], in: own).0.expect(
+                    status: 69, error: "a drill could stop the cluster")
+            }
             let later = try await RealRun.showing("\(address) \(Self.light) --timeout 20s")
             #expect(later.records[0].disruptions?.absences?.count == 1 && later.result.output.contains("is down"))
         }
@@ -57,6 +62,44 @@ struct DrillServerTests {
             try await Command.run(["run", "--resume", "out"], in: own.folder).expect(
                 status: 64, error: "never taken from a folder")
             try await run("raft", faults: ["1s run: true"], in: own).0.expect(status: 64, error: "it needs connect")
+        }
+    }
+
+    @Test("an outage of the writes alone, and one that outlasts the window, fail the gate")
+    func hiddenOutages() async throws {
+        try await OwnServers.with { own in
+            let port = try await own.redis()
+            let (line, client) = (
+                "--connect 127.0.0.1:\(port) --duration 4s --fail-if 'outage > 1s'", "redis-cli -p \(port)"
+            )
+            let refusal = "\(client) config set min-replicas-to-write"
+            let (refused, _) = try await run(line, faults: ["500ms run: \(refusal) 5; sleep 2; \(refusal) 0"], in: own)
+            refused.expect(status: 3, error: "'outage > 1s'")
+            #expect(
+                refused.output.contains("Some operations kept failing") && !refused.output.contains("went on"),
+                "\(refused)")
+            let (_, late) = try await run(line, faults: ["3500ms run: \(client) client pause 2000"], in: own)
+            #expect(late?.longestOutage.map { $0.isLowerBound || $0.nanoseconds > 1_000_000_000 } != false)
+        }
+    }
+
+    @Test("the variables follow a failover without Sentinel, and name the member that was struck")
+    func variables() async throws {
+        try await OwnServers.with { own in
+            let primary = try await own.redis()
+            let replica = try await own.redis("--replicaof 127.0.0.1 \(primary)")
+            let linked = { (port: UInt16) in
+                "until redis-cli -p \(port) info | grep -q link_status:up; do sleep 0.05; done"
+            }
+            try await own.shell(linked(replica))
+            let faults = [
+                "0s run: redis-cli -p $COORDBENCH_LEADER_PORT failover",
+                "5s run: echo $COORDBENCH_STRUCK_PORT $COORDBENCH_LEADER_PORT >who; \(linked(primary)); redis-cli -p \(replica) failover",
+            ]
+            _ = try await run(
+                "--connect redis://127.0.0.1:\(primary),127.0.0.1:\(replica) --duration 7s --timeout 1s",
+                faults: faults, in: own)
+            #expect(try await own.shell("cat who").hasPrefix("\(primary) \(replica)"))
         }
     }
 

@@ -31,6 +31,26 @@ struct PrimaryHealthServerTests {
         }
     }
 
+    @Test("another primary's replica is no spare, and a server that is full or answers no write fails")
+    func unfit() async throws {
+        try await OwnServers.with { own in
+            let (lone, other) = (try await own.redis(), try await own.redis())
+            let replica = try await own.redis("--replicaof 127.0.0.1 \(other)")
+            try await own.shell("until redis-cli -p \(replica) info | grep -q link_status:up; do sleep 0.05; done")
+            try await Health.of("redis://127.0.0.1:\(lone),127.0.0.1:\(replica) --read-only")
+                .expect("members", "warning", "another primary").expect("failover", "warning", "no replica")
+            try await own.shell("redis-cli -p \(other) config set maxmemory-policy volatile-lru maxmemory 100kb")
+            try await Health.of("127.0.0.1:\(other) --read-only").expect("space", "failure", "is full")
+                .expect("failover", "unknown", "weren't asked")
+            let wrong = try await Command.run([
+                "doctor", "--connect", "127.0.0.1:\(lone)", "--format", "nagios", "--accept", "x",
+            ])
+            #expect(wrong.status == 3 && wrong.output.hasPrefix("UNKNOWN - "), "\(wrong)")
+            try await own.shell("redis-cli -p \(lone) client pause 15000 write")
+            try await Health.of("127.0.0.1:\(lone)").expect("writes", "failure", "no answer")
+        }
+    }
+
     @Test("a healthy Redis passes in each format, and a login that sees nothing gets no ok")
     func formats() async throws {
         try await OwnServers.with { own in
@@ -90,6 +110,27 @@ struct PrimaryHealthServerTests {
             .expect("failover", "warning", "no replica")
             try await own.shell("redis-cli -p \(ports[2]) shutdown nosave")
             try await Health.of("127.0.0.1:\(ports[0])").expect("members", "failure", "\(ports[2]) is down")
+        }
+    }
+
+    @Test("a PostgreSQL whose commits hang fails, and keeps no table and no session", .enabled(if: Tier.isAll))
+    func hangingCommits() async throws {
+        try await OwnServers.with { own in
+            let primary = try await OwnPostgreSQL(own)
+            let standby = try await OwnPostgreSQL(own, following: primary)
+            try await primary.run("CREATE ROLE plain LOGIN")
+            try await primary.run("ALTER SYSTEM SET synchronous_standby_names = '*'; SELECT pg_reload_conf()")
+            try await primary.wait(until: "count(*) = 1 FROM pg_stat_replication WHERE sync_state = 'sync'")
+            let address = "127.0.0.1:\(primary.port)/postgres"
+            try await Health.of("postgresql://plain@\(address) --read-only").expect(
+                "replication", "unknown", "this login")
+            try await own.shell(
+                "\(standby.psql()) -Atc 'SELECT pid FROM pg_stat_wal_receiver' >receiver; kill -STOP $(cat receiver)")
+            let health = try await Health.of("postgresql://ann@\(address)")
+            try await primary.wait(until: "count(*) = 0 FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
+            try await own.shell("kill -CONT $(cat receiver)")
+            health.expect("writes", "failure", "no answer")
+            try await primary.wait(until: "count(*) = 0 FROM pg_tables WHERE tablename LIKE 'coordbench%'")
         }
     }
 
