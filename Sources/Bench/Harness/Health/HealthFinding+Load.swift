@@ -20,7 +20,7 @@ extension HealthFinding {
         return [
             HealthFinding(
                 .failure, .writes, "the first write got no answer: \(text)",
-                advice: "Read the leader's log, and check its disk.")
+                advice: "Check the leader's log and disk, and the replicas that it waits for.")
         ]
     }
 

@@ -36,7 +36,11 @@ extension HealthFinding {
         }
         let leaders = look.groups.flatMap(\.leaders).map(\.name)
         let isSplit = look.groups.contains { $0.scheme == .primary && $0.leaders.count > 1 }
-        let lacksQuorum = look.groups.contains { $0.scheme == .quorum && spare(in: $0).most < 0 }
+        // A leader may take a while to notice that it is alone.
+        let lacksQuorum = look.groups.contains { group in
+            group.scheme == .quorum
+                && (spare(in: group).most < 0 || group.members.allSatisfy { $0.isDown || $0.trouble != nil })
+        }
         let lead =
             if isSplit {
                 "\(few(leaders)) all take writes"

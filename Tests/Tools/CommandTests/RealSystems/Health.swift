@@ -31,7 +31,9 @@ struct Health: Decodable {
     func expect(_ subject: String, _ level: String, _ words: String, sourceLocation: SourceLocation = #_sourceLocation)
         -> Health
     {
-        let isFound = findings.contains { $0.subject == subject && $0.level == level && $0.found.contains(words) }
+        let isFound = findings.contains {
+            $0.subject == subject && $0.level == level && (words.isEmpty || $0.found.contains(words))
+        }
         #expect(isFound, "no \(level) on \(subject) with '\(words)': \(findings)", sourceLocation: sourceLocation)
         return self
     }
