@@ -34,7 +34,7 @@ struct LockSafetyTable {
             case .one: "one holder at a time"
             case .fenced: "two holders, but their fencing tokens can protect the data"
             case .unknown: "the trial didn't put the lock to the test"
-            case .exposed: "two holders and no token, as it warns when a lease or connection ends"
+            case .exposed: "two holders after a lease or connection had ended, and no token"
             case .broken: "a broken promise: two holders within their leases, or a bad token"
             }
         }
