@@ -136,8 +136,7 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
                     records: ledger.records(windowEnd: recorder.windowEnd), silences: ledger.silences)
                 if report.availability?.add(own) == nil { report.availability = own }
             }
-            report.partialOutages +=
-                recorder.partialOutages?.outages(windowNanoseconds: recorder.windowNanoseconds) ?? []
+            report.partialOutages += recorder.partialOutages
             if var own = recorder.silences {
                 own.end()
                 if report.silences?.add(own) == nil { report.silences = own }

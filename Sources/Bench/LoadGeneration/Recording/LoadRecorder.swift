@@ -44,7 +44,7 @@ package struct LoadRecorder {
     /// The times without service, over all turns; nil in the simulator and in a trial with faults.
     package var silences: Silences?
     /// Nil in the simulator.
-    package var partialOutages: PartialOutages?
+    var setbacks: PartialOutages?
     package var windowStart = UInt64.max
     package var windowEnd = UInt64.max
     /// Whether operations that end now belong to the current turn. False once the turn's unfinished operations have
@@ -57,7 +57,7 @@ package struct LoadRecorder {
     private(set) var earlierNanoseconds: UInt64 = 0
 
     /// The windows of all turns together, in nanoseconds.
-    package var windowNanoseconds: UInt64 { nanosecondsBefore &+ (windowEnd &- windowStart) }
+    var windowNanoseconds: UInt64 { nanosecondsBefore &+ (windowEnd &- windowStart) }
 
     mutating func beginWindow(at start: UInt64, nanoseconds: UInt64) {
         nanosecondsBefore = windowNanoseconds
@@ -117,16 +117,25 @@ package struct LoadRecorder {
 
     /// Records an operation that has failed, or that was served late, even if that was after the window.
     @inline(never)
-    private mutating func noteSetback(user: Int, isServed: Bool, sent: UInt64, received: UInt64) {
+    private mutating func noteSetback(failedKind: Int?, user: Int, sent: UInt64, received: UInt64) {
         guard let start = measured(from: sent, to: received)?.lowerBound else { return }
-        let (wait, offered) = (start..<sinceStart(received), account.offered)
-        let interval =
-            (min(received, windowEnd) &- windowStart &+ nanosecondsBefore &- earlierNanoseconds) / max(1, offered)
-        if isServed {
-            partialOutages?.serve(after: wait)
+        let wait = start..<sinceStart(received)
+        if let failedKind {
+            setbacks?.fail(kind: failedKind, user: user, after: wait)
         } else {
-            partialOutages?.fail(user: user, after: wait, interval: interval)
+            setbacks?.serve(after: wait)
         }
+    }
+
+    /// The times in which some operations weren't served.
+    package var partialOutages: [OutageRecord] {
+        setbacks?.outages { kind, span in
+            let timeline = kinds[kind].timeline
+            let last = min(UInt64(timeline.count), span.upperBound / timeline.intervalNanoseconds)
+            // An interval with a failure may have its answers on either side of that.
+            let whole = min(last, span.lowerBound / timeline.intervalNanoseconds + 1)..<last
+            return whole.reduce(0) { $0 &+ timeline.answerCount(in: Int($1)) }
+        } ?? []
     }
 
     /// Ends an outage, and counts for nothing else.
@@ -152,7 +161,7 @@ package struct LoadRecorder {
         case .answered, .declined:
             if !givenUp.isEmpty || missing.isAnyWaiting { served(party(client: client, user: user), at: received) }
             if received &- sent >= OutageRecord.noteworthyNanoseconds {
-                noteSetback(user: user, isServed: true, sent: sent, received: received)
+                noteSetback(failedKind: nil, user: user, sent: sent, received: received)
             }
             if isInWindow {
                 let (offset, latency) = (sinceStart(received), received &- intended)
@@ -179,7 +188,7 @@ package struct LoadRecorder {
             if case .declined = ending { kinds[kind].declined.record(received &- intended) }
             kinds[kind].service.record(received &- sent)
         case .failed(let error), .indeterminate(let error):
-            noteSetback(user: user, isServed: false, sent: sent, received: received)
+            noteSetback(failedKind: kind, user: user, sent: sent, received: received)
             if isInWindow { kinds[kind].timeline.recordError(atNanoseconds: sinceStart(received)) }
             if let wait = measured(from: intended, to: received) { silences?.fail(after: wait) }
             guard isCounted else { return waited(kind: kind, user: user, since: intended, until: received) }
@@ -251,5 +260,12 @@ package struct LoadRecorder {
             firstClient: firstClient, wakeLateness: wakeLateness, backPressureWait: backPressureWait,
             continuation: .init(windowNanoseconds: windowNanoseconds, pace: missing.pace),
             furtherAttempts: furtherAttempts)
+    }
+}
+
+extension Timeline {
+    /// A release or an abort has a latency, and is no completion.
+    fileprivate func answerCount(in interval: Int) -> UInt64 {
+        self[interval].completed > 0 ? self[interval].completed : histogram(ofInterval: interval).totalCount
     }
 }

@@ -51,7 +51,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
         (plan, share, recording, history) = (seat.plan, seat.share, seat.recording, service.history)
         (self.driver, self.service, self.calls, self.loop) = (driver, service, calls, loop)
         load = LoadMachine(seat, kinds: service.kinds.all, followUpKinds: service.kinds.followUps)
-        load.recorder.partialOutages = PartialOutages()
+        load.recorder.setbacks = PartialOutages()
         if plan.faults.isEmpty {
             load.recorder.silences = Silences(
                 from: seat.earlier.windowNanoseconds, shortest: OutageRecord.noteworthyNanoseconds / 2)

@@ -17,7 +17,8 @@ package struct DisruptionRecord: Sendable, Codable, Hashable {
 
     /// The longest noteworthy outages, in order. A trial with faults has its outages in its availability.
     package private(set) var outages: [OutageRecord]
-    /// The longest times in which some operations weren't served, whatever became of others, in order.
+    /// The longest times in which some operations weren't served, whatever became of others. One that ends `idle` is
+    /// the wait of an operation that failed.
     package private(set) var partialOutages: [OutageRecord]?
     /// The first changes.
     package private(set) var leaders: [LeaderChange]
@@ -35,7 +36,12 @@ package struct DisruptionRecord: Sendable, Codable, Hashable {
                 .sorted { $0.nanoseconds > $1.nanoseconds }.prefix(Self.most)
                 .sorted { $0.fromNanoseconds < $1.fromNanoseconds }
         }
-        (self.outages, self.partialOutages) = (longest(outages), longest(partialOutages))
+        // Many timeouts must not displace the failures. Those may go on after the window, however short they are in it.
+        let partial = partialOutages.uniqued()
+        let open = partial.filter { $0.end == .window }.sorted { $0.nanoseconds > $1.nanoseconds }.prefix(1)
+        self.outages = longest(outages)
+        self.partialOutages =
+            longest(partial.filter { $0.end == .served }) + longest(partial.filter { $0.end == .idle }) + open
         (self.leaders, self.inDoubt) = (Array(leaders.prefix(Self.most)), inDoubt)
     }
 
@@ -69,7 +75,19 @@ extension TrialRecord {
     /// A partition's other side is meant to fail, and a lock's users are meant to wait.
     private var partialOutages: [OutageRecord] {
         guard let all = disruptions?.partialOutages, !all.isEmpty, sides.count < 2 else { return [] }
-        return all.filter { ($0.hasFailures || plan.family != .locks) && isUnusual($0) }
+        let silences = ((sides.first ?? []).flatMap { $0.outages ?? [] } + (disruptions?.outages ?? []))
+            .filter { $0.nanoseconds >= OutageRecord.noteworthyNanoseconds }
+        // A request that was lost in a failover waits for its timeout, which says nothing about the servers.
+        func isSwallowed(_ wait: OutageRecord) -> Bool {
+            wait.end == .idle
+                && silences.contains {
+                    $0.fromNanoseconds <= wait.fromNanoseconds &+ 250_000_000
+                        && wait.fromNanoseconds <= $0.toNanoseconds
+                }
+        }
+        return all.filter {
+            $0.end == .window || (($0.hasFailures || plan.family != .locks) && isUnusual($0) && !isSwallowed($0))
+        }
     }
 
     /// The longest time in which some operations weren't served, if it is clearly longer than any in which none was.
@@ -78,6 +96,9 @@ extension TrialRecord {
         return partialOutages.filter { $0.nanoseconds > whole + max(whole / 4, OutageRecord.noteworthyNanoseconds) }
             .max { $0.nanoseconds < $1.nanoseconds }
     }
+
+    /// Whether no answers show that the last failures on running servers have ended.
+    package var endsWithFailures: Bool { plan.subject.sharesServers && partialOutages.contains { $0.end == .window } }
 
     /// The longest time in which no operation was served.
     private var longestSilence: Outage? {
@@ -104,7 +125,7 @@ extension TrialRecord {
         let isOpen = last.contains { $0.end == .window && ($0.hasFailures || $0.nanoseconds >= least) }
         return Outage(
             nanoseconds: partialOutage?.nanoseconds ?? whole.nanoseconds, isUnended: whole.isUnended || isOpen,
-            isLowerBound: whole.isLowerBound)
+            isLowerBound: partialOutage.map { $0.end == .idle } ?? whole.isLowerBound)
     }
 
     /// Whether the clients have noticed anything of a drill: an error, a change of leader or an unusual wait.

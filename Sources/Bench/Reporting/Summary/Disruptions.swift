@@ -67,7 +67,7 @@ enum Disruptions {
             "\($0.leader) was leader from about second \(HumanUnits.fixed(Double($0.afterNanoseconds) / 1e9, 1))"
         }
         return
-            "\(Array(named).listed())\(changes.count > most ? "; \(changes.count - most) more changes followed" : "")."
+            "\(Array(named).listed())\(changes.count > most ? "; more changes followed" : "")."
     }
 
     private static func losses(of record: TrialRecord) -> String {
