@@ -325,7 +325,7 @@ let package = Package(
             ],
             exclude: [
                 "first_screen.py", "Lies/products", "OwnSystems/store.py", "RealSystems/bystander.py",
-                "RealSystems/small_store.py",
+                "RealSystems/slow_link.py", "RealSystems/small_store.py",
                 "RealSystems/split_brain.py",
             ]),
     ],
