@@ -47,7 +47,7 @@ struct PartialOutageTests {
         fail(user: 0, from: 1_000, to: 1_001)
         fail(user: 1, from: 9_000, to: 9_001)
         fail(user: 2, from: 1_200, to: 16_200)
-        seen.serve(after: UInt64.milliseconds(1_210)..<UInt64.milliseconds(2_300))
+        seen.serve(after: UInt64.milliseconds(1_400)..<UInt64.milliseconds(2_300))
         #expect(try #require(longest(writes: Array(stride(from: 2_300, to: 30_000, by: 10)))) == (1_300, .served))
         #expect(seen.outages { _, _ in 1 }.contains { $0.end == .idle && $0.nanoseconds == .seconds(15) })
     }

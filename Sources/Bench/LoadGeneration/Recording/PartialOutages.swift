@@ -56,7 +56,7 @@ struct PartialOutages {
         if wait.count > longestWait.count { longestWait = wait }
         let place = bursts.lastIndex {
             $0.starts.lowerBound <= wait.lowerBound
-                && wait.lowerBound <= $0.starts.upperBound + OutageRecord.noteworthyNanoseconds
+                && wait.lowerBound <= $0.starts.upperBound + Self.gap
         }
         if let place { bursts[place].end = max(bursts[place].end, wait.upperBound) }
     }
