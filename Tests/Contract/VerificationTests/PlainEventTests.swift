@@ -11,6 +11,8 @@ struct PlainEventTests {
         (false, "{:time 98765432109876 :index 12345678 :process 7654321 :type :fail :f :read :value [:abcdefgz 90]}"),
         (true, #"{"process": 1, "type": "info", "f": "read", "key": null, "value": [null, "a", 5], "time": 9}"#),
         (false, "{:type :fail :node \"n1\" :f :write :error [:timeout \"no answer\"] :value 3 :process 2}"),
+        (false, "{:value[1 2] :key\"k\" :f :cas, :process 3, :type :ok, :time 12345678901234}"),
+        (true, #"{"process":1,"type":"ok","f":"write","value":[3,4],"index":12345678901234}"#),
         (true, #"{"node": "n2", "process": 1, "type": "ok", "f": "read", "error": null, "value": 4}"#),
     ]
 
@@ -30,11 +32,30 @@ struct PlainEventTests {
             "\(values) \(event.type) \(event.function) \([event.verb]) \(event.hasValue) \([event.time, event.index])"
     }
 
+    @Test("a comment is never read as a value, wherever a chunk ends")
+    func comments() throws {
+        let text = Array(
+            """
+            {:process 0, :type :invoke, :f :write :value 1}\(String(repeating: " ", count: 1 << 16))
+            {:process 0, :type :ok, :f :write :value 1}
+            {:process 0, :type :invoke, :f :read, :value ; once x
+             nil}
+            {:process 0, :type :ok, :f :read, :value ; once 1 :index
+             2}\(String(repeating: " ", count: 20))
+            """.utf8)
+        for end in (text.count - 200)..<text.count {
+            var chunks = [Array(text[end...]), Array(text[..<end])]
+            let history = try HistoryReader(model: .register).read { chunks.popLast() ?? [] }
+            #expect(history.operations.map(\.result) == [0, 2], "\(end)")
+        }
+    }
+
     @Test("whatever it takes of a damaged event, the general reader reads the same way", arguments: events)
     func agrees(isJSON: Bool, text: String) throws {
-        var (random, taken) = (SeededGenerator(seed: 1), 0)
+        // Each event meets the layout that the damaged ones before it have left.
+        var (random, taken, layout) = (SeededGenerator(seed: 1), 0, EventLayout())
         let alphabet = Array("{}[]():;,\"\\#_-+.019/`azéNenilt \n\t".utf8)
-        for round in 0..<1_500 {
+        for round in 0..<4_000 {
             var bytes = Array(text.utf8)
             for _ in 0..<(round == 0 ? 0 : 1 + random.below(2)) {
                 let place = random.below(bytes.count)
@@ -43,7 +64,8 @@ struct PlainEventTests {
             }
             let (quick, general) = (HistoryBytes(of: bytes), HistoryBytes(of: bytes))
             var (quickReader, quickNotes) = (DataReader(quick, isJSON: isJSON), Self.earlierNotes)
-            guard let event = quickReader.usualEvent(&quickNotes) else {
+            var event = HistoryEvent(line: 1)
+            guard quickReader.readUsual(&event, &layout, &quickNotes) else {
                 #expect(round > 0)
                 continue
             }

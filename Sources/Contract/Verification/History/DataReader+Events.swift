@@ -2,61 +2,86 @@
 //
 // It reports no error. It gives up at anything unusual and at the end of the chunk, and the event is then read as a map.
 extension DataReader {
-    private enum Field: UInt8 { case process, type, function, value, time, index, key }
+    private typealias Field = EventLayout.Field
 
     /// The most bytes of such an event, which keeps it within the limits of a value.
     private static let longestEvent = 1 << 19
 
     /// Consumes the next event if its process, time and index are integers, and its type and function are in lower case.
     /// Each of its other fields must be one of the ``HistoryNotes/skippedFields``.
-    mutating func usualEvent(_ notes: inout HistoryNotes) -> HistoryEvent? {
+    ///
+    /// - Parameter event: an event without fields, which is valid afterwards only if the result is true.
+    mutating func readUsual(_ event: inout HistoryEvent, _ layout: inout EventLayout, _ notes: inout HistoryNotes)
+        -> Bool
+    {
         let (start, isLastChunk) = (bytes.scanner, bytes.isLastChunk)
         bytes.isLastChunk = true
         defer { bytes.isLastChunk = isLastChunk }
         elementsLeft = Self.mostElements
         var (scanner, skipped) = (start, 0)
-        guard let event = event(&scanner, notes, &skipped), scanner.place &- start.place <= Self.longestEvent else {
+        guard readFields(&scanner, into: &event, &layout, &notes, &skipped),
+            scanner.place &- start.place <= Self.longestEvent
+        else {
             bytes.scanner = start
-            return nil
+            return false
         }
         bytes.scanner = scanner
-        for _ in 0..<skipped { notes.count(.unknownField, line: event.line) }
-        return event
+        if skipped > 0 { notes.count(.unknownField, line: event.line, times: skipped) }
+        return true
     }
 
     @inline(__always)
-    private mutating func event(
-        _ scanner: inout TokenScanner, _ notes: borrowing HistoryNotes, _ skipped: inout Int
-    ) -> HistoryEvent? {
-        guard scanner.skip("{") else { return nil }
-        var event = HistoryEvent(
-            client: nil, type: .info, function: "", value: .null, hasValue: false, line: scanner.line)
-        // One bit for each known field, and then for each skipped one.
-        var seen: UInt64 = 0
-        var needsValue = false
-        scanner.skipBlank()
+    private mutating func readFields(
+        _ scanner: inout TokenScanner, into event: inout HistoryEvent, _ layout: inout EventLayout,
+        _ notes: inout HistoryNotes, _ skipped: inout Int
+    ) -> Bool {
+        guard scanner.skip("{") else { return false }
+        var (seen, number, needsValue) = (UInt64(0), 0, false)
         while !scanner.skip("}") {
-            let start = scanner.place
-            let bit: UInt64
-            if let field = scanner.name().flatMap(Self.field) {
-                guard scanner.skipToValue(), read(field, &scanner, into: &event) else { return nil }
-                bit = 1 &<< UInt64(field.rawValue)
+            let field: Field
+            if let known = layout.skipLead(number, &scanner) {
+                field = known
+                scanner.skipBlank()
             } else {
-                scanner.place = start
-                guard let place = scanner.otherName().flatMap(notes.place(ofSkippedField:)), scanner.skipToValue(),
-                    skipValue(&scanner)
-                else { return nil }
-                bit = 256 << place
-                skipped += 1
-                // A field that is no remark may hold the value under another name.
-                if !notes.skippedFields[place].isRemark { needsValue = true }
+                var ahead = scanner
+                let found = Self.readLead(number, &ahead, &layout, &notes)
+                (scanner.place, scanner.line) = (ahead.place, ahead.line)
+                if case .end = found { break }
+                guard case .field(let other) = found else { return false }
+                field = other
             }
-            guard seen & bit == 0 else { return nil }
-            seen |= bit
-            scanner.skipBlank()
+            guard seen & field.bit == 0, read(field, &scanner, into: &event) else { return false }
+            (seen, number) = (seen | field.bit, number &+ 1)
+            if case .skipped(_, let isRemark) = field {
+                (skipped, needsValue) = (skipped &+ 1, needsValue || !isRemark)
+            }
         }
-        // The first three fields are required.
-        return seen & 7 == 7 && (event.hasValue || !needsValue) ? event : nil
+        let required = Field.process.bit | Field.type.bit | Field.function.bit
+        return seen & required == required && (event.hasValue || !needsValue)
+    }
+
+    private enum Lead { case field(Field), end, unusual }
+
+    /// Moves past the closing brace, or to the value of the next field, whose lead it remembers.
+    @inline(never)
+    private static func readLead(
+        _ number: Int, _ scanner: inout TokenScanner, _ layout: inout EventLayout, _ notes: inout HistoryNotes
+    ) -> Lead {
+        let start = scanner
+        scanner.skipBlank()
+        if scanner.skip("}") { return .end }
+        let name = scanner.place
+        var field = scanner.name().flatMap(Self.field)
+        if field == nil {
+            scanner.place = name
+            guard let other = scanner.otherName(), let place = notes.place(ofSkippedField: other) else {
+                return .unusual
+            }
+            field = .skipped(place: UInt8(place), isRemark: notes.skippedFields[place].isRemark)
+        }
+        guard let field, scanner.skipToValue() else { return .unusual }
+        layout.remember(field, number, from: start, to: scanner)
+        return .field(field)
     }
 
     @inline(__always)
@@ -73,6 +98,23 @@ extension DataReader {
         }
     }
 
+    /// The verbs that most events have. Any other makes the event unusual.
+    @inline(__always)
+    private static func verb(_ name: UInt64) -> HistoryModel.Verb? {
+        switch name {
+        case packed("read"): .read
+        case packed("write"): .write
+        case packed("cas"): .cas
+        case packed("get"): .get
+        case packed("put"): .put
+        case packed("delete"): .delete
+        case packed("append"): .append
+        case packed("acquire"): .acquire
+        case packed("release"): .release
+        default: nil
+        }
+    }
+
     @inline(__always)
     private mutating func read(_ field: Field, _ scanner: inout TokenScanner, into event: inout HistoryEvent) -> Bool {
         switch field {
@@ -85,23 +127,29 @@ extension DataReader {
             default: return false
             }
         case .function:
-            guard let name = scanner.name(), let place = Self.packedVerbs.firstIndex(of: name) else { return false }
-            (event.function, event.verb) = (Self.verbs[place].rawValue, Self.verbs[place])
-        case .value, .key:
-            guard let value = value(&scanner) else { return false }
-            if field == .value {
-                (event.value, event.hasValue) = (value, true)
-            } else if !value.isNull {
-                event.key = value
+            guard let verb = scanner.name().flatMap(Self.verb) else { return false }
+            event.verb = verb
+        case .value:
+            var ahead = scanner
+            if ahead.skip("["), let first = ahead.plainValue(), !ahead.skipBlank(), let second = ahead.plainValue(),
+                ahead.skip("]")
+            {
+                scanner = ahead
+                event.setValue(first, second)
+            } else {
+                guard let value = value(&scanner) else { return false }
+                event.setValue(value)
             }
+        case .key:
+            guard let value = value(&scanner) else { return false }
+            if !value.isNull { event.key = value }
+        case .skipped: return skipValue(&scanner)
         case .process, .time, .index:
             guard let number = scanner.shortInteger() else { return false }
-            if field == .process {
-                event.client = .integer(number)
-            } else if field == .time {
-                event.time = number
-            } else {
-                event.index = number
+            switch field {
+            case .process: event.client = .integer(number)
+            case .time: event.time = number
+            default: event.index = number
             }
         }
         return true
@@ -119,21 +167,11 @@ extension DataReader {
     @inline(__always)
     private mutating func value(_ scanner: inout TokenScanner) -> DataValue? {
         if let plain = scanner.plainValue() { return plain }
-        var ahead = scanner
-        if ahead.skip("["), let first = ahead.plainValue(), !ahead.skipBlank(), let second = ahead.plainValue(),
-            ahead.skip("]")
-        {
-            scanner = ahead
-            return .list([first, second])
-        }
         bytes.scanner = scanner
         guard let value = try? value(depth: 1), !value.isDiscarded else { return nil }
         (scanner.place, scanner.line) = (bytes.scanner.place, bytes.scanner.line)
         return value
     }
-
-    private static let verbs = HistoryModel.Verb.allCases
-    private static let packedVerbs = verbs.map { $0.rawValue.utf8.reduce(UInt64(0)) { $0 << 8 | UInt64($1) } }
 }
 
 extension TokenScanner {
@@ -175,11 +213,10 @@ extension TokenScanner {
         return skip("\"") ? UnsafeBufferPointer(rebasing: bytes[start..<place &- 1]) : nil
     }
 
-    /// Moves from the end of a field's name to its value.
+    /// Moves from the end of a field's name to its value. It fails in a comment that the buffer cuts off.
     @inline(__always)
     fileprivate mutating func skipToValue() -> Bool {
         guard !isJSON || skip(":") else { return false }
-        skipBlank()
-        return true
+        return !skipBlank()
     }
 }

@@ -9,8 +9,8 @@ enum DataValue: Hashable, Sendable {
     case null
     case boolean(Bool)
     case integer(Int64)
-    /// A number that isn't a 64-bit integer, in the canonical form of ``DecimalNumber``.
-    case number(String)
+    /// A number that isn't a 64-bit integer, in the canonical form of ``DecimalNumber``. The box keeps all values small.
+    indirect case number(String)
     case text([UInt8])
     /// A keyword with its colon, a symbol, a character, or a number that the format doesn't know.
     case symbol([UInt8])
@@ -40,6 +40,12 @@ enum DataValue: Hashable, Sendable {
     /// Whether it is nil. This is quicker than a comparison.
     var isNull: Bool {
         if case .null = self { true } else { false }
+    }
+
+    /// The same as `==`, and quicker for integers.
+    @inline(__always)
+    func isSame(as other: DataValue) -> Bool {
+        if case .integer(let own) = self, case .integer(let others) = other { own == others } else { self == other }
     }
 
     /// The placeholder for a value that `#_` discards.

@@ -61,7 +61,7 @@ struct HistoryBuilder {
             tuples.wait(event)
             if tuples.isKeyed != nil { try addWaiting() }
         } else {
-            if event.client != nil { tuples.see(event) }
+            if tuples.isKeyed == false, event.client != nil { tuples.see(event) }
             try take(event)
         }
     }
@@ -75,7 +75,7 @@ struct HistoryBuilder {
         guard let process = event.client else { return notes.count(.nemesis, line: event.line) }
         events += 1
         if event.type == .invoke {
-            if let before = open[process] {
+            if open.contains(process), let before = open[process] {
                 throw HistoryError(
                     line: event.line,
                     "process \(process) begins an operation while the one of line \(before.line) is under way",
@@ -107,9 +107,13 @@ struct HistoryBuilder {
         if verb.sendsValue, let suspect = event.suspect {
             throw HistoryFields.misnamed("value", as: suspect, line: event.line)
         }
-        var (key, value, isTuple) = (event.key, event.value, false)
-        if key == nil, tuples.isKeyed == true, let elements = TupleReading.tuple(value, event.verb) {
-            (key, value, isTuple) = (elements[0], elements[1], true)
+        let key: DataValue?
+        let value: DataValue
+        let isTuple: Bool
+        if event.key == nil, tuples.isKeyed == true, let tuple = event.tuple {
+            (key, value, isTuple) = (tuple.key, tuple.value, true)
+        } else {
+            (key, value, isTuple) = (event.key, event.value, false)
         }
         if model == .mutex, value != .null || isTuple {
             notes.count(isTuple ? .lockPair : .lockValue, line: event.line)
@@ -140,11 +144,14 @@ struct HistoryBuilder {
                 isMismatch ? .mismatch : event.type == .fail ? .failed : .indeterminate
             return try append(begun, answering: .null, outcome, process, line: event.line)
         }
-        var (key, answer) = (event.key, event.value)
-        if begun.isTuple, let elements = TupleReading.tuple(answer, event.verb) {
-            (key, answer) = (elements[0], elements[1])
+        let key: DataValue?
+        let answer: DataValue
+        if begun.isTuple, let tuple = event.tuple {
+            (key, answer) = (tuple.key, tuple.value)
+        } else {
+            (key, answer) = (event.key, event.value)
         }
-        if let key, let asked = begun.key, key != asked {
+        if let key, let asked = begun.key, !key.isSame(as: asked) {
             throw HistoryError(
                 line: event.line, "process \(process) ends on key \(key) but began on key \(asked)",
                 remedy: "the events of line \(begun.line) and of this one don't belong together")
@@ -154,12 +161,14 @@ struct HistoryBuilder {
             if let suspect = event.suspect { throw HistoryFields.misnamed("value", as: suspect, line: event.line) }
             notes.count(.missingValue, line: event.line)
         }
-        if answer == .boolean(false), begun.verb == .acquire || (begun.verb == .cas && begun.value != answer) {
+        if case .boolean(false) = answer, begun.verb == .acquire || (begun.verb == .cas && begun.value != answer) {
             throw HistoryError(
                 line: event.line, "\(begun.verb == .cas ? "a cas" : "an acquire") that is :ok with the value false",
                 remedy: "an operation that changed nothing ends with :fail")
         }
-        if begun.verb.sendsValue, answer != begun.value { takeWritten(answer, into: &begun, line: event.line) }
+        if begun.verb.sendsValue, !answer.isSame(as: begun.value) {
+            takeWritten(answer, into: &begun, line: event.line)
+        }
         try append(begun, answering: answer, .ok, process, line: event.line)
     }
 
@@ -175,7 +184,7 @@ struct HistoryBuilder {
 
     /// An `:info` often has a reason for its value, so that counts only if the invocation had none.
     private mutating func takeUncertain(_ event: HistoryEvent, into begun: inout Open) {
-        let value = begun.isTuple ? TupleReading.tuple(event.value, event.verb)?[1] ?? event.value : event.value
+        let value = begun.isTuple ? event.tuple?.value ?? event.value : event.value
         guard value != begun.value, value != .null, !value.isStatus else { return }
         guard begun.value == .null else { return notes.count(.keptValue, line: event.line) }
         takeWritten(value, into: &begun, line: event.line)
@@ -210,6 +219,10 @@ struct HistoryBuilder {
                 remedy: "that flag is for reads, writes and cas; begin the history with a write instead")
         }
         if operation.outcome == .indeterminate, operation.kind != .get { notes.count(.unanswered, line: line) }
+        // Each growth copies the operations and touches new pages, so it is rare. Untouched pages cost no memory.
+        if operations.count == operations.capacity {
+            operations.reserveCapacity(min(4 * operations.count, reader.limit))
+        }
         operations.append(operation)
     }
 

@@ -13,25 +13,74 @@ struct HistoryEvent {
         }
     }
 
+    /// The texts of an unusual event. They are in an object, because each event is copied several times.
+    private final class Texts {
+        let function: String
+        let suspect: String?
+        let time: String?
+
+        init(function: String, suspect: String?, time: String?) {
+            (self.function, self.suspect, self.time) = (function, suspect, time)
+        }
+    }
+
     /// The process, by its number or name; nil if it is no client.
     var client: DataValue?
     var type: EventType
-    var function: String
     /// The operation that `function` names, if any model has it.
     var verb: HistoryModel.Verb?
-    var value: DataValue
     /// Whether the event has a value, be it nil.
-    var hasValue = true
-    /// An unknown field that may hold the value that the event lacks.
-    var suspect: String?
+    var hasValue = false
     var key: DataValue?
     /// Nanoseconds, if the event has a time.
     var time: Int64?
-    /// The time as it was written, if it is no bare whole number.
-    var timeText: String?
     /// The event's index in the history, if given.
     var index: Int64?
     var line: Int
+    /// The value, or the two elements of a list, which then needs no allocation.
+    private var first = DataValue.null
+    private var second: DataValue?
+    private var texts: Texts?
+
+    /// An event whose fields are still to be set.
+    init(line: Int) { (type, self.line) = (.info, line) }
+
+    /// An event without a value.
+    init(process: DataValue, type: EventType, function: String, line: Int) {
+        (client, self.type, self.line) = (Self.client(process, doing: function), type, line)
+        verb = HistoryModel.Verb(rawValue: function)
+        if verb == nil { texts = Texts(function: function, suspect: nil, time: nil) }
+    }
+
+    var function: String { texts?.function ?? verb?.rawValue ?? "" }
+    /// An unknown field that may hold the value that the event lacks.
+    var suspect: String? { texts?.suspect }
+    /// The time as it was written, if it is no bare whole number.
+    var timeText: String? { texts?.time }
+
+    /// The value; null if the event has none.
+    var value: DataValue { second.map { .list([first, $0]) } ?? first }
+
+    /// Sets the value, or with two arguments a list of them.
+    @inline(__always)
+    mutating func setValue(_ first: consuming DataValue, _ second: consuming DataValue? = nil) {
+        (self.first, self.second, hasValue) = (first, second, true)
+    }
+
+    /// The value as a key and that key's value, if it has such a shape.
+    @inline(__always)
+    var tuple: (key: DataValue, value: DataValue)? {
+        guard let second else { return tupleOfList }
+        // A plain `[old new]` is no key with its value.
+        return verb == .cas && second.elements == nil ? nil : (first, second)
+    }
+
+    private var tupleOfList: (key: DataValue, value: DataValue)? {
+        guard let elements = first.elements else { return nil }
+        if verb == .cas, elements.count == 3 { return (elements[0], .list([elements[1], elements[2]])) }
+        guard elements.count == 2, verb != .cas || elements[1].elements != nil else { return nil }
+        return (elements[0], elements[1])
+    }
 
     /// The client that a process is. The nemesis is none, and neither is a named process that does something which no
     /// model knows.
@@ -56,13 +105,12 @@ extension HistoryEvent {
         default: throw Self.missing("process", "which process did it", fields)
         }
         self.type = try EventType(parsing: type, line: fields.line)
-        (self.function, verb) = (function, HistoryModel.Verb(rawValue: function))
-        value = fields["value"] ?? .null
-        hasValue = fields["value"] != nil
-        suspect = hasValue ? nil : fields.suspect
+        verb = HistoryModel.Verb(rawValue: function)
+        if let value = fields["value"] { setValue(value) }
         key = fields["key"] == .null ? nil : fields["key"]
         time = Self.integer(fields["time"], fields.line, &notes)
-        if time == nil, let other = fields["time"], other != .null { timeText = other.word ?? other.description }
+        let timeText = fields["time"].flatMap { time != nil || $0.isNull ? nil : $0.word ?? $0.description }
+        texts = Texts(function: function, suspect: hasValue ? nil : fields.suspect, time: timeText)
         index = Self.integer(fields["index"], fields.line, &notes)
         guard client != nil else { return }
         notes.skip(unknownOf: fields)

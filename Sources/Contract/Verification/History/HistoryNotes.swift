@@ -43,9 +43,9 @@ struct HistoryNotes {
     /// The assumptions about the history as a whole.
     var assumptions: [String] = []
 
-    mutating func count(_ kind: Kind, line: Int) {
+    mutating func count(_ kind: Kind, line: Int, times: Int = 1) {
         if counts[kind.rawValue] == 0 || line < firstLines[kind.rawValue] { firstLines[kind.rawValue] = line }
-        counts[kind.rawValue] += 1
+        counts[kind.rawValue] += times
     }
 
     mutating func skip(unknownOf fields: HistoryFields) {

@@ -140,7 +140,7 @@ public struct HistoryReader {
     }
 
     private func readMaps(_ reader: DataReader, into history: inout HistoryBuilder) throws(HistoryError) {
-        var reader = reader
+        var (reader, layout) = (reader, EventLayout())
         let bytes = reader.bytes
         var isInList = try bytes.peek().map("[(".utf8.contains) == true
         if isInList { bytes.advance() }
@@ -157,11 +157,12 @@ public struct HistoryReader {
                 isInList = false
                 continue
             }
-            if let event = reader.usualEvent(&history.notes) {
+            let line = bytes.line
+            var event = HistoryEvent(line: line)
+            if reader.readUsual(&event, &layout, &history.notes) {
                 try history.add(event)
                 continue
             }
-            let line = bytes.line
             guard let value = try reader.next(), !value.isDiscarded else { continue }
             try history.add(value, line: line)
         }

@@ -38,9 +38,8 @@ struct LogLines {
             Int64(String(decoding: text[words.process], as: UTF8.self)).map { .integer($0) }
             ?? .symbol(text[words.process].filter { $0 != UInt8(ascii: "\"") })
         var event = HistoryEvent(
-            client: HistoryEvent.client(process, doing: function),
-            type: try HistoryEvent.EventType(parsing: type, line: line), function: function,
-            verb: HistoryModel.Verb(rawValue: function), value: .null, line: line)
+            process: process, type: try HistoryEvent.EventType(parsing: type, line: line), function: function,
+            line: line)
         // The nemesis logs any text as its value.
         if event.client != nil { try Self.readValue(text[words.function.upperBound...], into: &event, &notes) }
         return event
@@ -51,8 +50,7 @@ struct LogLines {
     ) throws(HistoryError) {
         var reader = DataReader(HistoryBytes(of: Array(text)), isJSON: false)
         do {
-            let value = try reader.next()
-            (event.value, event.hasValue) = (value ?? .null, value != nil)
+            if let value = try reader.next() { event.setValue(value) }
             try reader.bytes.skipSpace()
             if event.type == .ok || event.type == .invoke, try reader.bytes.peek() != nil {
                 notes.count(.trailingText, line: event.line)

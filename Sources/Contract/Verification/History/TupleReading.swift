@@ -25,19 +25,19 @@ struct TupleReading {
         waiting.append(event)
         if waiting.count == Self.mostWaiting { isKeyed = true }
         guard event.type == .invoke, event.client != nil else { return }
-        guard event.key == nil, let tuple = Self.tuple(event.value, event.verb) else {
+        guard event.key == nil, let tuple = event.tuple else {
             isKeyed = false
             return
         }
         hadPair = true
         let isRead = event.verb?.kind == .get
-        if (isRead && tuple[1] == .null) || event.value.elements?.count == 3 { (isKeyed, isProved) = (true, true) }
+        if (isRead && tuple.value.isNull) || event.value.elements?.count == 3 { (isKeyed, isProved) = (true, true) }
     }
 
     /// Notes an event that is read after the question was decided.
     mutating func see(_ event: HistoryEvent) {
         guard isKeyed == false, !hadPair, event.key == nil, event.type == .invoke else { return }
-        hadPair = Self.tuple(event.value, event.verb) != nil
+        hadPair = event.tuple != nil
     }
 
     /// How lists of two were read, unless the history proves that they have keys; nil if it has none.
@@ -53,17 +53,5 @@ struct TupleReading {
         isKeyed = isKeyed ?? true
         defer { waiting = [] }
         return waiting
-    }
-
-    /// Splits an argument into key and value, if it has that shape.
-    static func tuple(_ value: DataValue, _ verb: HistoryModel.Verb?) -> [DataValue]? {
-        guard let elements = value.elements else { return nil }
-        if verb == .cas, elements.count == 3 {
-            return [elements[0], .list([elements[1], elements[2]])]
-        }
-        guard elements.count == 2 else { return nil }
-        // A plain `[old new]` isn't a key-value pair.
-        if verb == .cas, elements[1].elements == nil { return nil }
-        return elements
     }
 }

@@ -15,6 +15,13 @@ struct ValueMap<Element> {
         return place < small.count ? small[place] : nil
     }
 
+    /// Whether the key has an element, which isn't copied for that.
+    @inline(__always)
+    func contains(_ key: DataValue) -> Bool {
+        guard let place = Self.place(of: key) else { return others.index(forKey: key) != nil }
+        return place < small.count && small[place] != nil
+    }
+
     /// Adds an element under a key that has none.
     mutating func insert(_ element: consuming Element, at key: DataValue) {
         count += 1
