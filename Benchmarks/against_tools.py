@@ -163,21 +163,16 @@ def redis(servers: contextlib.ExitStack) -> list[Case]:
         while "cluster_state:ok" not in shell(f"redis-cli -p {port} cluster info"):
             time.sleep(0.2)
 
-    def benchmark(threads: int) -> Callable[[int], Figures]:
-        def run(clients: int) -> Figures:
-            load = f"-c {clients} -n {40_000 * min(clients, 4)} -r 1000 -d 256 -t set"
-            output = shell(f"redis-benchmark --cluster -p {ports[0]} --threads {threads} {load} --csv")
-            row = next(csv.reader(output.splitlines()[-1:]))
-            return float(row[1]), float(row[2]) / 1e3
-
-        return run
+    # With several threads the tool notices its end up to 250 ms late, which would understate its rate.
+    def benchmark(clients: int) -> Figures:
+        load = f"-c {clients} -n {40_000 * min(clients, 4)} -r 1000 -d 256 -t set"
+        output = shell(f"redis-benchmark --cluster -p {ports[0]} --threads 1 {load} --csv")
+        row = next(csv.reader(output.splitlines()[-1:]))
+        return float(row[1]), float(row[2]) / 1e3
 
     # A connection of the tool stays with one node, so a single client of the driver does too.
     load, alone = f"redis[mode=cluster] --connect 127.0.0.1:{ports[0]} --mix put", "--key-prefix {bench}"
-    return [
-        Case("Redis Cluster put, redis-benchmark with 1 thread", load, benchmark(1), alone),
-        Case("Redis Cluster put, redis-benchmark with 3 threads", load, benchmark(3), alone),
-    ]
+    return [Case("Redis Cluster put, redis-benchmark", load, benchmark, alone)]
 
 
 def driver(program: Path, arguments: str, clients: int) -> Figures:

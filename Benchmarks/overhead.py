@@ -1,10 +1,19 @@
-"""Measures what the harness adds to its rows, and prints the table of Documentation/figures.md.
+"""Measures what the harness adds to its rows, and prints a table of ratios.
 
     python3 Benchmarks/overhead.py .build/release/coordbench [--rounds N] [--earlier REVISION] [PART ...]
 
 It needs etcd, h2load, redis-server, redis-benchmark and clang. Each ratio is the median over the rounds, with its
-range. Where two programs are compared, they take turns. The parts are floor, check, processor, etcd, server,
-generator and simulator.
+range. Where two programs are compared, they take turns. With three rounds, all parts take about six minutes:
+
+    floor      raft's and 2pc's latency, against their messages and syncs alone
+    check      the time to read a history, against the time to judge it
+    processor  the generator's processor time, against redis-benchmark's
+    etcd       raft against etcd
+    server     unreplicated against Redis
+    generator  the generator's rate, against redis-benchmark's
+    simulator  its steps a second, against an earlier build's
+
+It starts its own servers. For a run on yours, see the column generator_cpu_us_per_op of results.csv.
 
 --earlier adds a column for another revision, and the part simulator needs it. That revision is built once, in about ten
 minutes, and kept in .build/overhead. A program's path will do too, if it was built with the same optimisations.
@@ -247,7 +256,8 @@ def cells(bench: Bench, measure: Measure, programs: list[str], rounds: int) -> l
             bench.validity, bench.is_other_first = validity[place], number % 2 == 1
             ratios[place].append(measure(program))
     valid = f"{sum(validity[0])} of {len(validity[0])}" if validity[0] else "–"
-    return [f"{statistics.median(own):.2f} ({min(own):.2f} to {max(own):.2f})" for own in ratios] + [valid]
+    ranges = [f" ({min(own):.2f} to {max(own):.2f})" if rounds > 1 else "" for own in ratios]
+    return [f"{statistics.median(own):.2f}{spread}" for own, spread in zip(ratios, ranges, strict=True)] + [valid]
 
 
 def print_tables(bench: Bench, program: str, parts: list[str], rounds: int) -> None:
