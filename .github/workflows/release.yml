@@ -1,0 +1,48 @@
+# Builds the Debian package and the archive for a tag, and attaches them to its release.
+name: release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+jobs:
+  build:
+    runs-on: ubuntu-latest
+    # The program needs a glibc at least as new as that of its build.
+    container: swift:6.3-bookworm
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - name: Trust the checkout
+        # It belongs to another user than the container's, and the version comes from git.
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Build
+        run: Packaging/build packages
+      - name: Try the archive
+        run: |
+          mkdir unpacked
+          tar -xzf packages/*.tar.gz -C unpacked --strip-components=1
+          unpacked/bin/coordbench simulate raft --seeds 1..3
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: packages
+  publish:
+    needs: build
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+          path: packages
+      - name: Attach the files
+        run: |
+          cd packages
+          sha256sum -- *.deb *.tar.gz >SHA256SUMS
+          gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1 || gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes
+          gh release upload "$GITHUB_REF_NAME" --clobber -- *.deb *.tar.gz SHA256SUMS
