@@ -318,9 +318,10 @@ let package = Package(
         .testTarget(
             name: "CommandTests",
             dependencies: [
-                "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Harness", "Isolation", "KeyValue",
-                "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records",
-                "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText", "Verification", "Workload",
+                "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Gates", "Harness", "Isolation", "KeyValue",
+                "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP",
+                "Records", "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText", "Verification",
+                "Workload",
                 .product(name: "Yams", package: "Yams"),
             ],
             exclude: [

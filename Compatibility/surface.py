@@ -134,7 +134,7 @@ def of_commands(program: Program, folder: Path) -> set[str]:
     lines |= {f"column {name}" for name in header}
     lines |= {f"column-number {number} {name}" for number, name in enumerate(header, 1)}
     # A test keeps this page equal to the registry of metrics.
-    page = (program.checkout / "Documentation/metrics.md").read_text()
+    page = next((program.checkout / "Documentation").rglob("metrics.md")).read_text()
     for cell in re.findall(r"^\| (`.*?) \|", page, re.MULTILINE):
         lines |= {f"metric {name}" for name in re.findall(r"`(.*?)`", cell)}
     return lines

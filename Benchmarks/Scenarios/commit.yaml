@@ -37,7 +37,7 @@ trials:
     key-count: [16, 10k]
 
   # The coordinator is killed at each point of each protocol and returns 1.5 s later, in about a minute. The report's table says
-  # which participants were blocked, and for how long. Documentation/commit.md explains it.
+  # which participants were blocked, and for how long. Documentation/choosing.md explains it.
   - group: the coordinator is killed
     systems: &protocols ["2pc[vote-timeout=200]", "3pc[vote-timeout=200]", "paxos-commit[vote-timeout=200]"]
     faults: [300ms kill coordinator at prepare-sent, 1800ms restart]

@@ -1,7 +1,7 @@
 name: lock-safety
 description: The locks of etcd, ZooKeeper, Consul, PostgreSQL and Redis under four failures. Can two clients hold one?
 
-# Documentation/lock-services.md explains the table. With --skip-missing, locks that aren't installed are left out.
+# Documentation/choosing.md explains the table. With --skip-missing, locks that aren't installed are left out.
 # Two clients want one lock. Failures are detected after about a second everywhere, which is not the products' default.
 defaults:
   answer: lock_overlaps

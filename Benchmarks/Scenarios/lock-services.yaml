@@ -1,7 +1,7 @@
 name: lock-services
 description: Locks with leases as a service, what each costs, and what it keeps when holders are late or servers fail.
 
-# Documentation/lock-services.md says what each service promises. A new service needs its name here, in one or both lists.
+# Documentation/choosing.md says what each service promises. A new service needs its name here, in one or both lists.
 defaults:
   durability: synced
   duration: 4s

@@ -20,7 +20,7 @@ trials:
     hold: 1ms
     duration: 5s
 
-  # Nodes that agree by messages which of them has the lock. Documentation/message-locks.md says what to expect.
+  # Nodes that agree by messages which of them has the lock.
   - group: by messages
     systems: &by-messages [lamport, ricart-agrawala, maekawa, token-ring, suzuki-kasami, raymond]
     nodes: 4
@@ -49,7 +49,7 @@ trials:
     repetitions: 1
     faults: 2s kill 3
 
-  # Among threads of one process. Documentation/thread-locks.md explains these groups.
+  # Among threads of one process.
   - group: threads, one lock
     systems:
       [tas, ttas, ticket, array, mcs, clh, futex, spin-then-park, malthusian, pthread, swift-mutex, dispatch-semaphore]

@@ -1,7 +1,7 @@
 name: real
 description: etcd, ZooKeeper, Consul, PostgreSQL and Redis beside our own systems, with speed, failover and verdict.
 
-# Documentation/real-systems.md says how each is set up. With --skip-missing, those that aren't installed are left out.
+# 'coordbench list NAME' says how each is set up. With --skip-missing, those that aren't installed are left out.
 defaults:
   durability: synced
 

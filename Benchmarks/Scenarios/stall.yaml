@@ -1,7 +1,7 @@
 name: stall
 description: >-
   A server that stands still for 400 ms, under the same load from an open and from a closed loop. What coordinated
-  omission hides; Documentation/load.md has the picture.
+  omission hides; Documentation/trust.md has the picture.
 defaults:
   question: Does a stall of 400 ms show in the mean latency?
   answer: latency_mean_ns

@@ -1,7 +1,7 @@
 # The key-value store of NATS JetStream. Needs: apt install nats-server; pip install nats-py
 system: nats
 service: key-value
-promise: linearizable           # more than its makers promise; see Documentation/your-system.md
+promise: linearizable           # more than its makers promise
 options:
   reads: [leader, direct]       # a direct read is answered by any replica
 nodes: 3

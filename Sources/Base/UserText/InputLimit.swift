@@ -1,4 +1,4 @@
-/// The largest input of each kind. `Documentation/inputs.md` lists them, and a test compares the two.
+/// The largest input of each kind. `Documentation/reference/limits.md` is generated from them.
 package struct InputLimit: Sendable {
     /// The limited input, as the subject of a sentence.
     package let subject: String

@@ -118,7 +118,7 @@ struct GateCheckReader {
                 throw ScenarioError(
                     "no metric '\(text.value)' for which higher or lower is "
                         + "better\(NearestName.question(for: text.value, among: names))"
-                        + " Documentation/metrics.md lists them", at: text.place)
+                        + " Documentation/reference/metrics.md lists them", at: text.place)
             }
             metrics.append(metric)
         }

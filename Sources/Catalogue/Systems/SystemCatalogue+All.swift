@@ -64,10 +64,31 @@ extension SystemCatalogue {
                 SystemDescriptor(
                     name: "resp", family: .consensus,
                     summary: "any server that speaks the Redis protocol; needs connect: host:port",
-                    source: "Redis serialization protocol specification, version 2", defaultNodes: 1, nodeRange: 1...64),
+                    source: "Redis serialization protocol specification, version 2", defaultNodes: 1, nodeRange: 1...64
+                ).noting(.respServer),
                 subject: .external, aliases: ServerIdentity.names.filter { !ServerIdentity.managed.contains($0) },
                 client: load))
     }
+}
+
+extension SystemNotes {
+    fileprivate static let respServer = SystemNotes(
+        behaviour: [
+            """
+            Rows use the name and the durability that the server reports. Without `INFO`, these and its processor \
+            time are unknown.
+            """,
+            "Several addresses are the nodes of one system. To compare two servers, run each.",
+        ],
+        verdict: [
+            """
+            An error reply counts as not done only if it says so, as `READONLY`, `OOM` and `NOPERM` do. After any \
+            other error the outcome is unknown.
+            """
+        ],
+        leavesOut: [
+            "This client has no TLS, Sentinel or routing by slots. The system `redis` has them."
+        ])
 }
 
 /// The families of systems whose nodes exchange messages.

@@ -2,6 +2,8 @@
 ///
 /// These levels don't form a chain, as those of ``IsolationLevel`` do. The session levels are from Daudjee & Salem, "Lazy
 /// Database Replication with Snapshot Isolation", VLDB 2006.
+///
+/// `repeatable-read` is Adya's level. PostgreSQL's level of that name is `snapshot-isolation`.
 package struct NamedLevel: Hashable, Sendable {
     /// An order of transactions that a level must keep.
     package enum Order: Sendable {

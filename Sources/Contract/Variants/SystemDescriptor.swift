@@ -28,6 +28,8 @@ public struct SystemDescriptor: Sendable {
     public var nodeRange: ClosedRange<Int>
     /// Planted faults, for tests of the checkers.
     public var mutations: [Mutation]
+    /// What `coordbench list NAME` and the reference add to these facts.
+    package var notes = SystemNotes()
     /// Inconsistencies in the option declarations.
     var contradictions: [String] = []
 
@@ -44,6 +46,13 @@ public struct SystemDescriptor: Sendable {
         self.defaultNodes = defaultNodes
         self.nodeRange = nodeRange
         self.mutations = mutations
+    }
+
+    /// This descriptor with notes.
+    package func noting(_ notes: SystemNotes) -> SystemDescriptor {
+        var descriptor = self
+        descriptor.notes = notes
+        return descriptor
     }
 }
 

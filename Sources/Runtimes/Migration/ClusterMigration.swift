@@ -7,6 +7,8 @@ import ProtocolKit
 /// whose logs have this number, is of that revision, even if some nodes have been migrated since.
 package struct ClusterMigration {
     /// The number of every cluster that revision 9730b2a served.
+    ///
+    /// To run one of its nodes by hand, give `coordbench node` the flag `--cluster 357645309509`.
     static let format2Cluster: UInt64 = 0x53_4552_5645
 
     let folder: String

@@ -5,6 +5,8 @@ import ProtocolKit
 ///
 /// A participant's records of format 2 hold the balances after a transaction, and those of format 4 hold the transfer.
 /// So the log is replayed, and the result becomes a checkpoint.
+///
+/// Format 2 has no ids of transfers. So a repeat of a transfer from before the migration is carried out again.
 enum Format2Bank {
     private static let (prepare, commit, abort, end): (UInt8, UInt8, UInt8, UInt8) = (1, 2, 3, 4)
     private static let accountLimit: UInt32 = 1 << 24

@@ -4,6 +4,9 @@ import ProtocolKit
 /// The systems of revision 9730b2a, and how what each stored in log format 2 becomes what it stores in format 4.
 ///
 /// The conversions work on bytes and use no type of the systems, because both formats are fixed.
+///
+/// Format 2 names neither its system nor the number of nodes, so a wrong one isn't always noticed. For example, `abd`
+/// and `voting` store the same data.
 enum Format2System: String, CaseIterable {
     case unreplicated, raft, zab, abd, voting, dynamo, paxos
     case multiPaxos = "multi-paxos"

@@ -11,6 +11,9 @@ import ProtocolKit
 /// 3. The new files are moved into the folder, and `migration/old` becomes the subfolder `format-2`.
 ///
 /// A start after a crash undoes the work if it finds no `migration/old`, and finishes it otherwise.
+///
+/// The migration needs disk space and memory for one more copy of the node's data. The files in `format-2` get no later
+/// writes. To begin again, copy them to the node's place in a new data folder.
 package struct NodeMigration {
     let folder: String
     let system: String

@@ -24,7 +24,8 @@ public struct DistributedFileSystem: ClusterSystem {
         summary: "distributed file system: names on Raft, blocks written through pipelines of data nodes",
         source: "Ghemawat, Gobioff & Leung 2003; Shvachko et al. 2010", options: FileSystemOptions.self,
         defaultNodes: 7,
-        nodeRange: 2...64)
+        nodeRange: 2...64
+    ).noting(.fileSystem)
 
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try FileSystemOptions(options, mutation: mutation, for: Self.descriptor)

@@ -65,7 +65,7 @@ struct BaselineCommand: ParsableCommand {
                 else {
                     let names = Metric.all.filter { $0.nature != .setting }.flatMap { [$0.name] + $0.aliases }
                     throw ScenarioError(
-                        "no figure '\(name)'\(NearestName.question(for: name, among: names)) Documentation/metrics.md "
+                        "no figure '\(name)'\(NearestName.question(for: name, among: names)) Documentation/reference/metrics.md "
                             + "lists them", at: .commandLine("--metric"))
                 }
                 return metric

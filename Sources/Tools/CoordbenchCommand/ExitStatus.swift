@@ -39,6 +39,30 @@ enum ExitStatus: Int32, CaseIterable {
     /// Interrupted; partial results are saved.
     case interrupted = 130
 
+    /// The status's line in the reference.
+    var meaning: String {
+        switch self {
+        case .done: "Every row is correct and valid, a gate passed, or a comparison shows no regression."
+        case .healthWarning: "`doctor --connect` has a warning."
+        case .healthFailure: "`doctor --connect` found a failure."
+        case .thresholdFailed:
+            "A gate failed, B regressed, a `--fail-if` condition holds, or `--find-max` found no rate that passes. "
+                + "For `doctor --connect`, the health is unknown."
+        case .violated: "A checker found a violation, or `simulate --audit` a cost that differs from the paper."
+        case .inconclusive:
+            "The result is inconclusive, which is never a pass. A verdict is `unknown`, a row isn't valid, a gate "
+                + "lacks data, or a search found no answer. `doctor` found a serious problem on this machine."
+        case .usage: "The command line, or a scenario, system, trace or gate file, is wrong."
+        case .unreadable: "A history, baseline, results folder or data folder is unreadable or damaged."
+        case .unavailable:
+            "A server, build or MPI rank is missing or doesn't answer, or a load would harm a running server."
+        case .software: "coordbench has a bug."
+        case .cannotCreate: "A file can't be created."
+        case .cannotWrite: "A file can't be written."
+        case .interrupted: "Ctrl-C interrupted the command. Partial results are saved."
+        }
+    }
+
     /// Maps an error to its status, or returns nil for an unknown error type.
     init?(for error: any Error) {
         switch error {

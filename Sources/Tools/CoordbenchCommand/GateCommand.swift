@@ -15,7 +15,7 @@ struct GateCommand: ParsableCommand {
             A gate file lists checks of three kinds, from most to least reliable: exact (simulator figures, identical \
             on every machine and in every run), paired (two builds of coordbench, or two servers that your commands \
             start, interleaved on one machine) and stored (a new run compared with a stored baseline or fixed bounds). \
-            Documentation/gating.md describes the format.
+            Documentation/reference/gate-file.md describes the format.
 
               coordbench gate protocols
               coordbench gate gate.yaml --base git:origin/main

@@ -86,7 +86,7 @@ struct HistoryCommand: ParsableCommand {
         guard let found = numbers.first(where: { $0.name == Metric.named(bare)?.name }) else {
             let names = numbers.flatMap { [$0.name] + $0.aliases }
             throw ScenarioError(
-                "no figure '\(bare)'\(NearestName.question(for: bare, among: names)) Documentation/metrics.md lists them",
+                "no figure '\(bare)'\(NearestName.question(for: bare, among: names)) Documentation/reference/metrics.md lists them",
                 at: .commandLine("--metric"))
         }
         return (operation, found)

@@ -21,7 +21,7 @@ struct InitCommand: ParsableCommand {
               coordbench init adapter     it has a client library, in any language
               coordbench init maelstrom   its nodes speak Maelstrom's protocol
 
-            Documentation/your-system.md describes the file.
+            Documentation/reference/system-file.md describes the file.
             """)
 
     @Argument(help: "How a client talks to the system.")

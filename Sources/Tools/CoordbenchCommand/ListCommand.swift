@@ -10,8 +10,8 @@ struct ListCommand: ParsableCommand {
         abstract: "Shows what can be measured.",
         discussion: """
             Without a name, lists all systems by topic. With a name, prints that system's details: its source, the \
-            failures it tolerates, its options, the cost of an operation according to the paper, its crash points, and \
-            the planted faults that test its checkers.
+            failures it tolerates, its options, the cost of an operation according to the paper, its crash points, \
+            the planted faults that test its checkers, what it leaves out, its limits and its commands.
 
               coordbench list
               coordbench list raft
@@ -72,7 +72,7 @@ struct ListCommand: ParsableCommand {
             let files = systems.map { ShippedListing.File(name: $0.name, description: $0.summary) }
             return ([topic] + ShippedListing.lines(of: files, indent: "  ")).joined(separator: "\n")
         }
-        return (sections + ["'coordbench list NAME' has a system's promise, options and costs."]).joined(
+        return (sections + ["'coordbench list NAME' has a system's promise, options, costs and limits."]).joined(
             separator: "\n\n")
     }
 }

@@ -17,6 +17,17 @@ struct NodeCommand: ParsableCommand {
             input ends.
 
               coordbench node --system raft --id 0 --nodes 3 --durability synced --data /var/tmp/node0
+
+            Give all nodes the same --system, --nodes and --cluster. A node with --durability memory needs \
+            --replacement at each restart. This runs three nodes for ten minutes:
+
+              h=127.0.0.1
+              members="members $h:7100,$h:7000 $h:7101,$h:7001 $h:7102,$h:7002"
+              for id in 0 1 2; do
+                { echo "$members"; sleep 600; } | coordbench node --system raft \\
+                  --nodes 3 --id $id --data /var/tmp/node$id \\
+                  --peer-address $h:710$id --client-address $h:700$id &
+              done
             """)
 
     @Option(help: "The system, with options in brackets.")

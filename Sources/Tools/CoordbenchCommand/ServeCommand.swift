@@ -16,7 +16,7 @@ struct ServeCommand: ParsableCommand {
               redis-cli -p 7000 set colour blue
               redis-benchmark -p 7000 -t set,get -n 100000 -P 16
 
-            Documentation/serving.md explains how to keep the data and how to replace a node.
+            Documentation/reference/serving.md explains how to keep the data and how to replace a node.
             """)
 
     @Argument(help: "The system, with options in brackets.")

@@ -30,6 +30,34 @@ struct SimulateCommand: ParsableCommand {
             the checkers notice: it is caught when the exit code is 4. A system and each planted fault may declare \
             circumstances, such as more keys or frequent crashes. They are printed, and flags override them.
 
+            --with adds or changes a circumstance:
+
+              options reads=lease     options of the system
+              nodes 5, clients 8, users 1, operations 1000, keys 2, workload get=9,put=1
+                                      as the flags of these names
+              hold 20ms, lease 100ms  how long a lock is held, and its lease
+              timeout 60ms            the timeout of an operation
+              think 8ms               a user's mean pause between operations
+              sync 1ms..40ms          how long a sync takes
+              unsynced lost           a crash loses all unsynced data, not a random part
+              messages constant 3ms   as --delay
+              seeds alike             seeds don't vary network, disks, clocks or options
+              loss 0.1, duplicate 0.1, reorder 0.1
+                                      the share of messages between nodes, up to 0.9
+              crash every 20ms for 5ms..60ms
+                                      a kind of fault, its mean interval and its length;
+                                      seeds then draw no other kinds
+              faults all              all kinds except clock jumps, in every run
+              faults none             no faults except loss, duplicate and reorder
+              script @1s kill 0; @2s restart 0
+                                      a script in place of the kinds
+
+            The kinds of --fault are crash, blackout (all nodes crash), pause, partition, one-way, delay, clog, \
+            slow-disk, disconnect, clock-jump, torn-write, sync-error, disk-full, bit-flip, misdirected-write, wipe, \
+            loss, duplicate and reorder. Some systems also have crash-point, client-crash, client-pause, \
+            client-clock-jump and membership. Random faults stay within the system's fault model. A script's faults \
+            are injected even outside it; 'coordbench list faults' names them.
+
             For latency, throughput and outages in virtual time, use 'coordbench run SYSTEM --runtime simulator'.
 
             --audit counts, in runs without faults on 3, 5 and 7 nodes or on --nodes, what one operation of each kind \

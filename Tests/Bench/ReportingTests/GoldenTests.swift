@@ -29,11 +29,11 @@ import Testing
         try Golden.expect(Report.glance(at: Fixtures.results, in: TextStyle(width: width)), "summary-\(width).txt")
     }
 
-    @Test("Documentation/systems.md is what the catalogue prints") func systems() throws {
-        try Golden.expect(CatalogueListing(.all).markdown, "../../../../Documentation/systems.md")
+    @Test("the reference of systems is what the catalogue prints") func systems() throws {
+        try Golden.expect(reference: CatalogueListing(.all).markdown, "systems.md")
         for family in SystemDescriptor.Family.allCases {
             let page = CatalogueListing(.all).markdown(of: family)
-            try Golden.expect(page, "../../../../Documentation/systems/\(family.rawValue).md")
+            try Golden.expect(reference: page, "systems/\(family.rawValue).md")
         }
     }
 
@@ -58,13 +58,17 @@ import Testing
         try Golden.expect(text, name)
     }
 
-    @Test("Documentation/metrics.md is what the registry prints") func documentation() throws {
-        try Golden.expect(MetricDocumentation.markdown, "../../../../Documentation/metrics.md")
+    @Test("the reference of metrics is what the registry prints") func documentation() throws {
+        try Golden.expect(reference: MetricDocumentation.markdown, "metrics.md")
     }
 }
 
 /// Reviewed reference files, which `COORDBENCH_UPDATE_GOLDEN=1` regenerates.
 enum Golden {
+    static func expect(reference text: String, _ name: String) throws {
+        try expect("<!-- Generated from the code. -->\n" + text, "../../../../Documentation/reference/\(name)")
+    }
+
     static func expect(_ text: String, _ name: String) throws {
         let path = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Golden/\(name)").path
         if ProcessInfo.processInfo.environment["COORDBENCH_UPDATE_GOLDEN"] == "1" {

@@ -11,7 +11,7 @@ struct PlacementPageTests {
             .deletingLastPathComponent()
             .deletingLastPathComponent()
         let page = try String(
-            contentsOf: package.appendingPathComponent("Documentation/placement.md"), encoding: .utf8)
+            contentsOf: package.appendingPathComponent("Documentation/reference/placement.md"), encoding: .utf8)
         let table = PlacementCatalogue.capabilities.joined(separator: "\n")
         #expect(page.contains(table + "\n\n"), "the page must have this table:\n\(table)")
     }

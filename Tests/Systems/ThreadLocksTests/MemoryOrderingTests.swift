@@ -29,7 +29,7 @@ private let isSanitized = dlsym(nil, "__tsan_init") != nil
 /// thread sanitizer checks the orderings in the source.
 @Suite(
     "The orderings of locks under ThreadSanitizer",
-    .enabled(if: isSanitized, "needs the thread sanitizer; see Documentation/testing.md"),
+    .enabled(if: isSanitized, "needs the thread sanitizer; see Documentation/development.md"),
     .serialized, .timeLimit(.minutes(20)))
 struct MemoryOrderingTests {
     /// The exit status of a process in which the sanitizer has reported a race.

@@ -1,4 +1,4 @@
-# A system file. Documentation/your-system.md describes all keys.
+# A system file. Documentation/reference/system-file.md describes all keys.
 system: mine
 service: key-value              # or lock, transactions
 promise: linearizable           # the history is checked against this

@@ -1,4 +1,4 @@
-# A system file. Documentation/your-system.md describes all keys.
+# A system file. Documentation/reference/system-file.md describes all keys.
 # Without options, a node needs no file: coordbench run --node ./node.py
 system: mine
 service: lin-kv                 # or txn-list-append, txn-rw-register

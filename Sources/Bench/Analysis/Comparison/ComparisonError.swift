@@ -20,7 +20,7 @@ public enum ComparisonError: Error, Hashable, Sendable, CustomStringConvertible 
         switch self {
         case .unknownMetric(let name, let nearest):
             "no metric '\(name)'" + (nearest.map { "; did you mean \($0)?" } ?? "")
-                + " (Documentation/metrics.md lists them)"
+                + " (Documentation/reference/metrics.md lists them)"
         case .notAFigure(let name): "\(name) is not a figure that can be compared; use one such as throughput or p99"
         case .margin(let margin):
             "a margin of \(margin) is out of range; it must be at least 0 % and below 100 %, for example 2%"

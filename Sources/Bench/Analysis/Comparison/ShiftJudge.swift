@@ -15,6 +15,9 @@ package struct ShiftJudge: Sendable {
     }
 
     /// The error probability allowed for each bound.
+    ///
+    /// The level is divided among all metrics of all cells (Bonferroni). So the probability of any false `regressed` is
+    /// at most the level, and likewise for `improved`.
     private var tail: Double { options.level / Double(count) }
 
     /// Judges paired values. The result is inconclusive if any value is missing or not positive.

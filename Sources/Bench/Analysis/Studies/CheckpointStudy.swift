@@ -90,6 +90,9 @@ package struct CheckpointStudy: Sendable {
     }
 
     /// Young's interval (1974), in nanoseconds.
+    ///
+    /// It assumes that redoing work takes as long as doing it. A log is replayed faster than it was written, so a
+    /// replicated log can have longer intervals.
     package var youngNanoseconds: Double? { snapshotNanoseconds.map { (2 * $0 * failureNanoseconds).squareRoot() } }
 
     /// Daly's estimate of higher order (2006), in nanoseconds.

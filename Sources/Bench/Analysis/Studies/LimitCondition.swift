@@ -3,8 +3,13 @@ import Records
 /// The condition that `limit` searches for: an event, a broken promise, or a threshold on a metric.
 package enum LimitCondition: Sendable, CustomStringConvertible {
     /// A leader steps down, or a new one is elected.
+    ///
+    /// An elected leader can outlast a round trip with which no leader could be elected. This condition misses that;
+    /// ``TimeoutStudy`` shows it, because its trials kill leaders.
     case leaderLoss
     /// A lock is granted while another user is still in its critical section.
+    ///
+    /// This needs a second client that wants the same lock. With many keys there may be none.
     case twoHolders
     case violated
     case threshold(Threshold)

@@ -4,6 +4,9 @@ import Foundation
 ///
 /// A first pass tries values across the whole range, which shows whether there is one boundary. Then several searches,
 /// each with its own seed, bisect towards it.
+///
+/// The first pass misses a condition that changes and changes back between two of its values. The answer's interval is
+/// what the trials showed, not a confidence interval.
 package struct LimitSearch: Sendable {
     /// One value that was tried.
     package struct Probe: Sendable, Hashable {

@@ -30,6 +30,7 @@ package struct CatalogueListing: Codable, Sendable {
         /// The places in the algorithm at which a fault can stop a node.
         package var crashPoints: [Point]
         package var mutations: [Fault]
+        package var notes: SystemNotes
     }
 
     package struct Role: Codable, Sendable {
@@ -96,7 +97,8 @@ extension CatalogueListing.System {
             crashPoints: (entry.cluster?.simulated.crashPoints ?? []).map {
                 CatalogueListing.Point(name: $0.name, meaning: $0.meaning)
             },
-            mutations: descriptor.mutations.map { CatalogueListing.Fault(name: $0.name, breaks: $0.breaks) })
+            mutations: descriptor.mutations.map { CatalogueListing.Fault(name: $0.name, breaks: $0.breaks) },
+            notes: descriptor.notes)
     }
 
     /// The roles with their nodes, in order of first appearance.

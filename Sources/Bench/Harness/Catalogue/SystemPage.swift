@@ -13,23 +13,25 @@ extension CatalogueListing {
             separator: "\n")
     }
 
-    /// The page of a family, such as `Documentation/systems/locks.md`.
+    /// The page of a family, such as `Documentation/reference/systems/locks.md`.
     package func markdown(of family: SystemDescriptor.Family) -> String {
-        let head = [
+        var lines = [
             "# Systems: \(family.rawValue)", "",
-            "Made from the code that is measured, as `coordbench list NAME` prints it. Costs count the client's two messages"
-                + " among the delays; the simulator measures them, and they are equal (`coordbench simulate --audit`).",
+            "`coordbench list NAME` prints the same. Message delays include the client's request and its answer."
+                + " `coordbench simulate --audit` checks the costs.",
         ]
-        let pages = systems.filter { $0.family == family.rawValue }.flatMap { [""] + SystemPage(system: $0).markdown }
-        return (head + pages).joined(separator: "\n") + "\n"
+        for system in systems where system.family == family.rawValue {
+            lines += [""] + SystemPage(system: system).markdown
+        }
+        return lines.joined(separator: "\n") + "\n"
     }
 
-    /// The list of all systems, with links to those pages: `Documentation/systems.md`.
+    /// The list of all systems, with links to those pages: `Documentation/reference/systems.md`.
     package var markdown: String {
         let rows = systems.map {
             "| [`\($0.name)`](systems/\($0.family).md#\($0.name)) | \($0.family) | \($0.summary) |"
         }
-        return (["# What can be measured", "", "| system | family | what it is |", "|---|---|---|"] + rows)
+        return (["# Systems", "", "| system | family | what it is |", "|---|---|---|"] + rows)
             .joined(separator: "\n") + "\n"
     }
 }
@@ -61,6 +63,16 @@ private struct SystemPage {
             ("relies on", system.reliesOn),
         ]
         return facts.filter { !$0.lines.isEmpty }
+    }
+
+    private var notes: [(caption: String, entries: [String])] {
+        let notes = system.notes
+        let all = [
+            ("How it behaves", notes.behaviour), ("Its verdict", notes.verdict),
+            ("What it leaves out", notes.leavesOut), ("Limits", notes.limits),
+            ("Commands of the client port", notes.commands.map { "`\($0.usage)`: \($0.answer)" }),
+        ]
+        return all.filter { !$0.1.isEmpty }
     }
 
     private var tables: [Table] {
@@ -139,6 +151,9 @@ private struct SystemPage {
                 if isDescribed { lines += wrap(row[row.count - 1], "      ") }
             }
         }
+        for (caption, entries) in notes {
+            lines += ["", "\(caption):", ""] + entries.flatMap { wrap($0.replacing("`", with: "'"), "  - ") }
+        }
         return lines
     }
 
@@ -156,6 +171,7 @@ private struct SystemPage {
                     + " |"
             }
         }
+        for (caption, entries) in notes { lines += ["", "\(caption):", ""] + entries.map { "- \($0)" } }
         return lines
     }
 }

@@ -36,6 +36,9 @@ package struct TurnTaking: Sendable {
     var onRound: (@Sendable (Int) -> Void)?
 
     /// The default length of a turn.
+    ///
+    /// Longer turns make a pair noisier. But a turn should be long compared with background work, such as writing a
+    /// snapshot. Work that outlasts a turn slows the next trial.
     package static let usualTurnNanoseconds: UInt64 = 50_000_000
 
     /// The ramp-up before a turn's window is the turn's length divided by this, at most ``longestRunUp``. It lets the

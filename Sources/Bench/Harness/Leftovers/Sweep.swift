@@ -22,6 +22,8 @@ package struct Sweep {
     }
 
     /// How long heartbeats are watched. A trial writes one every second.
+    ///
+    /// A trial that is suspended or cut off writes none, and so looks abandoned.
     package static let watchSeconds = 5
 
     private let sweeper: any Sweeper

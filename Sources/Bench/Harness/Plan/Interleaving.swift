@@ -3,6 +3,9 @@ import Records
 
 /// Consecutive trials of a plan that differ in their system only, and are measured in shared blocks so that a report
 /// can rank them.
+///
+/// A cluster of coordbench's own nodes lives for one block only. Effects that build up, such as the snapshots of a
+/// growing store, therefore need `--no-turns`.
 package struct Interleaving: Sendable, Codable, Hashable {
     /// The positions of the trials in the plan, from 0.
     package var places: Range<Int>

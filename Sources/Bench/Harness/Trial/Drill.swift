@@ -37,6 +37,8 @@ final class Drill {
 
     private func output(of number: Int) -> String { "\(folder)/command-\(number).log" }
 
+    /// Starts a command with `/bin/sh`. A command whose text names a variable without a value isn't run. A script that
+    /// the command calls gets such a variable unset, so it should begin with `set -u`.
     func start(_ command: String) throws {
         let leader = findLeaders?().first
         let known = (leader?.variables(named: Self.leaderName) ?? [:]).merging(

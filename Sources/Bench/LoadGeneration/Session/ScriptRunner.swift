@@ -9,6 +9,8 @@ final class ScriptRunner {
         /// The reads that the judge needs to settle.
         case pins
         /// A generator's users read what only they know to have written.
+        ///
+        /// A lost write shows only if its key is read, and the epilogue doesn't read every key of a large load.
         case finalReads
         /// The judge sees the final state.
         case epilogue

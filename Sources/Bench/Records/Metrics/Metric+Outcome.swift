@@ -29,7 +29,7 @@ extension Metric {
             "served_share", .share, .higher, .measured,
             "Share of the offered operations that succeeded; in a closed loop, those that blocked users would have "
                 + "started count as offered. For a whole trial with faults: the share of the users' time (closed loop) "
-                + "or of the operations (open loop) that was served in time, however the clients wait (load.md)."
+                + "or of the operations (open loop) that was served in time, however the clients wait."
         ) { row in
             if let share = row.ofTrial(AvailabilityRecord.timelyShare(of: row.record.availability)) { return share }
             return row.operation.latency.isEmpty && row.operation.unserved == nil ? nil : row.operation.servedShare

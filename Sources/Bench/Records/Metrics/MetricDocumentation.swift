@@ -1,10 +1,9 @@
 /// The documentation of records and columns, printed from the registry so that it can't differ from it.
 package enum MetricDocumentation {
-    /// `Documentation/metrics.md`.
+    /// `Documentation/reference/metrics.md`.
     package static var markdown: String {
         var lines = [
             "# Metrics and records", "",
-            "Printed by the program from its registry of metrics; a test compares the two.", "",
             "## Columns of results.csv", "",
             "One row for each trial and kind of operation, then one with all kinds together (`operation` is `all`)."
                 + " An empty cell was not measured or does not apply; it is never 0. Costs, fairness and counters "
@@ -32,7 +31,7 @@ package enum MetricDocumentation {
     private static var simulated: [String] {
         [
             "", "## Figures of the simulator", "",
-            "For exact gates (gating.md), beside the counted columns `messages_per_op`, `syncs_per_op`,"
+            "For [exact gates](gate-file.md), beside the counted columns `messages_per_op`, `syncs_per_op`,"
                 + " `message_bytes_per_op`, `client_bytes_per_op`, `bytes_per_op`, and `verdict`.", "",
             "| name | unit | what it is |", "|---|---|---|",
         ] + Metric.simulated.map { "| `\($0.name)` | \($0.unit.rawValue) | \($0.summary) |" }

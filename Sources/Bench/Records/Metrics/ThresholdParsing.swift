@@ -26,7 +26,7 @@ public enum ThresholdError: Error, Hashable, Sendable, CustomStringConvertible {
             "'\(text)' is not a threshold: write metric, comparison and value, as in 'p99 > 5ms'"
         case .unknownMetric(let name, let nearest, let text):
             "no metric '\(name)' in '\(text)'" + (nearest.map { "; did you mean \($0)?" } ?? "")
-                + " (Documentation/metrics.md lists them)"
+                + " (Documentation/reference/metrics.md lists them)"
         case .notAFigure(let metric, let text):
             "'\(text)': \(metric) is a setting of the trial, not a result"
         case .notANumber(let value, let metric, let text):

@@ -53,6 +53,8 @@ extension TrialRecord {
 
     /// The longest time in which a closed loop without faults waited and got no answer; nil if that is below half a
     /// second, or if the load has such waits by itself.
+    ///
+    /// The time must also be at least 20 median latencies, and twice the hold of a lock.
     var unplannedStallNanoseconds: UInt64? {
         let least = max(500_000_000, 2 &* plan.longestHoldNanoseconds)
         guard plan.isClosedLoop, plan.faults.isEmpty, let timeline,

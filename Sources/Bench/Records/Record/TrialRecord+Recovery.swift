@@ -81,6 +81,8 @@ extension TrialRecord {
     }
 
     /// Whether each interval has a snapshot, or the backlog that one has left.
+    ///
+    /// A snapshot that ended in the warm-up is left out, so its backlog counts as between snapshots.
     private func intervals(of timeline: Timeline, delayedBy spans: [Range<UInt64>], windowStart start: UInt64) -> [Bool]
     {
         let step = timeline.intervalNanoseconds

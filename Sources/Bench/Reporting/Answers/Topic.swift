@@ -2,6 +2,8 @@ import ProtocolKit
 import Records
 
 /// A section of the report: which trials it has, and which claims and figures answer its readers' questions.
+///
+/// A topic only chooses claims. ``Claim`` words them, and takes its numbers from the same ``Figure`` as the tables.
 struct Topic: Sendable {
     var name: String
     /// The topic's claims about its contests, which come by weight. The most important claim comes first.

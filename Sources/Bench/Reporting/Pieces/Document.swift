@@ -1,6 +1,8 @@
 /// The format-independent content of a report: sentences, tables and charts under headings.
 ///
 /// ``TextRenderer``, ``MarkdownRenderer`` and ``HTMLRenderer`` render it.
+///
+/// A report builds one document for all three formats. It doesn't write a format's text itself.
 struct Document: Sendable {
     var title: String
     /// The few figures that a reader looks for first, each a topic with a remark.

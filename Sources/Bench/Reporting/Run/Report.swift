@@ -13,6 +13,8 @@ public enum ReportFormat: String, Sendable, Hashable, CaseIterable {
 }
 
 /// Renders results in each output format, from the records alone.
+///
+/// All records of a run are in memory, so a report's memory grows with the number of trials.
 public enum Report {
     /// Renders results that are in memory.
     public static func render(_ results: LoadedResults, format: ReportFormat) throws(RecordError) -> String {

@@ -5,6 +5,8 @@
 /// must be reversed. The search tries each, and jumps back over reversals that had no part in a failure.
 ///
 /// Under snapshot isolation a transaction is two events: it reads at its begin, and writes at its commit.
+///
+/// The search can refute every order of a history in which Elle finds no anomaly.
 struct OrderSearch {
     enum Result {
         case found

@@ -1,6 +1,9 @@
 import Verification
 
 /// Judges the history of a set that only grows, without a search.
+///
+/// The eventual check is the closest to Jepsen's checkers `set` and `set-full`. Unlike `set`, it doesn't count an add
+/// as lost if the add ended after the last read began. It also rejects an element whose add failed.
 package struct SetCheck {
     private typealias Span = SetHistory.Span
 

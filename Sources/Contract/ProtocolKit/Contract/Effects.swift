@@ -83,6 +83,9 @@ public struct Effects<Node: ProtocolNode> {
     }
 
     /// Answers a request once `after` is durable.
+    ///
+    /// A connection's answers are sent in the order of its requests, so a late answer holds back all later ones. Answer
+    /// a request that has to wait at once, with "queued" for example, and send the outcome as a notice.
     @inlinable
     public mutating func reply(_ response: Node.Response, to token: RequestToken, after ticket: Ticket = .none) {
         list.append(.reply(response, to: token, after: ticket))
@@ -91,6 +94,9 @@ public struct Effects<Node: ProtocolNode> {
     /// Sends an unsolicited notice, such as a lock grant or a key change, once `after` is durable. Notices are sent in
     /// order, after earlier responses. An undeliverable notice is lost, so clients must be able to poll for the same
     /// information.
+    ///
+    /// A notice doesn't wait for requests that are still unanswered. On sockets it is a RESP3 push of two elements: the
+    /// word `notice`, and the notice encoded as an answer. A RESP2 client gets no notices.
     @inlinable
     public mutating func notify(
         _ notice: Node.Response, to connection: ConnectionID, after ticket: Ticket = .none
@@ -99,6 +105,9 @@ public struct Effects<Node: ProtocolNode> {
     }
 
     /// Reports that the node has reached one of its ``ClusterSystem/crashPoints``.
+    ///
+    /// A fault such as `kill 0 at votes-in` kills the node here. Effects after the point don't happen. Any part of the
+    /// unsynced log may be on the disk.
     @inlinable
     @inline(__always)
     public mutating func reach(_ point: StaticString) {

@@ -3,6 +3,9 @@
 /// A check runs after every step of every node. So it looks only at what the step may have changed, remembers what it
 /// has seen, and reads fields in place: `nodes[changed].term`. Binding a node to a name (`let node = nodes[changed]`)
 /// copies it with a retain for everything that it refers to, which takes longer than the step itself.
+///
+/// For the same reason, pass `nodes` and a position to a helper, never a node or its log. Loop over all nodes only
+/// after a rare event, such as an election.
 public protocol Invariant<Node>: Sendable {
     associatedtype Node: ProtocolNode
     /// The property's name in the paper.

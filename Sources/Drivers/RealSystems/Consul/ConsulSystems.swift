@@ -11,7 +11,8 @@ struct ConsulSystem: RealSystem {
 
     static let descriptor = SystemDescriptor(
         name: "consul", family: .consensus, summary: "Consul's key-value store itself, over HTTP",
-        source: "Consul HTTP API: consistency modes", options: Self.self, defaultNodes: 3, nodeRange: 1...9)
+        source: "Consul HTTP API: consistency modes", options: Self.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.consul)
     static let operationKinds = ["get", "put", "cas"]
 
     let product: Consul
@@ -46,7 +47,8 @@ struct ConsulLockSystem: RealSystem {
     static let descriptor = SystemDescriptor(
         name: "consul-lock", family: .locks, summary: "the lock of Consul's Go client, by sessions, on Consul itself",
         source: "Consul: sessions and distributed locks; api/lock.go", options: Self.self, defaultNodes: 3,
-        nodeRange: 1...9)
+        nodeRange: 1...9
+    ).noting(.consulLock)
 
     let product: Consul
     let promise = LockPromise(exclusion: .withinLeases, order: .any, isFenced: false)

@@ -14,7 +14,8 @@ struct EtcdSystem: RealSystem {
 
     static let descriptor = SystemDescriptor(
         name: "etcd", family: .consensus, summary: "etcd itself, over gRPC", source: "etcd.io: KV API guarantees",
-        options: Self.self, defaultNodes: 3, nodeRange: 1...9)
+        options: Self.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.etcd)
     static let operationKinds = ["get", "put", "delete", "cas"]
 
     let product: Etcd
@@ -47,7 +48,8 @@ struct EtcdLockSystem: RealSystem {
     static let descriptor = SystemDescriptor(
         name: "etcd-lock", family: .locks, summary: "the lock of etcd's Go client, on etcd itself",
         source: "etcd: client/v3/concurrency/mutex.go; examined in Jepsen, etcd 3.4.3", options: Self.self,
-        defaultNodes: 3, nodeRange: 1...9)
+        defaultNodes: 3, nodeRange: 1...9
+    ).noting(.etcdLock)
 
     let product: Etcd
     let promise = LockPromise(exclusion: .withinLeases, order: .arrival, isFenced: true)
@@ -70,7 +72,8 @@ struct EtcdWatchSystem: RealSystem {
     static let descriptor = SystemDescriptor(
         name: "etcd-watch", family: .consensus,
         summary: "the time from a write until all watchers have it, on etcd itself",
-        source: "etcd.io: watch API guarantees", options: Self.self, defaultNodes: 3, nodeRange: 1...9)
+        source: "etcd.io: watch API guarantees", options: Self.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.etcdWatch)
 
     let product: Etcd
     let promise = WatchPromise.complete

@@ -14,7 +14,8 @@ struct PostgreSQLSystem: RealSystem {
     static let descriptor = SystemDescriptor(
         name: "postgresql", family: .consensus, summary: "a table of rows in one server of PostgreSQL itself",
         source: "PostgreSQL manual, chapter 13: concurrency control", options: Self.self, defaultNodes: 1,
-        nodeRange: 1...1)
+        nodeRange: 1...1
+    ).noting(.postgreSQL)
     static let operationKinds = ["get", "put", "delete", "cas"]
 
     let product: PostgreSQL
@@ -75,7 +76,8 @@ struct PostgreSQLLockSystem: RealSystem {
     static let descriptor = SystemDescriptor(
         name: "postgresql-lock", family: .locks, summary: "advisory locks in one server of PostgreSQL itself",
         source: "PostgreSQL manual, section 13.3.5: advisory locks", options: Self.self, defaultNodes: 1,
-        nodeRange: 1...1)
+        nodeRange: 1...1
+    ).noting(.postgreSQLLock)
 
     let product: PostgreSQL
 
@@ -133,7 +135,8 @@ struct PostgreSQLBankSystem: RealSystem {
     static let descriptor = SystemDescriptor(
         name: "postgresql-2pc", family: .commit,
         summary: "transfers between servers of PostgreSQL itself, which the client coordinates",
-        source: "PostgreSQL manual: PREPARE TRANSACTION", options: Self.self, defaultNodes: 2, nodeRange: 2...8)
+        source: "PostgreSQL manual: PREPARE TRANSACTION", options: Self.self, defaultNodes: 2, nodeRange: 2...8
+    ).noting(.postgreSQLBank)
 
     let product: PostgreSQL
     let promise = TransactionPromise(atomicity: .atomic, isolation: .readCommitted)

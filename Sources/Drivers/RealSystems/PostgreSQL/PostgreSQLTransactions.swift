@@ -19,7 +19,8 @@ struct PostgreSQLTransactionSystem: RealSystem {
         name: "postgresql-txn", family: .commit,
         summary: "interactive transactions in one server of PostgreSQL itself, at its three isolation levels",
         source: "PostgreSQL manual, section 13.2: transaction isolation", options: Self.self, defaultNodes: 1,
-        nodeRange: 1...1)
+        nodeRange: 1...1
+    ).noting(.postgreSQLTransactions)
 
     let product: PostgreSQL
     private let level: Level

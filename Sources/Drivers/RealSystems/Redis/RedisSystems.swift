@@ -13,7 +13,8 @@ struct RedisSystem: RealSystem {
     static let descriptor = SystemDescriptor(
         name: "redis", family: .consensus, summary: "Redis or Valkey itself: one server, Sentinel, or a Redis Cluster",
         source: "redis.io: high availability with Sentinel; cluster specification", options: Self.self, defaultNodes: 1,
-        nodeRange: 1...64)
+        nodeRange: 1...64
+    ).noting(.redisServer)
 
     let product: Redis
     /// That of one primary. A failover may break it.
@@ -72,7 +73,8 @@ struct RedisServerLockSystem: RealRedisLock {
     static let descriptor = SystemDescriptor(
         name: "redis-server-lock", family: .locks,
         summary: "redis-lock on Redis itself: one server, Sentinel, or a cluster",
-        source: RedisLockSystem.descriptor.source, options: Self.self, defaultNodes: 1, nodeRange: 1...64)
+        source: RedisLockSystem.descriptor.source, options: Self.self, defaultNodes: 1, nodeRange: 1...64
+    ).noting(.redisServerLock)
 
     let product: Redis
     let model: RedisLockSystem = usualModel
@@ -86,7 +88,8 @@ struct RedisServerRedlockSystem: RealRedisLock {
 
     static let descriptor = SystemDescriptor(
         name: "redis-server-redlock", family: .locks, summary: "redlock on independent servers of Redis itself",
-        source: RedlockSystem.descriptor.source, options: Self.self, defaultNodes: 5, nodeRange: 3...64)
+        source: RedlockSystem.descriptor.source, options: Self.self, defaultNodes: 5, nodeRange: 3...64
+    ).noting(.redisServerRedlock)
 
     let product: Redis
     let model: RedlockSystem = usualModel

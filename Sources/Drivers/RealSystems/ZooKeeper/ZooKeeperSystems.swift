@@ -13,7 +13,8 @@ struct ZooKeeperSystem: RealSystem {
 
     static let descriptor = SystemDescriptor(
         name: "zookeeper", family: .consensus, summary: "ZooKeeper itself: a node for each key",
-        source: "ZooKeeper Internals: consistency guarantees", options: Self.self, defaultNodes: 3, nodeRange: 1...9)
+        source: "ZooKeeper Internals: consistency guarantees", options: Self.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.zooKeeper)
     static let operationKinds = ["get", "put", "cas"]
 
     let product: ZooKeeper
@@ -40,7 +41,8 @@ struct ZooKeeperLockSystem: RealSystem {
 
     static let descriptor = SystemDescriptor(
         name: "zookeeper-lock", family: .locks, summary: "the lock recipe, on ZooKeeper itself",
-        source: "ZooKeeper Recipes and Solutions: locks", options: Self.self, defaultNodes: 3, nodeRange: 1...9)
+        source: "ZooKeeper Recipes and Solutions: locks", options: Self.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.zooKeeperLock)
 
     let product: ZooKeeper
     /// A follower answers pings without the leader, so only an answered release shows that the session has lasted.
@@ -65,7 +67,8 @@ struct ZooKeeperWatchSystem: RealSystem {
     static let descriptor = SystemDescriptor(
         name: "zookeeper-watch", family: .consensus,
         summary: "the time from a write until all watchers have it, on ZooKeeper itself",
-        source: "ZooKeeper Programmer's Guide: watches", options: Self.self, defaultNodes: 3, nodeRange: 1...9)
+        source: "ZooKeeper Programmer's Guide: watches", options: Self.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.zooKeeperWatch)
 
     let product: ZooKeeper
     let promise = WatchPromise.ordered

@@ -7,6 +7,8 @@ import ProtocolKit
 /// Four things validate a log: checksums for the records, each segment's header for the segments before it, the file
 /// `synced` for the end of the last one, and the log for its snapshot. Any mismatch is refused, because a node that has
 /// forgotten a promise breaks it.
+///
+/// Each of these is written only after the data that it validates is durable. So the two agree after any crash.
 struct LogRecovery {
     let folder: String
     let identity: LogFormat.Identity

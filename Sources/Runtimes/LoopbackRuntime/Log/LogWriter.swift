@@ -3,6 +3,8 @@ import Glibc
 import ProtocolKit
 
 /// Puts batches of a write-ahead log on disk. Belongs to one queue.
+///
+/// It doesn't use `O_DIRECT`. That gained 5 % with one write in flight, but cost 11 % of the throughput under load.
 final class LogWriter {
     let snapshots: SnapshotFile
     private let folder: String

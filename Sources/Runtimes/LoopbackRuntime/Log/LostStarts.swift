@@ -6,6 +6,8 @@ import Measurement
 /// The bound is the number of minutes since 2026. Protocols have room for 23 bits, which it needs from 2041 on. A
 /// replacement begins above it, so its next starts may run ahead of the clock. Until the clock has caught up, they are
 /// noted in a file outside the node's folder.
+///
+/// Another machine doesn't have these notes. Before replacing the node there, wait a minute for each noted start.
 package struct LostStarts {
     private static let mostIncarnations: UInt64 = 1 << 23
 

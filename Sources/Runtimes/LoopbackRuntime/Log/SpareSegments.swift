@@ -6,6 +6,9 @@ import Synchronization
 ///
 /// A synced log reuses the files of discarded segments, because freeing blocks and allocating new ones stalls all syncs
 /// on the disk. For the same reason, zeros are synced in small parts. Call it from one queue.
+///
+/// The files' names begin with `spare`: the next segment, and up to two discarded ones. They aren't part of the log,
+/// and a start removes them.
 final class SpareSegments: Sendable {
     /// The page cache makes folios as large as the writes that create them, and each sync walks through a whole folio.
     private static let pageBytes = 4 << 10

@@ -15,6 +15,10 @@ import Synchronization
 ///
 /// After each pass over the ready descriptors, the pass handlers step the protocols' `passEnded`, hand batches to the
 /// log and flush the sockets.
+///
+/// The loop doesn't spin, because that would distort the measured processor time. It doesn't use `io_uring` either. In
+/// models written in C, batched sends and receives saved no processor time over epoll (8.3 against 8.0 µs a request). A
+/// linked write and sync saved only 2 to 6 %.
 public final class EventLoop: @unchecked Sendable {  // everything mutable is confined to `queue`
     /// The queue that everything on this loop runs on.
     public let queue: DispatchQueue

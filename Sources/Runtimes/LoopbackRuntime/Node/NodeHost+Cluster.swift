@@ -30,7 +30,7 @@ extension NodeHost {
         }
     }
 
-    /// The answer to `CLUSTER`.
+    /// The answer to `CLUSTER`. It describes one shard, whose master is the leader.
     func describeCluster(_ command: RESPCommand) -> RESPValue {
         // Without a leader, any node serves or refuses as well as another.
         let leader = status.leader

@@ -13,6 +13,9 @@ extension NodeHost {
     }
 
     /// Submits a batch to the log unless one is already in flight.
+    ///
+    /// A leader doesn't sync on its loop unless an operation waits for its own disk. Always doing so gained 5 % with
+    /// one write in flight, but a slow disk then blocks the leader.
     func submitToLog() {
         guard let log, !isLogBusy, log.hasStaged else { return }
         if let error = plannedDiskError { return halt(error) }

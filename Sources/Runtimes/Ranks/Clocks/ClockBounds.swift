@@ -3,6 +3,8 @@
 /// A probe's answer was made between its sending and its arrival, whatever the delays in each direction. Between probes
 /// the bounds widen by the most that two clocks are taken to drift: ntpd slews each by at most 500 ppm. Probes
 /// that need more drift than that are noticed.
+///
+/// chrony may slew faster, and a small excess can go unnoticed. Configure it with `maxslewrate 500`.
 package struct ClockBounds: Sendable {
     /// The reference clock minus the local one lies in `low...high` at a local time.
     private struct Sample {

@@ -6,6 +6,10 @@ import Synchronization
 /// Carries questions and answers between the services of a job's ranks, and notices a rank that dies or stalls.
 ///
 /// Rank 0 and each other rank exchange heartbeats. A rank that is lost stays so, and all questions to it fail.
+///
+/// Rank 0 limits the size of a job. In jobs of up to 19 ranks, a heartbeat or a clock probe cost it 20 to 50 µs. Each
+/// load rank of 16 clients sent it about 14 kB a trial, and 5 kB more for each second of the window. Larger jobs
+/// weren't measured.
 package final class RankExchange: Sendable {
     package typealias News = @Sendable (RankMessage) -> Void
     /// Creates a service from its description. The service sends news to its opener with the closure.

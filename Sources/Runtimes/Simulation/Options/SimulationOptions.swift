@@ -2,6 +2,9 @@ import ProtocolKit
 import Workload
 
 /// Everything that a simulated run depends on: equal options give equal runs.
+///
+/// Links, disks, users and faults draw from separate random streams. Removing one fault then changes few other draws,
+/// which shrinking depends on.
 public struct SimulationOptions: Sendable {
     /// The system's own options.
     public var variant = VariantOptions()

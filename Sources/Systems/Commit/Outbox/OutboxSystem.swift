@@ -17,7 +17,8 @@ public struct OutboxSystem: BankSystem {
 
     public static let descriptor = SystemDescriptor(
         name: "outbox", family: .commit, summary: "the payer pays at once, a message pays the payee later",
-        source: "Helland, CIDR 2007", options: Options.self, defaultNodes: 4, nodeRange: 2...9)
+        source: "Helland, CIDR 2007", options: Options.self, defaultNodes: 4, nodeRange: 2...9
+    ).noting(.outbox)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).shared

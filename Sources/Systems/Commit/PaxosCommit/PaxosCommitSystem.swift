@@ -11,7 +11,8 @@ public struct PaxosCommitSystem: BankSystem {
         name: "paxos-commit", family: .commit,
         summary: "atomic commit over sharded accounts, decided by a majority of acceptors",
         source: "Gray & Lamport, TODS 31(1), 2006", options: PaxosCommitOptions.self, defaultNodes: 6,
-        nodeRange: 2...13)
+        nodeRange: 2...13
+    ).noting(.paxosCommit)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try PaxosCommitOptions(options, mutation: mutation, for: Self.descriptor)

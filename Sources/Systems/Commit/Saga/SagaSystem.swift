@@ -30,7 +30,8 @@ public struct SagaSystem: BankSystem {
 
     public static let descriptor = SystemDescriptor(
         name: "saga", family: .commit, summary: "local transactions one after the other, compensated if one is refused",
-        source: "Garcia-Molina & Salem, SIGMOD 1987", options: SagaOptions.self, defaultNodes: 4, nodeRange: 2...9)
+        source: "Garcia-Molina & Salem, SIGMOD 1987", options: SagaOptions.self, defaultNodes: 4, nodeRange: 2...9
+    ).noting(.saga)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try SagaOptions(options, mutation: mutation, for: Self.descriptor)

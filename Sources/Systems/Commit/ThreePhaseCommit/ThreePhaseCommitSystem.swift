@@ -11,7 +11,8 @@ public struct ThreePhaseCommitSystem: BankSystem {
         name: "3pc", family: .commit,
         summary: "three-phase commit over sharded accounts: doesn't block, and needs bounded delays",
         source: "Skeen 1981; Bernstein, Hadzilacos & Goodman 1987, section 7.5", options: ThreePhaseOptions.self,
-        defaultNodes: 4, nodeRange: 2...9)
+        defaultNodes: 4, nodeRange: 2...9
+    ).noting(.threePhaseCommit)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try ThreePhaseOptions(options, mutation: mutation, for: Self.descriptor)

@@ -19,7 +19,8 @@ public struct TryConfirmCancelSystem: BankSystem {
 
     public static let descriptor = SystemDescriptor(
         name: "tcc", family: .commit, summary: "try, confirm or cancel: money is reserved without locks",
-        source: "Pardon & Pautasso, WWW Companion 2014", options: Options.self, defaultNodes: 4, nodeRange: 2...9)
+        source: "Pardon & Pautasso, WWW Companion 2014", options: Options.self, defaultNodes: 4, nodeRange: 2...9
+    ).noting(.tryConfirmCancel)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).shared

@@ -10,7 +10,8 @@ public struct TwoPhaseCommitSystem: BankSystem {
     public static let descriptor = SystemDescriptor(
         name: "2pc", family: .commit, summary: "two-phase commit with its presumptions over sharded accounts",
         source: "Gray 1978; Mohan, Lindsay & Obermarck, TODS 11(4), 1986", options: TwoPhaseOptions.self,
-        defaultNodes: 4, nodeRange: 2...9)
+        defaultNodes: 4, nodeRange: 2...9
+    ).noting(.twoPhaseCommit)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try TwoPhaseOptions(options, mutation: mutation, for: Self.descriptor)

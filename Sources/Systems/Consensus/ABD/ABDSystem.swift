@@ -42,7 +42,8 @@ public struct ABDSystem: ClusterSystem {
         name: "abd", family: .consensus,
         summary: "atomic registers over majorities: no leader, every node coordinates",
         source: "Attiya, Bar-Noy & Dolev 1995; Lynch & Shvartsman 1997; Michael et al. 2017 for lost disks",
-        options: ABDOptions.self, defaultNodes: 3, nodeRange: 1...9)
+        options: ABDOptions.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.abd)
 
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try ABDOptions(options, mutation: mutation, for: Self.descriptor).registers

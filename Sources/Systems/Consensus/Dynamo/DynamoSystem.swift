@@ -218,7 +218,8 @@ public struct DynamoSystem: ClusterSystem {
         name: "dynamo", family: .consensus,
         summary: "eventually consistent key-value store of quorums without a leader",
         source: "DeCandia et al. 2007, sections 4.2 to 4.8; Bailis et al. (PBS) 2012",
-        options: DynamoOptions.self, defaultNodes: 3, nodeRange: 1...16)
+        options: DynamoOptions.self, defaultNodes: 3, nodeRange: 1...16
+    ).noting(.dynamo)
 
     /// Dynamo with the given options.
     ///

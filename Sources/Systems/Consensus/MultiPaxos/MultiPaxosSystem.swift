@@ -16,7 +16,8 @@ public struct MultiPaxosSystem: ClusterSystem {
         name: "multi-paxos", family: .consensus,
         summary: "replicated key-value store behind a stable leader chosen by ballot",
         source: "Lamport 2001, section 3; van Renesse & Altinbuken 2015; Howard, Malkhi & Spiegelman 2016",
-        options: MultiPaxosOptions.self, defaultNodes: 3, nodeRange: 1...9)
+        options: MultiPaxosOptions.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.multiPaxos)
 
     /// Multi-Paxos with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

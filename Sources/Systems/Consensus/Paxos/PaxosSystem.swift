@@ -103,7 +103,8 @@ public struct PaxosSystem: ClusterSystem {
         name: "paxos", family: .consensus,
         summary: "replicated key-value store, a decree per slot by competing proposers",
         source: "Lamport 2001, section 2; Howard, Malkhi & Spiegelman 2016", options: PaxosOptions.self,
-        defaultNodes: 3, nodeRange: 1...9)
+        defaultNodes: 3, nodeRange: 1...9
+    ).noting(.paxos)
 
     /// Paxos with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

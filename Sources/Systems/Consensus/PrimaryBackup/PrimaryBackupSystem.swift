@@ -17,7 +17,8 @@ public struct PrimaryBackupSystem: ClusterSystem {
         summary: "replicated key-value store whose primary writes to all backups of an agreed view",
         source:
             "Alsberg & Day 1976; Budhiraja, Marzullo, Schneider & Toueg 1993; views as in Lin et al. 2008 (PacificA)",
-        options: PrimaryBackupOptions.self, defaultNodes: 3, nodeRange: 1...9)
+        options: PrimaryBackupOptions.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.primaryBackup)
 
     /// Primary-backup replication with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

@@ -37,7 +37,7 @@ public struct RaftOptions: SystemOptions {
         replica = ReplicaOptions(&options)
         replica.maximumUncommittedEntries = options.integer(
             "backlog", 1...65_536, default: replica.maximumUncommittedEntries,
-            "commands that a leader holds before they are applied; it refuses further ones")
+            "commands that a leader holds before it refuses more; keep it below the highest rate times the timeout")
         electionTimeout = options.timeout(
             "election-ms", 10...60_000, default: 300,
             "shortest election timeout in milliseconds; heartbeats come six times as often")

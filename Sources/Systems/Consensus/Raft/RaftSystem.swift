@@ -17,7 +17,8 @@ public struct RaftSystem: ClusterSystem {
         name: "raft", family: .consensus,
         summary: "replicated key-value store behind an elected leader",
         source: "Ongaro & Ousterhout 2014; Ongaro's thesis 2014, chapters 3, 4, 5, 6, 9 and 10",
-        options: RaftOptions.self, defaultNodes: 3, nodeRange: 1...9)
+        options: RaftOptions.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.raft)
 
     /// Raft with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

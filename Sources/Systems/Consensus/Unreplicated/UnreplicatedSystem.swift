@@ -15,7 +15,8 @@ public struct UnreplicatedSystem: ClusterSystem {
     /// Name and options.
     public static let descriptor = SystemDescriptor(
         name: "unreplicated", family: .consensus, summary: "one key-value server with a log: the upper bound",
-        source: "no replication", options: ReplicaOptions.self, defaultNodes: 1, nodeRange: 1...1)
+        source: "no replication", options: ReplicaOptions.self, defaultNodes: 1, nodeRange: 1...1
+    ).noting(.unreplicated)
 
     /// The server with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

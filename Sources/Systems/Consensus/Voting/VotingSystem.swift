@@ -52,7 +52,8 @@ public struct VotingSystem: ClusterSystem {
     public static let descriptor = SystemDescriptor(
         name: "voting", family: .consensus,
         summary: "registers over weighted quorums: regular, or atomic with write-back",
-        source: "Gifford 1979", options: VotingOptions.self, defaultNodes: 3, nodeRange: 1...9)
+        source: "Gifford 1979", options: VotingOptions.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.voting)
 
     /// The system with the given options.
     ///

@@ -17,7 +17,8 @@ public struct ZabSystem: ClusterSystem {
         name: "zab", family: .consensus,
         summary: "replicated key-value store by primary-backup atomic broadcast, as ZooKeeper's",
         source: "Junqueira, Reed & Serafini 2011; Medeiros 2012", options: ZabOptions.self, defaultNodes: 3,
-        nodeRange: 1...9)
+        nodeRange: 1...9
+    ).noting(.zab)
 
     /// Zab with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

@@ -18,7 +18,8 @@ public struct ShardedDatabaseSystem: DatabaseSystem {
     public static let descriptor = SystemDescriptor(
         database: "sharded-db", family: .consensus,
         "key-value store whose partitions are Raft groups that split and move",
-        source: "Corbett et al., OSDI 2012; Taft et al., SIGMOD 2020; Huang et al., VLDB 2020", options: Self.self)
+        source: "Corbett et al., OSDI 2012; Taft et al., SIGMOD 2020; Huang et al., VLDB 2020", options: Self.self
+    ).noting(.shardedDatabase)
 
     public let options: DatabaseOptions
 
@@ -83,7 +84,8 @@ public struct ScanningDatabaseSystem: DatabaseSystem {
     public static let descriptor = SystemDescriptor(
         database: "sharded-db-scan", family: .consensus,
         "range scans on sharded-db, whose partitions are then ranges of keys",
-        source: "Cooper et al., SoCC 2010, workload E", options: Self.self)
+        source: "Cooper et al., SoCC 2010, workload E", options: Self.self
+    ).noting(.scanningDatabase)
 
     public let options: DatabaseOptions
 
@@ -129,7 +131,8 @@ public struct TransactionalDatabaseSystem: DatabaseSystem {
     public static let descriptor = SystemDescriptor(
         database: "sharded-db-txn", family: .commit,
         "transactions on snapshots of sharded-db, whose decisions are replicated",
-        source: "Peng & Dabek, OSDI 2010; Huang et al., VLDB 2020, section 5.1", options: Self.self)
+        source: "Peng & Dabek, OSDI 2010; Huang et al., VLDB 2020, section 5.1", options: Self.self
+    ).noting(.transactionalDatabase)
 
     public let options: DatabaseOptions
     private let retries: RetryPolicy

@@ -69,7 +69,8 @@ public struct ByzantineSystem<Rules: ByzantineProtocol>: ClusterSystem {
     public static var descriptor: SystemDescriptor {
         SystemDescriptor(
             name: Rules.facts.name, family: .consensus, summary: Rules.facts.summary, source: Rules.facts.source,
-            options: ProtocolOptions<Rules>.self, defaultNodes: 4, nodeRange: 4...SignatureScheme.mostSigners)
+            options: ProtocolOptions<Rules>.self, defaultNodes: 4, nodeRange: 4...SignatureScheme.mostSigners
+        ).noting(Rules.self == PBFT.self ? .pbft : .hotStuff)
     }
 
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

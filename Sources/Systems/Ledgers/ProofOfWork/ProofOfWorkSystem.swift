@@ -62,7 +62,8 @@ public struct ProofOfWorkSystem: ClusterSystem {
     public static let descriptor = SystemDescriptor(
         name: "proof-of-work", family: .consensus,
         summary: "ledger of payments: the longest chain, with mining as a random process",
-        source: "Nakamoto 2008; Eyal & Sirer 2014", options: MiningOptions.self, defaultNodes: 3, nodeRange: 1...64)
+        source: "Nakamoto 2008; Eyal & Sirer 2014", options: MiningOptions.self, defaultNodes: 3, nodeRange: 1...64
+    ).noting(.proofOfWork)
 
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try MiningOptions(options, mutation: mutation, for: Self.descriptor)

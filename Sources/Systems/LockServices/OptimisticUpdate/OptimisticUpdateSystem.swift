@@ -39,7 +39,8 @@ public struct OptimisticUpdateSystem: ClusterSystem {
         name: "optimistic-update", family: .locks,
         summary: "no lock: reads a replicated value, computes, writes if nothing has changed, or retries",
         source: "Kung & Robinson, On optimistic methods for concurrency control, 1981",
-        options: OptimisticUpdateOptions.self, defaultNodes: 3, nodeRange: 1...9)
+        options: OptimisticUpdateOptions.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.optimisticUpdate)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try OptimisticUpdateOptions(options, mutation: mutation, for: Self.descriptor)

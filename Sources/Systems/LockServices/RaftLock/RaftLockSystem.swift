@@ -49,7 +49,8 @@ public struct RaftLockSystem: ClusterSystem {
         name: "raft-lock", family: .locks,
         summary: "replicated locks: sessions, leases, first-in-first-out queues and fencing tokens on Raft's log",
         source: "Burrows, The Chubby lock service, OSDI 2006; Ongaro's thesis 2014, chapters 3 and 6",
-        options: RaftLockOptions.self, defaultNodes: 3, nodeRange: 1...9)
+        options: RaftLockOptions.self, defaultNodes: 3, nodeRange: 1...9
+    ).noting(.raftLock)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         self.options = try RaftLockOptions(options, mutation: mutation, for: Self.descriptor)

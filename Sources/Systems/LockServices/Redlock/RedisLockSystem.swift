@@ -17,7 +17,8 @@ public struct RedisLockSystem: RedisLocks {
         name: "redis-lock", family: .locks,
         summary: "locks on one Redis server: SET NX PX, a delete that checks the owner, random pauses",
         source: "Distributed Locks with Redis, redis.io: correct implementation with a single instance",
-        options: Options.self, defaultNodes: 1, nodeRange: 1...1)
+        options: Options.self, defaultNodes: 1, nodeRange: 1...1
+    ).noting(.redisLock)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).settings

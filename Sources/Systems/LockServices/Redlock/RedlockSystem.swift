@@ -17,7 +17,8 @@ public struct RedlockSystem: RedisLocks {
         name: "redlock", family: .locks,
         summary: "locks on a majority of independent Redis servers, with leases and without tokens",
         source: "Distributed Locks with Redis, redis.io; examined in Kleppmann, How to do distributed locking, 2016",
-        options: Options.self, defaultNodes: 5, nodeRange: 3...64)
+        options: Options.self, defaultNodes: 5, nodeRange: 3...64
+    ).noting(.redlock)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try Options(options, mutation: mutation, for: Self.descriptor).settings

@@ -10,7 +10,8 @@ public struct LamportSystem: MessageLockSystem {
         name: "lamport", family: .locks,
         summary: "every node keeps the queue of all requests, ordered by logical clocks",
         source: "Lamport, Time, Clocks, and the Ordering of Events in a Distributed System, CACM 21(7), 1978",
-        options: FaultOption<LamportFault>.self, defaultNodes: 3, nodeRange: nodeRange)
+        options: FaultOption<LamportFault>.self, defaultNodes: 3, nodeRange: nodeRange
+    ).noting(.lamportLock)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)

@@ -61,7 +61,8 @@ public struct LockServerSystem: ClusterSystem {
         name: "lock-server", family: .locks,
         summary: "one server, a first-in-first-out queue for each lock, leases and fencing tokens",
         source: "leases: Gray & Cheriton, SOSP 1989; fencing: Kleppmann, How to do distributed locking, 2016",
-        options: LockServerOptions.self, defaultNodes: 1, nodeRange: 1...1)
+        options: LockServerOptions.self, defaultNodes: 1, nodeRange: 1...1
+    ).noting(.lockServer)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try LockServerOptions(options, mutation: mutation, for: Self.descriptor)

@@ -12,7 +12,8 @@ public struct MaekawaSystem: MessageLockSystem {
         summary: "a node enters with the votes of its row and column in a square of nodes",
         source: "Maekawa, A √N Algorithm for Mutual Exclusion in Decentralized Systems, ACM TOCS 3(2), 1985; "
             + "repaired by Sanders, ACM TOCS 5(3), 1987",
-        options: FaultOption<MaekawaFault>.self, defaultNodes: 4, nodeRange: 4...64)
+        options: FaultOption<MaekawaFault>.self, defaultNodes: 4, nodeRange: 4...64
+    ).noting(.maekawaLock)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)

@@ -23,7 +23,8 @@ public struct RaymondSystem: MessageLockSystem {
     public static let descriptor = SystemDescriptor(
         name: "raymond", family: .locks, summary: "a token in a tree of nodes that know in which direction it is",
         source: "Raymond, A Tree-Based Algorithm for Distributed Mutual Exclusion, ACM TOCS 7(1), 1989",
-        options: RaymondOptions.self, defaultNodes: 3, nodeRange: nodeRange)
+        options: RaymondOptions.self, defaultNodes: 3, nodeRange: nodeRange
+    ).noting(.raymondLock)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try RaymondOptions(options, mutation: mutation, for: Self.descriptor)

@@ -10,7 +10,8 @@ public struct RicartAgrawalaSystem: MessageLockSystem {
         name: "ricart-agrawala", family: .locks,
         summary: "a node enters once all others have replied; nodes with earlier requests defer their replies",
         source: "Ricart & Agrawala, An Optimal Algorithm for Mutual Exclusion in Computer Networks, CACM 24(1), 1981",
-        options: FaultOption<RicartAgrawalaFault>.self, defaultNodes: 3, nodeRange: nodeRange)
+        options: FaultOption<RicartAgrawalaFault>.self, defaultNodes: 3, nodeRange: nodeRange
+    ).noting(.ricartAgrawalaLock)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)

@@ -9,7 +9,8 @@ public struct SuzukiKasamiSystem: MessageLockSystem {
     public static let descriptor = SystemDescriptor(
         name: "suzuki-kasami", family: .locks, summary: "a token that is asked for by broadcast, with a queue in it",
         source: "Suzuki & Kasami, A Distributed Mutual Exclusion Algorithm, ACM TOCS 3(4), 1985",
-        options: FaultOption<SuzukiKasamiFault>.self, defaultNodes: 3, nodeRange: nodeRange)
+        options: FaultOption<SuzukiKasamiFault>.self, defaultNodes: 3, nodeRange: nodeRange
+    ).noting(.suzukiKasamiLock)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)

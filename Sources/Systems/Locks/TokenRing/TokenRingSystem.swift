@@ -9,7 +9,8 @@ public struct TokenRingSystem: MessageLockSystem {
     public static let descriptor = SystemDescriptor(
         name: "token-ring", family: .locks, summary: "a token that goes round a ring while a node waits for it",
         source: "Le Lann, Distributed Systems: Towards a Formal Approach, IFIP Congress 1977",
-        options: FaultOption<TokenRingFault>.self, defaultNodes: 3, nodeRange: nodeRange)
+        options: FaultOption<TokenRingFault>.self, defaultNodes: 3, nodeRange: nodeRange
+    ).noting(.tokenRingLock)
 
     public init(options: VariantOptions, mutation: String?) throws(OptionError) {
         settings = try FaultOption(options, mutation: mutation, for: Self.descriptor)

@@ -1,21 +1,23 @@
+import ProtocolKit
+
 /// The placement functions that can be selected by name.
 public enum PlacementCatalogue {
     /// All of them, in the order in which they are listed.
     public static let entries: [PlacementEntry] = [
         PlacementEntry(Modulo.self),
-        PlacementEntry(HashSlots.self),
+        PlacementEntry(HashSlots.self).noting(.hashSlots),
         PlacementEntry(ConsistentHashRing.self),
-        PlacementEntry(Ketama.self),
-        PlacementEntry(BucketPlacement<JumpBuckets>.self),
-        PlacementEntry(BucketPlacement<JumpBackBuckets>.self),
+        PlacementEntry(Ketama.self).noting(.ketama),
+        PlacementEntry(BucketPlacement<JumpBuckets>.self).noting(.jumpHash),
+        PlacementEntry(BucketPlacement<JumpBackBuckets>.self).noting(.jumpBackHash),
         PlacementEntry(Rendezvous.self),
-        PlacementEntry(Maglev.self),
+        PlacementEntry(Maglev.self).noting(.maglev),
         PlacementEntry(MultiProbe.self),
-        PlacementEntry(BucketPlacement<AnchorBuckets>.self),
-        PlacementEntry(BucketPlacement<DXBuckets>.self),
-        PlacementEntry(BucketPlacement<MementoBuckets>.self),
-        PlacementEntry(boundedLoadsOver: ConsistentHashRing.self),
-        PlacementEntry(boundedLoadsOver: BucketPlacement<JumpBuckets>.self),
+        PlacementEntry(BucketPlacement<AnchorBuckets>.self).noting(.removedBuckets),
+        PlacementEntry(BucketPlacement<DXBuckets>.self).noting(.removedBuckets),
+        PlacementEntry(BucketPlacement<MementoBuckets>.self).noting(.removedBuckets),
+        PlacementEntry(boundedLoadsOver: ConsistentHashRing.self).noting(.boundedLoads),
+        PlacementEntry(boundedLoadsOver: BucketPlacement<JumpBuckets>.self).noting(.boundedLoads),
     ]
 
     /// The entry called `name`.
@@ -28,7 +30,7 @@ public enum PlacementCatalogue {
         return entry
     }
 
-    /// The capabilities of each function, as the Markdown table of `Documentation/placement.md`.
+    /// The capabilities of each function, as the Markdown table of `Documentation/reference/placement.md`.
     public static var capabilities: [String] {
         [
             "| algorithm | removes | weights | capacity | one change moves | same places after a return | lookup time |",

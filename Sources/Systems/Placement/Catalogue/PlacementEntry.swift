@@ -56,12 +56,18 @@ extension PlacementEntry {
         }
     }
 
+    /// This entry with more notes.
+    func noting(_ notes: SystemNotes) -> PlacementEntry {
+        PlacementEntry(descriptor: descriptor.noting(descriptor.notes + notes), facts: facts, make: make, trial: trial)
+    }
+
     private static func descriptor(
         of facts: PlacementFacts, _ options: (some SystemOptions).Type
     ) -> SystemDescriptor {
         SystemDescriptor(
             name: facts.name, family: .placement, summary: facts.summary, source: facts.source, options: options,
-            defaultNodes: 10, nodeRange: PlacementPlan.nodeRange)
+            defaultNodes: 10, nodeRange: PlacementPlan.nodeRange
+        ).noting(.placementFunction)
     }
 }
 

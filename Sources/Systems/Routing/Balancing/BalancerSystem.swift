@@ -24,7 +24,8 @@ public struct BalancerSystem<Policy: BalancingPolicy>: ClusterSystem {
     public static var descriptor: SystemDescriptor {
         SystemDescriptor(
             name: Policy.name, family: .placement, summary: Policy.summary, source: Policy.source,
-            options: BalancerOptions<Policy>.self, defaultNodes: 8, nodeRange: 1...1_000)
+            options: BalancerOptions<Policy>.self, defaultNodes: 8, nodeRange: 1...1_000
+        ).noting(SystemNotes.balancer.adding(notesOf: Policy.self))
     }
 
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

@@ -62,7 +62,8 @@ public struct HashTableSystem<Routes: Overlay>: ClusterSystem {
     public static var descriptor: SystemDescriptor {
         SystemDescriptor(
             name: Routes.facts.name, family: .placement, summary: Routes.facts.summary, source: Routes.facts.source,
-            options: TableOptions<Routes>.self, defaultNodes: 16, nodeRange: 1...65_535)
+            options: TableOptions<Routes>.self, defaultNodes: 16, nodeRange: 1...65_535
+        ).noting(SystemNotes.hashTable.adding(notesOf: Routes.self))
     }
 
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

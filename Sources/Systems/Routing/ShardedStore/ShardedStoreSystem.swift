@@ -66,7 +66,8 @@ public struct ShardedStoreSystem: ClusterSystem {
         name: "sharded-store", family: .placement,
         summary: "replicated registers behind a placement function; data moves when a node joins or leaves",
         source: "Attiya, Bar-Noy & Dolev 1995; Lynch & Shvartsman 2002", options: ShardOptions.self, defaultNodes: 6,
-        nodeRange: 2...256)
+        nodeRange: 2...256
+    ).noting(.shardedStore)
 
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
         self.options = try ShardOptions(options, mutation: mutation, for: Self.descriptor)

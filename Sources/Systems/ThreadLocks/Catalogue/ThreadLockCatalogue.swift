@@ -3,7 +3,9 @@ import Variants
 /// The in-process locks that can be selected by name.
 public enum ThreadLockCatalogue {
     /// All of them, in the order in which they are listed.
-    public static let entries: [ThreadLockEntry] = spinning + queueing + parking + platform + reading
+    public static let entries: [ThreadLockEntry] = all.map { $0.noting(SystemNotes.threadLock + $0.descriptor.notes) }
+
+    private static let all: [ThreadLockEntry] = spinning + queueing + parking + platform + reading
 
     private static let spinning = [
         ThreadLockEntry(
@@ -45,7 +47,7 @@ public enum ThreadLockCatalogue {
             name: "malthusian",
             summary: "queue lock that keeps few waiters active and lets the others sleep; not first come, first served",
             source: "Dice 2017"
-        ) { MalthusianLock($0) },
+        ) { MalthusianLock($0) }.noting(.malthusianLock),
     ]
 
     private static let platform = [
@@ -70,7 +72,7 @@ public enum ThreadLockCatalogue {
             name: "phase-fair",
             summary: "reader-writer lock in which a reader lets at most one writer pass",
             source: "Brandenburg & Anderson 2010"
-        ) { PhaseFairLock($0) },
+        ) { PhaseFairLock($0) }.noting(.phaseFairLock),
         ThreadLockEntry(
             name: "seqlock", summary: "readers write nothing, and read again when a writer came in between",
             source: "Lameter 2005; Boehm 2012"

@@ -61,6 +61,15 @@ public struct ThreadLockEntry: Sendable {
         }
     }
 
+    private init(_ entry: ThreadLockEntry, notes: SystemNotes) {
+        descriptor = entry.descriptor.noting(notes)
+        trial = entry.trial
+        barePace = entry.barePace
+    }
+
+    /// This entry with notes.
+    func noting(_ notes: SystemNotes) -> ThreadLockEntry { ThreadLockEntry(self, notes: notes) }
+
     private static func descriptor<Options: SystemOptions>(
         _ name: String, _ summary: String, _ source: String, _ options: Options.Type
     ) -> SystemDescriptor {

@@ -53,7 +53,8 @@ public enum StackTrial {
     public static let descriptor = SystemDescriptor(
         name: "cas-stack", family: .locks,
         summary: "lock-free stack on compare-and-set, with or without a guard against the ABA problem",
-        source: "Treiber 1986; Michael 2004", options: Options.self, defaultNodes: 1, nodeRange: 1...1)
+        source: "Treiber 1986; Michael 2004", options: Options.self, defaultNodes: 1, nodeRange: 1...1
+    ).noting(.casStack)
 
     /// Runs the stack, using the load's threads, warm-up, window, think time and seed.
     ///

@@ -15,7 +15,8 @@ public func registerTransactions<R: SystemRegistry>(_ registry: inout R) {
 public struct TwoPhaseLockingSystem: StoreSystem {
     public static let descriptor = SystemDescriptor(
         store: "2pl", "interactive transactions under two-phase locking, committed in two phases",
-        source: "Eswaran, Gray, Lorie & Traiger 1976; Rosenkrantz, Stearns & Lewis 1978", options: Self.self)
+        source: "Eswaran, Gray, Lorie & Traiger 1976; Rosenkrantz, Stearns & Lewis 1978", options: Self.self
+    ).noting(.twoPhaseLocking)
 
     public let design: StoreDesign
 
@@ -39,7 +40,8 @@ public struct TwoPhaseLockingSystem: StoreSystem {
 public struct OptimisticSystem: StoreSystem {
     public static let descriptor = SystemDescriptor(
         store: "occ", "interactive transactions that take no locks until their reads are validated",
-        source: "Kung & Robinson, TODS 6(2), 1981", options: Self.self)
+        source: "Kung & Robinson, TODS 6(2), 1981", options: Self.self
+    ).noting(.optimisticValidation)
 
     public let design: StoreDesign
 
@@ -61,7 +63,8 @@ public struct MultiVersionSystem: StoreSystem {
 
     public static let descriptor = SystemDescriptor(
         store: "mvcc", "interactive transactions that read versions instead of taking locks, at three isolation levels",
-        source: "Berenson et al. 1995; Cahill, Röhm & Fekete 2008", options: Self.self)
+        source: "Berenson et al. 1995; Cahill, Röhm & Fekete 2008", options: Self.self
+    ).noting(.multiVersion)
 
     public let design: StoreDesign
 
@@ -83,7 +86,8 @@ public struct MultiVersionSystem: StoreSystem {
 public struct PercolatorSystem: StoreSystem {
     public static let descriptor = SystemDescriptor(
         store: "percolator", "interactive transactions on snapshots, which the client commits through a primary lock",
-        source: "Peng & Dabek, OSDI 2010, section 2.2", options: Self.self)
+        source: "Peng & Dabek, OSDI 2010, section 2.2", options: Self.self
+    ).noting(.percolator)
 
     public let design: StoreDesign
 

@@ -19,6 +19,22 @@ struct CheckpointsCommand: ParsableCommand {
               coordbench checkpoints raft --value-size 1KiB,4KiB --intervals 4MiB,16MiB
               coordbench checkpoints raft --runtime simulator --disk-bandwidth 100MB/s
 
+            The columns of the table:
+
+              interval          the bytes of entries between snapshots
+              every             T, the mean time between two snapshots of a node
+              stall             the longest latency during a snapshot or its backlog
+              p99 during        the 99th percentile of latency in those times
+              p99 between       the 99th percentile at all other times
+              written per byte  a node's bytes of log and snapshots for each byte put
+              restart           R, the mean time from a restart until the node answers
+              catch-up          the time from a restart until the node has applied what
+                                the others had applied then
+              overhead          C / T + R / M
+
+            C is the time of a snapshot, and M is --failure-every. The best interval is the measured one with the \
+            least overhead. If R clearly grows with T, by a slope s, the report also gives the optimum √(C·M / s).
+
             The simulator has no processors, so there a snapshot takes only the time of --disk-bandwidth, and a restart \
             takes none. The exit code is 5 if no snapshot was stored.
             """)

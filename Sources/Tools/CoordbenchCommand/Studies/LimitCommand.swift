@@ -21,6 +21,25 @@ struct LimitCommand: ParsableCommand {
               coordbench limit raft --vary rtt --until 'p99 > 100ms' --runtime sockets
               coordbench limit raft --vary election-ms --until leader-loss --jitter 100ms
 
+            --vary takes a setting, an option of the system that has a number, or a fault. The settings are \
+            sync-latency, rtt, jitter, lease, hold, timeout, think, clients, in-flight, key-count, value-size, rate, \
+            capacity, bandwidth and disk-bandwidth. An option's usual range is 1/32 to 32 times its default. A \
+            varied delay doesn't stretch the timeouts. The faults are:
+
+              pause         pauses the leader once; in a lock service the holder, 8 times,
+                            unless the condition is leader-loss
+              slow-disk     multiplies the time of the leader's syncs alone; a sync takes
+                            10 ms unless --sync-latency is given
+              clock-skew    sets the wall clock of node 0 ahead, 12 times
+
+            --until takes:
+
+              leader-loss   a leader stepped down, or a new one was elected
+              two-holders   a lock was granted while another user was still in its
+                            critical section
+              violated      a checker found a violation
+              'p99 > 50ms'  a threshold on a metric is met
+
             The load is light unless flags or the varied setting say otherwise: 4 clients that pause 10 ms between \
             operations. The exit code is 5 if the condition holds everywhere, nowhere, or not on one side only.
             """)

@@ -21,9 +21,16 @@ struct TuneCommand: ParsableCommand {
             With --connect it only reads from your cluster, to measure its round trips and syncs. The trials run on a \
             private one with those delays.
 
-            The advice is at least twice the least timeout that held, and at least ten round trips. --duration is the \
-            length of the trials without crashes. The exit code is 5 if no timeout can be recommended, or \
-            if the trials that decide aren't valid and --allow-invalid isn't given.
+            A timeout holds if no leader is lost and 99 % of the operations are answered while nothing crashes. All \
+            longer timeouts that were tried must hold too. The advice is the shortest timeout that brought service \
+            back after every crash, and is at least:
+              - twice the least timeout that held
+              - ten round trips, as etcd's tuning guide asks
+              - twice the time of a round trip with all its jitter and a usual sync
+              - that time once, plus a slow sync or a pause, whichever is longer
+
+            --duration is the length of the trials without crashes. The exit code is 5 if no timeout can be \
+            recommended, or if the trials that decide aren't valid and --allow-invalid isn't given.
             """)
 
     /// The options that set an election timeout in milliseconds.

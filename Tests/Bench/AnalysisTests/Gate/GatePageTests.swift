@@ -12,7 +12,8 @@ struct GatePageTests {
         .deletingLastPathComponent().deletingLastPathComponent()
 
     private func blocks() throws -> [String] {
-        let page = try String(contentsOf: Self.root.appendingPathComponent("Documentation/gating.md"), encoding: .utf8)
+        let page = try String(
+            contentsOf: Self.root.appendingPathComponent("Documentation/reference/gate-file.md"), encoding: .utf8)
         return page.components(separatedBy: "```yaml\n").dropFirst().compactMap {
             $0.components(separatedBy: "\n```").first.map { $0 + "\n" }
         }

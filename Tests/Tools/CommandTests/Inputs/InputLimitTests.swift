@@ -1,16 +1,8 @@
 import Foundation
 import Testing
-import UserText
 
 @Suite("The limits of inputs")
 struct InputLimitTests {
-    @Test("the manual lists the limit of every kind of file")
-    func manual() throws {
-        let page = try String(
-            contentsOf: Command.package.appendingPathComponent("Documentation/inputs.md"), encoding: .utf8)
-        for limit in InputLimit.all { #expect(page.contains("| \(limit.subject) | \(limit.size) |")) }
-    }
-
     @Test(
         "an input past its limit is refused in little memory",
         arguments: [

@@ -16,7 +16,7 @@ public struct EtcdRecipeSystem: LockRecipeSystem {
         name: "etcd-recipe", family: .locks,
         summary: "keys with leases in the order of their create revisions, on a replicated key-value store",
         source: "etcd 3.4, client/v3/concurrency: Mutex", options: RecipeOptions.self, defaultNodes: 3, nodeRange: 1...9
-    )
+    ).noting(.etcdRecipe)
 
     /// Creates the system with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {

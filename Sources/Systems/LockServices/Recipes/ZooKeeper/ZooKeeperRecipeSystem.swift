@@ -17,7 +17,8 @@ public struct ZooKeeperRecipeSystem: LockRecipeSystem {
         name: "zookeeper-recipe", family: .locks,
         summary: "ephemeral sequential nodes on a replicated tree, each client watching the one before its own",
         source: "Hunt, Konar, Junqueira & Reed, ZooKeeper, USENIX ATC 2010, section 2.4", options: RecipeOptions.self,
-        defaultNodes: 3, nodeRange: 1...9)
+        defaultNodes: 3, nodeRange: 1...9
+    ).noting(.zooKeeperRecipe)
 
     /// Creates the system with the given options.
     public init(options: VariantOptions, mutation: String? = nil) throws(OptionError) {
