@@ -12,7 +12,7 @@ jobs:
     container: swift:6.3-bookworm
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - name: Trust the checkout
         # It belongs to another user than the container's, and the version comes from git.
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -23,7 +23,7 @@ jobs:
           mkdir unpacked
           tar -xzf packages/*.tar.gz -C unpacked --strip-components=1
           unpacked/bin/coordbench simulate raft --seeds 1..3
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: packages
           path: packages
@@ -36,7 +36,7 @@ jobs:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: packages
           path: packages
@@ -44,5 +44,10 @@ jobs:
         run: |
           cd packages
           sha256sum -- *.deb *.tar.gz >SHA256SUMS
-          gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1 || gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes
-          gh release upload "$GITHUB_REF_NAME" --clobber -- *.deb *.tar.gz SHA256SUMS
+          set -- *.deb *.tar.gz SHA256SUMS
+          if gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1; then
+            gh release upload "$GITHUB_REF_NAME" --clobber -- "$@"
+          else
+            # This publishes the release only after its files are there.
+            gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes -- "$@"
+          fi

@@ -11,7 +11,7 @@ jobs:
       # The address of the archive that Packaging/build made.
       COORDBENCH_ARCHIVE: ${{ vars.COORDBENCH_ARCHIVE }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0
       - name: Install coordbench
@@ -30,7 +30,7 @@ jobs:
       - name: Show the report
         if: always()
         run: if [ -f gate/gate.md ]; then cat gate/gate.md >> "$GITHUB_STEP_SUMMARY"; fi
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: gate

@@ -10,7 +10,7 @@ struct ReleaseWorkflowTests {
         gh() {
             case "$1 $2 $3" in
             "release view v1") test -e ../created ;;
-            "release create v1") mkdir ../created ;;
+            "release create v1") mkdir ../created && shift 6 && cp "$@" ../created ;;
             "release upload v1") test -e ../created && shift 5 && cp "$@" ../created ;;
             *) return 1 ;;
             esac
@@ -31,6 +31,7 @@ struct ReleaseWorkflowTests {
             set -e; GITHUB_REF_NAME=v1; mkdir packages; echo a >packages/a.deb; echo b >packages/b.tar.gz
             \(Self.tool)
             \(try steps(of: "publish"))
+            rm created/a.deb
             \(try steps(of: "publish"))
             cd created; sha256sum --check SHA256SUMS
             """)
