@@ -71,13 +71,18 @@ package struct GateRun {
     /// Judges all checks, exact ones first: they need no measurements, so a wrong cost is known early. The report keeps
     /// the file's order.
     ///
+    /// - Parameter finished: gets each check's place and report at once, so that a later error doesn't lose it.
     /// - Throws: errors of measuring; any other error becomes a finding.
-    package func report(on gate: Gate) throws -> GateReport {
+    package func report(on gate: Gate, finished: (Int, CheckReport) -> Void = { _, _ in }) throws -> GateReport {
         var reports: [CheckReport?] = gate.checks.map { _ in nil }
         let order =
             gate.checks.indices.filter { gate.checks[$0].kind == .exact }
             + gate.checks.indices.filter { gate.checks[$0].kind != .exact }
-        for index in order { reports[index] = try report(on: gate.checks[index]) }
+        for index in order {
+            let check = try report(on: gate.checks[index])
+            reports[index] = check
+            finished(index, check)
+        }
         return GateReport(gate: gate.name, summary: gate.summary, checks: reports.compactMap { $0 })
     }
 

@@ -97,11 +97,12 @@ struct GateCommand: ParsableCommand {
                 compare: comparison.outcome)
         )
         let report: GateReport
+        var finished: [Int: CheckReport] = [:]
         do {
-            report = try run.report(on: gate)
+            report = try run.report(on: gate) { finished[$0] = $1 }
         } catch {
             // CI publishes the folder that it named, which must not keep an earlier pass.
-            if output != nil { try? Self.report(on: gate, stoppedBy: error).write(to: place.path) }
+            if output != nil { try? Self.report(on: gate, finished, stoppedBy: error).write(to: place.path) }
             throw error
         }
         withExtendedLifetime(watch) {}
@@ -113,13 +114,17 @@ struct GateCommand: ParsableCommand {
         if report.outcome != .passed { throw EndedWith(status: ExitStatus(report.outcome)) }
     }
 
-    private static func report(on gate: Gate, stoppedBy error: any Error) -> GateReport {
+    /// The checks that have finished keep their outcomes, and the others are inconclusive.
+    private static func report(on gate: Gate, _ finished: [Int: CheckReport], stoppedBy error: any Error) -> GateReport
+    {
         let finding = GateFinding(
             subject: gate.name, condition: "the gate runs to its end", outcome: .inconclusive,
             reason: error is EndedWith ? "it was interrupted" : "\(error)")
         return GateReport(
             gate: gate.name, summary: gate.summary,
-            checks: gate.checks.map { CheckReport(name: $0.name, kind: $0.kind, findings: [finding]) })
+            checks: gate.checks.enumerated().map { place, check in
+                finished[place] ?? CheckReport(name: check.name, kind: check.kind, findings: [finding])
+            })
     }
 
     private func baselineSource() throws -> BaselineSource {

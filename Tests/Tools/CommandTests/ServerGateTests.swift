@@ -23,6 +23,19 @@ struct ServerGateTests {
         socketserver.ThreadingTCPServer((os.environ["HOST"], int(os.environ["PORT"])), Handler).serve_forever()
         """
 
+    @Test("a check that has failed stays failed in the report when a later one stops the gate")
+    func stopped() async throws {
+        let gate = """
+            checks:
+              - {name: costs, kind: exact, systems: unreplicated, require: messages_per_op == 9}
+              - {name: speed, kind: paired, servers: {a: exit 1, b: exit 1}}
+            """
+        let result = try await Command.script(
+            "coordbench gate g.yaml --allow-debug --output out; echo $?; cat out/junit.xml", files: ["g.yaml": gate])
+        #expect(result.output.hasPrefix("69\n"), "\(result)")
+        #expect(result.output.contains("<failure") && result.output.ranges(of: "<error").count == 1, "\(result)")
+    }
+
     /// Runs a gate of redis against `b`, and waits until every noted process has ended.
     private func gate(
         b: String, more: String = "", trials: String = "{clients: 2, key-count: 4, timeout: 1s}",
