@@ -11,4 +11,4 @@ checks:
   #   kind: paired
   #   systems: {a: ../base/mine.yaml, b: mine.yaml}
   #   margin: 5%
-  #   budget: 2m
+  #   blocks: 12

@@ -42,7 +42,7 @@ private struct LimitWords {
         case .leaderLoss: "\(system) lost its leader"
         case .twoHolders: "a lock of \(system) had two holders"
         case .violated: "\(system) broke a promise"
-        case .threshold(let threshold): "'\(threshold)' held for \(system)"
+        case .threshold(let threshold): "\(system) had \(threshold)"
         }
     }
 

@@ -78,7 +78,7 @@ extension SystemNotes {
             With the default of 8 partitions, `--transaction cross=0%` keeps each transaction in one partition, and \
             `cross=100%` in two.
             """,
-            "The locks of a dead client last for at most two times `lock-ttl`, if their partitions keep their leaders.",
+            "The locks of a dead client last for about two times `lock-ttl`, if their partitions keep their leaders.",
             """
             Keys and list elements are integers, separate from the keys of `GET` and `SET`. A request that is \
             answered `WAIT` or `SCATTERED` had no effect.

@@ -20,8 +20,8 @@ extension SystemNotes {
             held lock.
             """,
             """
-            Empty holds never overlap. So `--hold 0` leaves exclusion `unknown`, unless the mix has `fenced-write` or \
-            `renew`.
+            Empty holds never overlap. So `--hold 0` leaves exclusion `unknown`, unless each hold includes another \
+            operation.
             """,
             """
             A release that is denied within its lease has freed nothing. Another grant before that lease ends is a \
