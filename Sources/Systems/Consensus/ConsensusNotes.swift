@@ -148,7 +148,7 @@ extension SystemNotes {
                 "The members are fixed, so there is no gossip of membership and no range moves to a new node."
             ],
             commands: [
-                "DEL key": "1 if the key existed, otherwise 0.",
+                "DEL key": "1 if the coordinating node's copy had the key, otherwise 0.",
                 "DYNAMO.GET key": "A context and the current values, latest first.",
                 "DYNAMO.PUT key context value": """
                 The new context and the other values that remain. The write replaces the versions that the \

@@ -8,7 +8,7 @@ extension SystemNotes {
             mdtest.
             """,
             """
-            `write` writes files of 16 transfers and syncs each on close, as `ior -F -e` does. `read` reads the \
+            `write` writes files of up to 16 transfers and syncs each on close, as `ior -F -e` does. `read` reads the \
             user's last file. `--value-size` is the size of a transfer.
             """,
             """
@@ -73,7 +73,7 @@ extension SystemNotes {
         ],
         commands: [
             "FS.CREATE path [verifier]":
-                "`OK` or `EXISTS`, and a status. Missing parent directories are made. The verifier is any number.",
+                "`OK` or `EXISTS`, and a status. Missing parent directories are made. The verifier is an integer ≥ 0.",
             "FS.MKDIR path": "As `FS.CREATE`, for a directory.",
             "FS.RENAME path new-path": "`OK` or `EXISTS`, and a status. It replaces nothing.",
             "FS.STAT path": """

@@ -68,11 +68,11 @@ extension SystemNotes {
             "The report has the share of stale blocks and the deepest reorganisation, as node 0 saw them.",
             """
             With `attack=double-spend`, the attacker publishes its secret fork once that is longer and its payment is \
-            confirmed. It gives up 20 blocks behind.
+            confirmed. It gives up when over 20 blocks behind.
             """,
             """
-            The column `won` is the share of double spends that succeeded. For z confirmations and a share q of the \
-            hash rate, expect 2 P(Binomial(2z − 1, q) ≥ z) (Grunspan & Pérez-Marco 2017).
+            The column `won` is the share of double spends that succeeded. For z confirmations and a share q < ½ of \
+            the hash rate, expect 2 P(Binomial(2z − 1, q) ≥ z) (Grunspan & Pérez-Marco 2017).
             """,
             """
             With `attack=selfish`, the attacker withholds blocks to waste those of the others. Its expected share is \

@@ -40,7 +40,10 @@ extension SystemNotes {
             The quota is read from `Status`, which may need an administrator, or from `/metrics`. If neither shows it, \
             set `free-mib`.
             """,
-            "The load stops when it could have used half of the free quota, or when only a quarter of it is left.",
+            """
+            The load stops when it could have used half of the free quota, or when `Status` shows that only a quarter \
+            of it is left.
+            """,
         ])
 
     static let etcdLock = SystemNotes(

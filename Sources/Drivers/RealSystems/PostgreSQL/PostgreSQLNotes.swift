@@ -48,7 +48,10 @@ extension SystemNotes {
 
     static let postgreSQLLock = SystemNotes(
         behaviour: [
-            "The servers are those of `postgresql`. Its notes apply, except those about the table.",
+            """
+            The servers are those of `postgresql`. Its notes apply, except those about the table, slots and \
+            synchronous standbys.
+            """,
             """
             The load creates nothing. Its advisory locks have a random class, which keeps them apart from those of \
             applications.

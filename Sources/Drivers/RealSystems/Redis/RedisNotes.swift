@@ -54,20 +54,26 @@ extension SystemNotes {
             the free `maxclients`.
             """,
             """
-            It is also refused if it appends under a `maxmemory`, or if its keyspace notifications may reach a \
-            subscriber.
+            It is also refused if it appends under a `maxmemory`, or if `CONFIG GET` shows that its keyspace \
+            notifications may flood a subscriber.
             """,
             "If the free memory can't be found out, a load may need at most 4 MiB.",
             """
-            `--allow-harm` lifts these refusals. It never exceeds `maxclients`, or lets a load make other clients' \
-            writes fail under `noeviction`.
+            `--allow-harm` lifts these refusals, but never exceeds `maxclients`. Under `noeviction` half of the free \
+            memory must still stay free, unless the server hides it.
             """,
-            "The load stops when only a quarter of the memory that was free is left.",
+            """
+            The load stops when only a quarter of the memory that was free is left. With `--allow-harm`, it stops only \
+            under a `maxmemory` with `noeviction`.
+            """,
         ])
 
     static let redisServerLock = SystemNotes(
         behaviour: [
-            "The servers are those of `redis`, and the client is that of `redis-lock`. The notes of both apply."
+            """
+            The servers are those of `redis`, and the client is that of `redis-lock`. Their notes on these parts \
+            apply.
+            """
         ],
         verdict: [
             "A failover can lose a lock, so that two users hold it. That is reported as a violation."
@@ -78,7 +84,7 @@ extension SystemNotes {
 
     static let redisServerRedlock = SystemNotes(
         behaviour: [
-            "The servers are those of `redis`, and the client is that of `redlock`. The notes of both apply.",
+            "The servers are those of `redis`, and the client is that of `redlock`. Their notes on these parts apply.",
             "With `--connect`, all servers must answer at the start.",
         ],
         leavesOut: [

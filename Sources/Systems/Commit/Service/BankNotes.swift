@@ -16,7 +16,10 @@ extension SystemNotes {
             `no-overdraft` holds if no `overdraft` commits and no account ends below zero. An account that is below \
             zero only for a while goes unnoticed.
             """,
-            "`no-overdraft` is left out unless an `overdraft` was refused for lack of funds and a transfer committed.",
+            """
+            `no-overdraft` is left out unless it is violated, or an `overdraft` was refused for lack of funds and a \
+            transfer committed.
+            """,
             """
             If over 20 unanswered transfers are connected by their accounts, the verdict is `unknown`. More accounts \
             help.
@@ -57,8 +60,8 @@ extension SystemNotes {
             outcome under `blocked votes`.
             """,
             """
-            The upper 32 bits of a transfer's id name a user, and the lower 32 bits count that user's transfers. A \
-            repeated id gets `ABORTED duplicate-id`.
+            The upper 32 bits of a transfer's id name a user, and the lower 32 bits count that user's transfers. An id \
+            that has committed for the same payer gets `ABORTED duplicate-id`.
             """,
             "The id 0 can be repeated, but `OUTCOME` can't ask about it.",
             """
@@ -102,8 +105,8 @@ extension SystemNotes {
     static let longLivedBank = SystemNotes(
         behaviour: [
             """
-            The bank's load, commands and limits are those of `2pc`. The commands for transactions in doubt don't \
-            exist here.
+            The bank's load, commands and limits are those of `2pc`. `OUTCOME` and the commands for transactions in \
+            doubt don't exist here.
             """,
             """
             `AUDIT` misses money in transit. A record has the share of wrong sums as `dirty_audits_share`, and the \

@@ -75,8 +75,8 @@ extension SystemNotes {
             with a sync.
             """,
             """
-            With the default of 8 partitions, `--transaction cross=0%` keeps each transaction in one partition, and \
-            `cross=100%` in two.
+            With the default of 8 partitions, `--transaction cross=0%` keeps each `list-append`, `long` or `ycsb` in \
+            one partition, and `cross=100%` in two.
             """,
             "The locks of a dead client last for about two times `lock-ttl`, if their partitions keep their leaders.",
             """

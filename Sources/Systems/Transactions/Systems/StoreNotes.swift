@@ -44,8 +44,8 @@ extension SystemNotes {
                 """,
                 "A key's remainder by 8 is its partition, so 1, 2, 4 or 8 shards get equal shares.",
                 """
-                A transaction of S steps that writes on N shards takes 2S + 6 message delays, 3N messages and N + 1 \
-                syncs.
+                With several nodes, a transaction of S steps that writes on N shards takes 2S + 6 message delays, 3N \
+                messages and N + 1 syncs.
                 """,
                 """
                 In a command, a shard is a node number. The transaction 0 is the one that the connection began or \
@@ -120,8 +120,8 @@ extension SystemNotes {
             order.
             """,
             """
-            A transaction of S steps that writes on N shards takes 2S + 8 message delays and N + 1 syncs. The nodes \
-            send each other no messages.
+            With several nodes, a transaction of S steps that writes on N shards takes 2S + 8 message delays and N + 1 \
+            syncs. The nodes send each other messages only in the background.
             """,
         ],
         leavesOut: [
