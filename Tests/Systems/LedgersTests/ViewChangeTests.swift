@@ -30,6 +30,23 @@ struct ViewChangeTests {
     @Test("a block that only the dead leader has decided survives", arguments: SteppedLedger.Rules.allCases)
     func prepared(rules: SteppedLedger.Rules) throws { #expect(try keepsBlock(SteppedLedger(rules))) }
 
+    @Test("a large transaction that waits is repeated rarely", arguments: SteppedLedger.Rules.allCases)
+    func repeats(rules: SteppedLedger.Rules) throws {
+        func repeats(ofBytes bytes: Int) throws -> Int {
+            let ledger = try SteppedLedger(rules)
+            var count = 0
+            ledger.transit = { body, _ in
+                if case .transactions = body { count += 1 }
+                return nil
+            }
+            ledger.write(bytes: bytes)
+            ledger.wait(milliseconds: 1_000)
+            return count
+        }
+        let (small, large) = (try repeats(ofBytes: 1), try repeats(ofBytes: 2 << 20))
+        #expect(large > 0 && large < small / 5)
+    }
+
     @Test("PBFT loses a decided block if a new view ignores prepared certificates")
     func forgotten() throws { #expect(try !keepsBlock(SteppedLedger(.pbft, mutation: "forget-prepared"))) }
 

@@ -17,6 +17,8 @@ public struct LedgerNode: ProtocolNode {
     private static let checkpoint = TimerID(2)
     /// The early messages that are kept of each node.
     private static let mostEarly = 48
+    /// The bytes of the oldest transaction that may be repeated for each tick.
+    private static let repeatedBytes = 256 << 10
 
     var replica: LedgerReplica
     var rules: any Agreement
@@ -24,6 +26,7 @@ public struct LedgerNode: ProtocolNode {
     private var early: [[Message.Body]]
     /// The replica's progress when the early messages were last delivered, and at the last tick.
     private var seen = (early: 0, tick: 0)
+    private var ticks = 0
     private var isHalted = false
 
     init(id: NodeID, committee: Committee, options: ByzantineOptions, rules: any Agreement) {
@@ -157,7 +160,10 @@ public struct LedgerNode: ProtocolNode {
 
     private mutating func tick(_ effects: inout Effects<Self>) {
         effects.setTimer(Self.tick, at: replica.now + replica.options.tickNanoseconds)
-        if replica.pacemaker.watch(replica.mempool.oldest?.id, at: replica.now) {
+        // Repeating a large transaction at every tick would leave a slow node no time to execute it.
+        ticks += 1
+        let mayRepeat = ticks.isMultiple(of: 1 + (replica.mempool.oldest?.bytes ?? 0) / Self.repeatedBytes)
+        if replica.pacemaker.watch(replica.mempool.oldest?.id, at: replica.now), mayRepeat {
             // The client may have reached only this replica.
             replica.sendToOthers(.transactions(replica.mempool.oldest(replica.options.batch)), &effects)
         }
@@ -165,7 +171,7 @@ public struct LedgerNode: ProtocolNode {
         followWishes(&effects)
         if seen.tick == replica.progress {
             replica.log.flush(&effects)
-            rules.repeatMessages(&replica, &effects)
+            if mayRepeat { rules.repeatMessages(&replica, &effects) }
         }
         seen.tick = replica.progress
         catchUpAtTick(&effects)
