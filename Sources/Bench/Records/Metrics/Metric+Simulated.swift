@@ -17,7 +17,7 @@ extension Metric {
             "simulated_steps", .number, .neither, .counted, "Inputs that nodes and clients handled over all seeds."
         ) { _ in nil },
         .text(
-            "simulated_digest", .counted, "A digest of every event of all seeds; any change in behaviour changes it."
+            "simulated_digest", .counted, "A digest of the order and times of the events of all seeds."
         ) { _ in nil },
     ]
 
