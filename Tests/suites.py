@@ -49,7 +49,7 @@ class Suite:
                 os.environ,
                 file_actions=streams,
                 setsid=True,
-                setsigdef=[signal.SIGINT, signal.SIGPIPE, signal.SIGXFSZ],
+                setsigdef=[signal.SIGHUP, signal.SIGINT, signal.SIGPIPE, signal.SIGXFSZ],
             )
 
     @property
