@@ -2,7 +2,7 @@
 
     python3 Benchmarks/figures.py .build/release/coordbench
 
-It takes about ten minutes on a quiet machine. It needs etcd, ZooKeeper, Consul, PostgreSQL and Redis, and the
+It takes about a quarter of an hour on a quiet machine. It needs etcd, ZooKeeper, Consul, PostgreSQL and Redis, and the
 tools of overhead.py.
 """
 
@@ -172,7 +172,11 @@ def headlines(results: dict[Section, Trials]) -> str:
     def pair(section: Section, column: Column) -> str:
         return f"{median(section, 'raft', column)} and {median(section, 'etcd', column)}"
 
-    return f"""From [one run](Documentation/figures.md) on {machine()}, with three nodes:
+    rows = [row for trials in results.values() for own in trials.values() for row in own]
+    doubt = (
+        "" if all(row["valid"] == "true" for row in rows) else "\nSome of its trials weren't valid, as that page shows."
+    )
+    return f"""These are from [one run](Documentation/figures.md) on {machine()}, with three nodes.{doubt}
 
 | measurement | result |
 |---|---|
