@@ -1,4 +1,4 @@
-"""Checks a build against the released revisions, or records a new release. See Documentation/reference/compatibility.md."""
+"""Checks a build against the released revisions, or records one. See Documentation/reference/compatibility.md."""
 
 from __future__ import annotations
 
