@@ -47,7 +47,7 @@ class Section:
     columns: tuple[Column, ...]
 
 
-RATE = Column("a second", "throughput_per_s")
+RATE = Column("operations a second", "throughput_per_s")
 MEDIAN = Column("median, ms", "latency_p50_ns", 1e6)
 TAIL = Column("p99, ms", "latency_p99_ns", 1e6)
 OUTAGE = Column("without service, ms", "outage_max_ns", 1e6)
@@ -129,7 +129,7 @@ def table(section: Section, trials: Trials) -> str:
     for variant, rows in trials.items():
         cells = [cell(rows, column) for column in section.columns]
         valid = sum(row["valid"] == "true" for row in rows)
-        lines.append(f"| `{variant}` | {rows[0]['nodes']} | {' | '.join(cells)} | {valid} |")
+        lines.append(f"| `{variant}` | {rows[0]['nodes']} | {' | '.join(cells)} | {valid} of {len(rows)} |")
     return "\n".join(lines)
 
 
