@@ -154,4 +154,14 @@ struct StudyTests {
             ("tune dynamo", "can't be tuned"), ("checkpoints etcd", "snapshot-bytes"),
         ])
     func refused(line: String, message: String) async throws { try await run(line).expect(status: 64, error: message) }
+
+    @Test("a system whose elections can't be counted isn't tuned")
+    func uncountedElections() async throws {
+        let example = Command.package.appendingPathComponent("Documentation/examples/systems/etcd-http.yaml")
+        let text = try String(contentsOf: example, encoding: .utf8) + "options: {election-ms: 1000}\n"
+        try await TemporaryFolder.with { folder in
+            try text.write(to: folder.appendingPathComponent("own.yaml"), atomically: false, encoding: .utf8)
+            try await Command.run(["tune", "own.yaml"], in: folder).expect(status: 64, error: "needs term:")
+        }
+    }
 }

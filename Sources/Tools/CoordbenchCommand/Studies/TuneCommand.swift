@@ -85,6 +85,11 @@ struct TuneCommand: ParsableCommand {
         if pause == nil { basis.assumePause() }
         let sample = try subject.trial()
         guard subject.system.hasLeader(nodes: sample.nodes), sample.nodes >= 3 else { throw untunable(subject) }
+        guard subject.system.countsElections else {
+            throw ScenarioError(
+                "\(subject.variant) can't be tuned, since its elections can't be counted; a system file needs term: "
+                    + "under leader:", at: .commandLine("systems"))
+        }
         let plans = try values(in: range, sample.surroundings).map { value in
             (
                 value: value, quiet: try subject.trial(option: (option, value), quietSettings(subject, sample)),
