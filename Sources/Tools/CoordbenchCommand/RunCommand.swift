@@ -149,7 +149,9 @@ struct RunCommand: ParsableCommand {
             plan = try planned(on: .none)
         }
         Terminal.warn(plan.notes)
-        for limit in try plan.judgingLimits(catalogue: .offered) { Terminal.remark("note: \(limit)") }
+        for limit in try plan.judgingLimits(catalogue: .offered, keepsWhole: histories != nil) {
+            Terminal.remark("note: \(limit)")
+        }
         for note in try SystemCatalogue.offered.startNotes(of: plan.trials) { Terminal.remark("note: \(note)") }
         if case let drills = plan.trials.count(where: \.isDrill), drills > 1 {
             Terminal.note("note: your commands run in each of \(drills) trials")

@@ -75,5 +75,7 @@ struct SettlingTests {
         #expect(try limits("systems: zab, duration: 10m, rate: 20k").first?.contains("8 min 20 s at 20000/s") == true)
         #expect(try limits("systems: raft, duration: 10m, faults: '1s heal'").count == 1)
         #expect(try limits("systems: raft, duration: 10m, mix: 'get=1,append=1'").count == 1)
+        let exported = try Self.plan("systems: raft, duration: 10m")
+        #expect(try exported.judgingLimits(catalogue: .all, keepsWhole: true) { _ in 10_000_000 }.count == 1)
     }
 }

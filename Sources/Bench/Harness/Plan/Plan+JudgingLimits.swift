@@ -4,14 +4,16 @@ import Records
 extension Plan {
     /// Returns a warning for each trial whose history may outgrow the memory, saying how long it can be judged.
     ///
-    /// - Parameter room: how many operations of a trial memory has room for.
+    /// - Parameters:
+    ///   - keepsWhole: whether histories are exported, and so can't be judged in pieces.
+    ///   - room: how many operations of a trial memory has room for.
     package func judgingLimits(
-        catalogue: SystemCatalogue, room: ((PlannedTrial) -> Int)? = nil
+        catalogue: SystemCatalogue, keepsWhole: Bool = false, room: ((PlannedTrial) -> Int)? = nil
     ) throws -> [String] {
         var limits: [String] = []
         for trial in trials where trial.isJudged && trial.subject.hasConnections {
             guard let judging = try catalogue.resolve(trial).judging else { continue }
-            if trial.canRest, judging.canSettle(trial.workload) { continue }
+            if !keepsWhole, trial.canRest, judging.canSettle(trial.workload) { continue }
             let limit = trial.judgingLimit(operations: (room ?? HistoryBound.room(for:))(trial))
             if let limit, !limits.contains(limit) { limits.append(limit) }
         }
