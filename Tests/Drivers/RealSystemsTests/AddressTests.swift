@@ -109,6 +109,12 @@ struct AddressTests {
         #expect(!reason.contains("redis") || text.hasPrefix("a:1,"), "\(reason)")
     }
 
+    @Test("a certificate for plain Redis points to the scheme with TLS")
+    func certificateWithoutTLS() throws {
+        let reason = try #require(throws: ScenarioError.self) { try servers("", "redis://a?cacert=c") }.reason
+        #expect(reason.contains("rediss://"), "\(reason)")
+    }
+
     @Test("the servers of a cluster share the login and the path that any of them has")
     func common() throws {
         let url = try servers("", "zookeeper://a,zookeeper://ann:x@b/kafka").common()

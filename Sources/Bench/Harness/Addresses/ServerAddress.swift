@@ -27,7 +27,8 @@ package struct ServerAddress: Sendable, Hashable {
         }
         guard url.options.keys.allSatisfy(Self.optionNames.contains) else {
             throw AddressRefusal(
-                "the options after ? are username, password, \(Self.optionNames.joined(separator: ", "))")
+                "the options after ? are username, password, \(Self.optionNames.joined(separator: ", ")), and with "
+                    + "rediss:// those of TLS")
         }
         place = url.isSocket ? .path(url.host) : .host(url.host, port: url.port ?? Self.usualPort)
         database = try url.redisDatabase()
