@@ -1,3 +1,4 @@
+import Glibc
 import Testing
 
 @testable import Measurement
@@ -26,6 +27,13 @@ struct StandstillTests {
         }
         let reading = StandstillWatch.reading(clock: counter, waited: counter)
         #expect(reading.time == reading.waited)
+    }
+
+    @Test(
+        "a watch has a reading before its thread has run",
+        .enabled(if: access("/proc/thread-self/schedstat", R_OK) == 0))
+    func readsAtOnce() throws {
+        for _ in 0..<20 { #expect(try StandstillWatch().stoppedNanoseconds != nil) }
     }
 
     @Test("the watch calls its handler at every beat", .timeLimit(.minutes(20)))

@@ -17,6 +17,7 @@ public final class StandstillWatch: Sendable {
         let state = Mutex(State())
     }
 
+    private static let delaysPath = "/proc/thread-self/schedstat"
     private static let beatNanoseconds: UInt64 = 20_000_000
     /// Shorter unexplained delays are ignored.
     static let shortestNanoseconds: UInt64 = 100_000_000
@@ -25,6 +26,8 @@ public final class StandstillWatch: Sendable {
 
     /// Starts watching, and calls `onBeat` at every beat. Throws if no thread can be created.
     public init(onBeat: @escaping @Sendable () -> Void = {}) throws(MeasurementError) {
+        // On a busy machine a window may begin before the thread does.
+        if access(Self.delaysPath, R_OK) == 0 { shared.state.withLock { $0.stopped = 0 } }
         _ = try OwnThread(isDetached: true) { [shared] in Self.watch(shared, onBeat) }
     }
 
@@ -34,9 +37,9 @@ public final class StandstillWatch: Sendable {
     public var stoppedNanoseconds: UInt64? { shared.state.withLock { $0.stopped } }
 
     private static func watch(_ shared: Shared, _ onBeat: () -> Void) {
-        let file = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC)
+        let file = open(delaysPath, O_RDONLY | O_CLOEXEC)
         defer { if file >= 0 { close(file) } }
-        if file >= 0 { shared.state.withLock { $0.stopped = 0 } }
+        if file < 0 { shared.state.withLock { $0.stopped = nil } }
         let read = { reading(clock: MonotonicClock.now, waited: { waited(file) }) }
         var last = read()
         while !shared.state.withLock({ $0.isEnded }) {
