@@ -66,7 +66,8 @@ ONE = Section(
 )
 REAL = Section(
     "Real systems",
-    "16 clients read and write at the leader. The products do more than `raft`.",
+    "16 clients read and write at the leader. The products do more than `raft`.\n"
+    "ZooKeeper has less to do than etcd and Consul, since its reads ask no quorum. PostgreSQL doesn't replicate.",
     f"{ETCD} 'zookeeper[contact=leader]' {CONSUL} postgresql raft --durability synced --duration 3s",
     (RATE, TAIL),
 )
@@ -78,13 +79,14 @@ FAILOVER = Section(
 )
 BYZANTINE = Section(
     "Byzantine agreement",
-    "All replicas check their signatures on the same processors.",
+    "`raft` is the baseline, and tolerates only crashes. The others check signatures, all on the same processors.\n"
+    "The load has fewer connections than in the first table.",
     "raft pbft hotstuff --nodes 4 --mix put --clients 4 --in-flight 64 --duration 2s",
     (RATE,),
 )
 ISOLATION = Section(
     "Isolation levels",
-    "16 clients run transactions on 64 keys. The rate counts commits.",
+    "16 clients run transactions on 64 keys. The rate counts commits.\nPlain `mvcc` has snapshot isolation.",
     "'mvcc[level=read-committed]' mvcc 'mvcc[level=serializable]' --nodes 1 --duration 2s",
     (RATE,),
 )
@@ -139,7 +141,7 @@ def harness(program: str) -> str:
         overhead.print_tables(overhead.Bench(earlier=None), program, parts, REPETITIONS)
     return (
         "## What the harness adds\n\n"
-        "Each figure is a ratio of two measurements that took turns. The *floor* is the time of an operation's "
+        "Each figure is a ratio, and two programs take turns. The *floor* is the time of an operation's "
         "messages and syncs alone.\nWhere a range includes 1, neither side was shown to be faster.\n\n"
         f"```sh\npython3 Benchmarks/overhead.py .build/release/coordbench {' '.join(parts)}\n```\n"
         + tables.getvalue().rstrip()
@@ -184,6 +186,8 @@ def headlines(results: dict[Section, Trials]) -> str:
 | Raft, one synced write at a time | {median(ONE, "raft", MEDIAN)} ms |
 | Raft and etcd, synced, 16 clients | {pair(REAL, RATE)} operations a second |
 | Raft and etcd, after the leader is killed | {pair(FAILOVER, OUTAGE)} ms without service |
+
+Raft is this project's bare algorithm, and etcd does more. The last row mostly shows their default election timeouts.
 """
 
 
@@ -202,7 +206,8 @@ All servers and the load shared {machine()}, and a disk with {shell("findmnt -no
 The servers were {versions()}.
 
 Each figure is the median of {REPETITIONS} trials, with their range. Every verdict was `correct`. Trials that weren't
-[valid](trust.md#validity) count too. Your machine will give other figures, so compare within a table."""
+[valid](trust.md#validity) count too. Your machine will give other figures, so compare within a table.
+The script adds `--repetitions {REPETITIONS} --allow-invalid` to each `run`."""
         results = {section: measure(program, section) for section in SECTIONS}
         blocks = [head, *(table(section, trials) for section, trials in results.items()), harness(program)]
     (ROOT / "Documentation/figures.md").write_text("\n\n".join(blocks) + "\n")
