@@ -8,16 +8,18 @@ import Testing
 @Suite("A script that must succeed")
 struct ScriptRunnerTests {
     /// Runs a script against a server that answers at once, on a clock that only pauses advance.
-    private func run(count: Int, isRefused: (_ attempt: Int, _ place: Int, _ elapsed: UInt64) -> Bool) throws
-        -> (failure: ScriptRunner.Failure?, answered: [Int], elapsed: UInt64)
-    {
+    private func run(
+        count: Int, inTwoPasses: Bool = false, isRefused: (_ attempt: Int, _ place: Int, _ elapsed: UInt64) -> Bool
+    ) throws -> (failure: ScriptRunner.Failure?, answered: [Int], elapsed: UInt64) {
         var sent: [(place: Int, id: OperationID)] = []
         var alarms: [(due: UInt64, body: (UInt64) -> Void)] = []
         let runner = ScriptRunner(
             timeoutNanoseconds: .seconds(600), setAlarm: { alarms.append(($0, $1)) },
             send: { place, id, _ in sent.append((place, id)) })
         var ends: [ScriptRunner.Failure?] = []
-        runner.run(count: count, mustSucceed: true) { ends.append($0) }
+        runner.run(count: count, mustSucceed: !inTwoPasses) {
+            if inTwoPasses { runner.insist { ends.append($0) } } else { ends.append($0) }
+        }
         let start = MonotonicClock.now()
         var (now, attempts, answered) = (start, 0, [Int]())
         while ends.isEmpty {
@@ -54,6 +56,18 @@ struct ScriptRunnerTests {
     func refused(count: Int) throws {
         let result = try run(count: count) { _, place, _ in place == 7 }
         #expect(result.failure?.place == 7 && result.elapsed < .seconds(2))
+    }
+
+    @Test("keys that are never served don't keep a script in two passes from the others")
+    func deadShard() throws {
+        let result = try run(count: 1_000, inTwoPasses: true) { _, place, _ in place % 3 == 0 }
+        #expect(result.failure != nil && result.answered.count == 666)
+    }
+
+    @Test("the second pass gets the answers that the first has missed", arguments: [16, 1_000])
+    func secondPass(count: Int) throws {
+        let result = try run(count: count, inTwoPasses: true) { attempt, _, _ in attempt < 10 }
+        #expect(result.failure == nil && result.answered.sorted() == Array(0..<count))
     }
 
     @Test("one operation that keeps failing isn't excused by the answers to all others")

@@ -110,7 +110,7 @@ private struct CrashRun {
         try awaitOperations(session, Self.operationsBetweenCuts)
         session.pause(at: 0)
         _ = phases.wait(for: .rest, inTurn: 1)
-        session.finish()
+        session.finish(insisting: false)
         _ = phases.wait(for: .ended)
         let (history, account) = loop.queue.sync { (session.history.finished(), session.recorder.account) }
         guard case .kept(_, let verdicts, _, _) = history else { throw CancellationError() }

@@ -71,7 +71,8 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
         case .settle(let budget):
             _ = StoppableWork.result(interruption) { [history] in history?.settle(budgetNanoseconds: budget) }
         case .discardHistory: discardHistory()
-        case .finish(let first): for session in sessions(first: first) { session.finish() }
+        case .finish(let first, let insists):
+            for session in sessions(first: first) { session.finish(insisting: insists) }
         case .figures: return LoadReply(report: report())
         case .judge(let budget):
             let finished = history.map { history in history.exclusively { history.finished() } } ?? .none

@@ -31,7 +31,7 @@ enum LoadOrder: Sendable, Codable {
     case settle(budgetNanoseconds: UInt64)
     case discardHistory
     /// Ends the first generator, or all others.
-    case finish(first: Bool)
+    case finish(first: Bool, insists: Bool)
     case figures
     case judge(budgetNanoseconds: UInt64)
     case stopClients

@@ -39,6 +39,8 @@ final class ClusterTrial {
     private var strikes: [UInt64] = []
     /// Whether a command of the user's still ran when the window ended.
     private var isDrillLate = false
+    /// Whether the faults have left a node down.
+    private var isShortOfNodes = false
     private var isStopped = false
     private var hasRemovedWrites = false
     private let promise: any ServicePromise
@@ -268,8 +270,9 @@ extension ClusterTrial {
             strikes.append(MonotonicClock.now() &- start)
             load.tell(fault == nil ? .beginPeriod(text) : .strike(text))
         }
-        record.faults = target.run(
+        let schedule = target.run(
             FaultSchedule(plan, nodes: deployment.addresses.count, resolver: resolver, start: start, polling: .sockets))
+        (record.faults, isShortOfNodes) = (schedule.records, schedule.hasDeadNodes)
         isDrillLate = target.drill.hasOutlastedWindow
         load.tell(.reconnect)
         if let warning = Drill.warning(about: record.faults) { environment.note(warning) }
@@ -283,7 +286,8 @@ extension ClusterTrial {
         shared?.watch.endLooking()
         if let danger = shared?.watch.danger { record.warnings.append(danger) }
         deployment.abilities.redirectClients?()
-        load.finish()
+        let need = FinalStateNeed(plan, isForeign: isForeign, isShortOfNodes: isShortOfNodes)
+        load.finish(need)
         let status = load.status()
         record.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         if let left = removeWrites() { record.warnings.append(left) }
@@ -296,10 +300,7 @@ extension ClusterTrial {
         record.isInterrupted = environment.interruption.isRequested
         if !record.isInterrupted { record.warnings += status.unmetSettings(of: load.plan) }
         judge()
-        // Servers that have lost data, such as a table or a shard, may answer with errors.
-        if status.lacksFinalState, plan.subject.sharesServers,
-            !record.isInterrupted || record.allOperations.servedShare < 1
-        {
+        if !need.isMet(by: status), !record.isInterrupted || record.allOperations.servedShare < 1 {
             record.withdrawProof("reads after the load stayed unanswered, so acknowledged writes may be lost")
         }
         // A deployment needs the place of a violation, and may add one.

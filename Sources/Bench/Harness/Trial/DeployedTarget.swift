@@ -15,7 +15,7 @@ struct DeployedTarget: FaultTarget {
     let strike: (_ text: String, Fault?) -> Void
 
     /// Runs a schedule until the window ends. Then ends cuts and pauses, so that the judge can read the final state.
-    func run(_ schedule: consuming FaultSchedule) -> [FaultRecord] {
+    func run(_ schedule: consuming FaultSchedule) -> FaultSchedule {
         while true {
             if schedule.awaitsHolder {
                 guard let holder = pauseHolder() else { break }
@@ -30,7 +30,7 @@ struct DeployedTarget: FaultTarget {
         try? deployment.apply(.heal)
         for node in schedule.pausedNodes { try? deployment.apply(.resume(node)) }
         for node in armed { deployment.disarm(node) }
-        return schedule.records
+        return schedule
     }
 
     var now: UInt64 { MonotonicClock.now() }

@@ -5,7 +5,7 @@ import Records
 struct ActiveFaults {
     private(set) var resolver: FaultResolver
     private let nodes: [NodeID]
-    private var dead: Set<NodeID> = []
+    private(set) var dead: Set<NodeID> = []
     private var fullDisks: Set<NodeID> = []
     private var clients = StoppedClients()
     private var links = CutLinks()

@@ -45,6 +45,8 @@ package struct FaultSchedule {
     }
 
     package var pausedNodes: [NodeID] { active.pausedNodes }
+    /// Whether a fault has ended a node that hasn't been restarted.
+    package var hasDeadNodes: Bool { !active.dead.isEmpty }
 
     private var nextDue: UInt64 { left.first.map { start + holder.time(of: $0) } ?? .max }
 

@@ -41,7 +41,9 @@ extension LoadSession {
     }
 
     /// Ends, after the users' final reads and the first generator's epilogue. Only called while the load is paused.
-    package func finish() {
+    ///
+    /// - Parameter insists: whether the verdict depends on the epilogue, so that its failed reads are tried again.
+    package func finish(insisting insists: Bool) {
         loop.perform { [self] in
             guard phase == .rest else { return }
             let now = MonotonicClock.now()
@@ -51,21 +53,24 @@ extension LoadSession {
             let count = plan.isJudged ? service.prepare(.finalReads) : 0
             scripts.run(count: count, mustSucceed: true) { [unowned self] _ in
                 lacksFinalReads = scripts.lacksAnswers
-                runEpilogue()
+                runEpilogue(insisting: insists)
             }
         }
     }
 
-    /// The epilogue shares one timeout with the operations that the window left under way.
-    private func runEpilogue() {
+    /// The epilogue shares one timeout with the operations that the window left under way. Faults may use that up, so
+    /// after them an epilogue that must be answered has its own timeouts.
+    private func runEpilogue(insisting insists: Bool) {
         guard phase == .epilogue else { return }
-        let now = MonotonicClock.now()
-        let drainEnd = min(load.recorder.windowEnd, now) + plan.drainNanoseconds
-        epilogueDeadline = min(epilogueDeadline, max(drainEnd, now + Interruption.graceNanoseconds))
-        // Servers that a trial has started may be down by its own faults.
+        if !insists || plan.faults.isEmpty {
+            let now = MonotonicClock.now()
+            let drainEnd = min(load.recorder.windowEnd, now) + plan.drainNanoseconds
+            epilogueDeadline = min(epilogueDeadline, max(drainEnd, now + Interruption.graceNanoseconds))
+        }
         let count = plan.isJudged && share.generator == 0 ? service.prepare(.epilogue) : 0
-        scripts.run(count: count, mustSucceed: plan.subject.sharesServers) { [unowned self] _ in
-            end(MonotonicClock.now())
+        scripts.run(count: count, mustSucceed: false) { [unowned self] _ in
+            guard insists, phase == .epilogue else { return end(MonotonicClock.now()) }
+            scripts.insist { [unowned self] _ in end(MonotonicClock.now()) }
         }
     }
 

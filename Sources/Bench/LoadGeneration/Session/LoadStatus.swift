@@ -30,8 +30,10 @@ package struct LoadStatus: Sendable, Codable {
     /// The servers that no client has turned to; nil without generators.
     var unusedServers: [Int]?
     package var pausedHolder: Holder?
-    /// Whether the load has ended with reads of which none was answered.
+    /// Whether one of the reads after the load stayed unanswered.
     package var lacksFinalState = false
+    /// Whether the epilogue has reads, and none was answered.
+    package var isEpilogueUnanswered = false
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -42,6 +44,7 @@ package struct LoadStatus: Sendable, Codable {
         if let held = other.heldRecords { heldRecords = (heldRecords ?? 0) + held }
         pausedHolder = pausedHolder ?? other.pausedHolder
         lacksFinalState = lacksFinalState || other.lacksFinalState
+        isEpilogueUnanswered = isEpilogueUnanswered || other.isEpilogueUnanswered
         ended += other.ended
         issued += other.issued
         mayHaveWritten = mayHaveWritten || other.mayHaveWritten
@@ -92,6 +95,7 @@ extension LoadSession {
             ended: recorder.kinds.reduce(0) { $0 + ($1.isFollowUp ? 0 : $1.completedInWindow) },
             issued: load.issued, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
-            lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers))
+            lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers),
+            isEpilogueUnanswered: phase == .ended && scripts.isUnanswered)
     }
 }

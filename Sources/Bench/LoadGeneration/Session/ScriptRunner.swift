@@ -35,6 +35,10 @@ final class ScriptRunner {
     private var underWay: [UInt64: (place: Int, sent: UInt64)] = [:]
     private var count = 0
     private var unsent = 0..<0
+    /// The operations that the script has given up before it sent them.
+    private var dropped = 0..<0
+    /// The failed operations that are still to be sent a second time, the next one last.
+    private var repeated: [Int] = []
     private var mustSucceed = false
     /// The attempts that have failed since the last answer.
     private var failures = 0
@@ -50,7 +54,7 @@ final class ScriptRunner {
     }
 
     /// Whether the latest script has operations, and none was answered.
-    private var isUnanswered = false
+    private(set) var isUnanswered = false
     /// Its operations that have failed, and haven't been answered since.
     private var failedPlaces: Set<Int> = []
 
@@ -62,16 +66,29 @@ final class ScriptRunner {
     /// Runs the operations `0..<count`, in place of any earlier script.
     func run(count: Int, mustSucceed: Bool, then done: @escaping (Failure?) -> Void) {
         abandon()
-        (self.count, unsent, self.mustSucceed, failures) = (count, 0..<count, mustSucceed, 0)
-        (lastAnswer, onEnd, isUnanswered, failedPlaces) = (MonotonicClock.now(), done, count > 0, [])
+        (self.count, unsent, dropped, isUnanswered, failedPlaces) = (count, 0..<count, 0..<0, count > 0, [])
+        begin(mustSucceed: mustSucceed, then: done)
+    }
+
+    /// Runs the operations that the latest script left unanswered, as a script that must succeed.
+    ///
+    /// Attempts at keys that are never served take all places under way. A first pass has read the other keys by then.
+    func insist(then done: @escaping (Failure?) -> Void) {
+        (unsent, dropped, repeated) = (dropped, 0..<0, failedPlaces.sorted(by: >))
+        begin(mustSucceed: true, then: done)
+    }
+
+    private func begin(mustSucceed: Bool, then done: @escaping (Failure?) -> Void) {
+        (self.mustSucceed, failures, lastAnswer, onEnd) = (mustSucceed, 0, MonotonicClock.now(), done)
         advance()
     }
 
-    func abandon() { (underWay, unsent, onEnd) = ([:], 0..<0, nil) }
+    func abandon() { (underWay, unsent, repeated, onEnd) = ([:], 0..<0, [], nil) }
 
     private func advance() {
         let now = MonotonicClock.now()
-        while underWay.count < (count <= 2 * Self.depth ? 1 : Self.depth), let place = unsent.popFirst() {
+        let depth = count <= 2 * Self.depth ? 1 : Self.depth
+        while underWay.count < depth, let place = unsent.popFirst() ?? repeated.popLast() {
             nextID += 1
             underWay[nextID] = (place, now)
             send(place, OperationID(nextID), now)
@@ -106,7 +123,7 @@ final class ScriptRunner {
             let silence = received - min(received, lastAnswer)
             guard mustSucceed else {
                 // Give up, or dead servers would cause another timeout every few operations.
-                if silence >= timeout { unsent = 0..<0 }
+                if silence >= timeout, !unsent.isEmpty { (dropped, unsent) = (unsent, 0..<0) }
                 break
             }
             failures += 1

@@ -170,8 +170,14 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private func otherEnded(
         _ id: OperationID, _ completion: Completion<ProvidedService.Result>, at now: UInt64, in session: LoadSession
     ) {
-        let ending = ProvidedService.ending(of: completion)
+        var ending = ProvidedService.ending(of: completion)
         if id.rawValue >= Cleanup.firstID { return session.cleanup?.ended(id, ending) ?? () }
+        // A transaction that aborts has seen nothing of the final state.
+        if session.phase == .epilogue, case .answered(let result) = completion,
+            ProvidedService.outcome(of: result) == "aborted"
+        {
+            ending = .failed(.overloaded)
+        }
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
         session.scripts.ended(id, ending, at: now) { place, sent in
             record(

@@ -76,6 +76,16 @@ struct OwnSystemVerdictTests {
         #expect(run.records.map(\.verdict.isUnknown) == [true], "\(run.result.testDescription)")
     }
 
+    @Test(
+        "a server that loses its data in a crash, and then serves no read, proves nothing",
+        arguments: [OwnSystem(lie: "blind"), OwnSystem(client: .maelstrom, service: "transactions", lie: "blind")])
+    func blindAfterRestart(_ system: OwnSystem) async throws {
+        let run = try await system.run(
+            "--duration 3s --warm-up 0s --timeout 1s --fault '1s kill 0' --fault '1.1s restart 0'")
+        #expect(run.records.map(\.verdict.isUnknown) == [true], "\(run.result.testDescription)")
+        #expect(run.result.status == 5)
+    }
+
     @Test("a write that is done and then redirected isn't sent again")
     func redirectAfterWrite() async throws {
         let run = try await OwnSystem(lie: "see-other", every: 20).run("\(Self.load) 900 --key-count 4")

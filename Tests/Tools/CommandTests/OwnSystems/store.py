@@ -20,6 +20,12 @@ values, first_values, locks, lists = {}, {}, {}, {}
 counts = {"chances": 0, "tokens": 1}
 guard = threading.Lock()
 
+# The lie "blind" begins with a restart, which loses all data.
+is_blind = False
+if LIE == "blind":
+    is_blind = os.path.exists(os.environ["DATA"] + "/started")
+    open(os.environ["DATA"] + "/started", "w").close()
+
 
 def lies(name, key=""):
     if name != LIE or re.search(r"p\d+$", str(key)):
@@ -33,6 +39,8 @@ def error(code):
 
 
 def serve_store(kind, key, request):
+    if is_blind and kind in ("read", "cas"):
+        return error(1000)
     if kind == "read":
         if key not in values:
             return error(20)
@@ -66,6 +74,8 @@ def serve_lock(kind, name, request):
 
 
 def serve_transaction(steps):
+    if is_blind and any(step[0] == "r" for step in steps):
+        return error(30)
     if steps[0][1] >> 28 & 3 != 3 and any(step[0] != "r" for step in steps) and lies("no-commit"):
         return error(30)
     for step in steps:
