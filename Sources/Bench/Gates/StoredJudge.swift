@@ -138,6 +138,11 @@ struct StoredJudge {
         if finding.outcome != .passed, let record = trials.records.first(where: { !$0.verdict.isCorrect }) {
             finding.reason = "repetition \(record.plan.repetition): \(record.verdict)"
         }
+        for record in trials.records where finding.outcome == .passed {
+            guard case let gaps = record.validity.gapsInEvidence, !gaps.isEmpty else { continue }
+            finding.outcome = .inconclusive
+            finding.reason += ", but repetition \(record.plan.repetition) is not valid: \(gaps.joined(separator: "; "))"
+        }
     }
 
     /// Returns the median of numbers, or for texts the first value that signals a problem.

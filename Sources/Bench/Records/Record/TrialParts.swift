@@ -213,9 +213,15 @@ public struct Validity: Sendable, Codable, Hashable {
     }
 
     /// The notes that say that operations weren't served, or that servers or the generator didn't run throughout.
-    package var gravest: [String] {
-        let reasons: [Reason] = [.errors, .nothingCompleted, .serverLost, .stoodStill]
-        return notes.filter { note in reasons.contains { note.hasPrefix("\($0.rawValue):") } }
+    package var gravest: [String] { notes(on: [.errors, .nothingCompleted, .serverLost, .stoodStill]) }
+
+    /// The notes that say that the trial didn't test what was planned. Other notes put only its figures in doubt.
+    package var gapsInEvidence: [String] {
+        notes(on: [.errors, .nothingCompleted, .serverLost, .faultMissed, .interrupted, .unbalanced])
+    }
+
+    private func notes(on reasons: [Reason]) -> [String] {
+        notes.filter { note in reasons.contains { note.hasPrefix("\($0.rawValue):") } }
     }
 
     /// The reasons why the trial is invalid, if any. `tooFewSamples` is listed only if there is no other.

@@ -155,6 +155,21 @@ struct StoredCheckTests {
         #expect(try GateFixtures.report(on: gate, empty).checks[0].findings[0].reason.contains("no trial of it"))
     }
 
+    @Test(
+        "a correct verdict passes on a noisy host, but not if the trial didn't test what was planned",
+        arguments: [
+            (Validity.Reason.noisyHost, GateOutcome.passed), (.notSteady, .passed), (.generatorLimited, .passed),
+            (.errors, .inconclusive), (.faultMissed, .inconclusive), (.serverLost, .inconclusive),
+        ])
+    func invalidVerdict(reason: Validity.Reason, outcome: GateOutcome) throws {
+        let gate = try GateFixtures.stored("verdict == correct")
+        let results = try GateFixtures.results(
+            of: gate, change: { if $0.plan.repetition == 2 { $0.validity.refuse(reason, "the cause") } })
+        let report = try GateFixtures.report(on: gate, results)
+        #expect(report.outcome == outcome, "\(report.checks)")
+        #expect(finding(report).reason.contains("the cause") == (outcome == .inconclusive))
+    }
+
     @Test("a stored check refuses an incomplete run")
     func cutOff() throws {
         let gate = try GateFixtures.stored("latency_p99 < 5ms")
