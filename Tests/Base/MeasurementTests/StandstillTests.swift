@@ -30,7 +30,7 @@ struct StandstillTests {
     }
 
     @Test(
-        "a watch has a reading before its thread has run",
+        "a watch has a reading as soon as it is made",
         .enabled(if: access("/proc/thread-self/schedstat", R_OK) == 0))
     func readsAtOnce() throws {
         for _ in 0..<20 { #expect(try StandstillWatch().stoppedNanoseconds != nil) }

@@ -9,6 +9,7 @@ public final class StandstillWatch: Sendable {
     private struct State {
         /// Nil if the kernel doesn't report scheduling delays.
         var stopped: UInt64?
+        var hasBegun = false
         var isEnded = false
     }
 
@@ -26,9 +27,9 @@ public final class StandstillWatch: Sendable {
 
     /// Starts watching, and calls `onBeat` at every beat. Throws if no thread can be created.
     public init(onBeat: @escaping @Sendable () -> Void = {}) throws(MeasurementError) {
-        // On a busy machine a window may begin before the thread does.
-        if access(Self.delaysPath, R_OK) == 0 { shared.state.withLock { $0.stopped = 0 } }
         _ = try OwnThread(isDetached: true) { [shared] in Self.watch(shared, onBeat) }
+        // On a busy machine a window could begin before the thread, which would miss a stop.
+        while !shared.state.withLock({ $0.hasBegun }) { usleep(100) }
     }
 
     deinit { shared.state.withLock { $0.isEnded = true } }
@@ -39,9 +40,9 @@ public final class StandstillWatch: Sendable {
     private static func watch(_ shared: Shared, _ onBeat: () -> Void) {
         let file = open(delaysPath, O_RDONLY | O_CLOEXEC)
         defer { if file >= 0 { close(file) } }
-        if file < 0 { shared.state.withLock { $0.stopped = nil } }
         let read = { reading(clock: MonotonicClock.now, waited: { waited(file) }) }
         var last = read()
+        shared.state.withLock { ($0.stopped, $0.hasBegun) = (file < 0 ? nil : 0, true) }
         while !shared.state.withLock({ $0.isEnded }) {
             var pause = timespec(tv_sec: 0, tv_nsec: Int(beatNanoseconds))
             nanosleep(&pause, nil)
