@@ -7,7 +7,7 @@ options:
   election-ms: 400
 nodes: 3
 start: python3 pysyncobj_server.py
-leader: {http: /status, field: leader}
+leader: {http: /status, field: leader, term: term}
 client:
   http:
     get: {path: /kv/$KEY, missing: 404}

@@ -43,7 +43,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         if self.path == "/status":
-            return self.answer(200, json.dumps({"leader": str(store.getStatus()["leader"])}).encode())
+            status = store.getStatus()
+            return self.answer(200, json.dumps({"leader": str(status["leader"]), "term": status["raft_term"]}).encode())
         try:
             is_local = settings["READS"] == "local"
             value = store.values.get(self.path) if is_local else store.get(self.path, sync=True, timeout=2)

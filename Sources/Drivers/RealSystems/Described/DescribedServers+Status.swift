@@ -104,9 +104,12 @@ extension DescribedServers {
                 "node \(member) answered '\(shown)'"
                 + (said == nil ? ", which has no field \(leader.field?.description ?? "")" : "")
         }
-        return MemberStatus(
-            identity: "\(member)", leader: named.map { "\($0)" },
-            epoch: leader.term.flatMap(field).flatMap { UInt64($0) } ?? 0)
+        let term = leader.term.flatMap(field).flatMap { UInt64($0) }
+        if named == member, let path = leader.term {
+            termless.value =
+                term == nil ? "term: is \(path), but the leader's answer has no such whole number: '\(shown)'" : nil
+        }
+        return MemberStatus(identity: "\(member)", leader: named.map { "\($0)" }, epoch: term ?? 0)
     }
 
     private func node(named text: String, by member: Int, _ leader: SystemFile.Leader, _ layout: Layout) -> Int? {
@@ -135,7 +138,7 @@ extension DescribedServers {
             // Some drivers can't tell the leader of nodes that they haven't started.
             return statuses.contains { $0.leader != nil } ? lent?.servers.doubt(aboutLeaderIn: statuses) : nil
         }
-        guard MemberStatus.leader(among: statuses) == nil else { return nil }
+        guard MemberStatus.leader(among: statuses) == nil else { return termless.value }
         return "no node names itself as the leader; \(leaderless.value ?? "each names another"). "
             + "Under leader:, field: chooses a part of a JSON answer, and is: gives a node's name, such as n$ID"
     }

@@ -36,6 +36,8 @@ final class DescribedServers: ServerGroup {
     let readings = Guarded<[Reading]>([])
     /// The latest answer about the leader that named no node.
     let leaderless = Guarded<String?>(nil)
+    /// The latest answer of a leader, if it lacks the field `term`.
+    let termless = Guarded<String?>(nil)
     private let selfTest = Guarded(SelfTest.Attempts())
 
     /// - Parameter url: the address under `--connect`.

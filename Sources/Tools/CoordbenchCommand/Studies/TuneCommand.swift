@@ -13,8 +13,8 @@ struct TuneCommand: ParsableCommand {
         discussion: """
             Tries several timeouts. With each it counts the leaders that are lost although nothing crashes, and then \
             kills the leader again and again to time the outages. It assumes jitter of a quarter of the round trip, and \
-            a leader that pauses now and then. coordbench's own algorithms run in the simulator unless --runtime \
-            sockets is given; real systems run on sockets.
+            a leader that pauses now and then. For coordbench's own algorithms, the defaults here are --runtime \
+            simulator and --durability synced. Real systems run on sockets.
               coordbench tune raft --rtt 80ms --sync-latency 5ms
               coordbench tune raft --rtt 80ms --jitter 5ms --pause 50ms
               coordbench tune etcd --connect etcd://a:2379,b:2379,c:2379
@@ -87,8 +87,8 @@ struct TuneCommand: ParsableCommand {
         guard subject.system.hasLeader(nodes: sample.nodes), sample.nodes >= 3 else { throw untunable(subject) }
         guard subject.system.countsElections else {
             throw ScenarioError(
-                "\(subject.variant) can't be tuned, since its elections can't be counted; a system file needs term: "
-                    + "under leader:", at: .commandLine("systems"))
+                "\(subject.variant) can't be tuned, since its elections can't be counted; a system file needs term:, "
+                    + "as in leader: {http: /status, field: leader, term: term}", at: .commandLine("systems"))
         }
         let plans = try values(in: range, sample.surroundings).map { value in
             (

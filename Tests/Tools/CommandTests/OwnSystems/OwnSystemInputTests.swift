@@ -43,6 +43,13 @@ struct OwnSystemInputTests {
         #expect([5, 69].contains(run.result.status) && reasons.contains(message), "\(run.result.testDescription)")
     }
 
+    @Test("a term that the leader's answer lacks is named")
+    func wrongTerm() async throws {
+        let leader = #"leader: {command: "echo '{\"leader\": 0}'", field: leader, term: epoch}"#
+        let text = OwnSystem().text.replacing("nodes: 1", with: "nodes: 3") + "start-timeout: 12s\n\(leader)\n"
+        try await OwnSystem.run(text, Self.load).result.expect(status: 69, error: "term: is epoch, but")
+    }
+
     @Test("an endless line of an adapter ends the run")
     func endlessLine() async throws {
         let text = OwnSystem(client: .adapter).text.replacing(
