@@ -71,11 +71,12 @@ struct SettlingTests {
         #expect(try limits("systems: [zab, dynamo], duration: 5s").isEmpty)
         #expect(try limits("systems: zab, duration: 10m, rate: 10k").isEmpty)
         let closed = try limits("systems: zab, duration: 10m, clients: [1, 2]")
-        #expect(closed.count == 1 && closed[0].contains("zab: memory has room for the history of 10000000 operations"))
-        #expect(try limits("systems: zab, duration: 10m, rate: 20k").first?.contains("8 min 20 s at 20000/s") == true)
+        #expect(closed.count == 1 && closed[0].contains("takes 10 s if a million operations end each second"))
+        #expect(try limits("systems: zab, duration: 10m, rate: 20k").first?.contains("8 min 20 s at this rate") == true)
         #expect(try limits("systems: raft, duration: 10m, faults: '1s heal'").count == 1)
         #expect(try limits("systems: raft, duration: 10m, mix: 'get=1,append=1'").count == 1)
         let exported = try Self.plan("systems: raft, duration: 10m")
-        #expect(try exported.judgingLimits(catalogue: .all, keepsWhole: true) { _ in 10_000_000 }.count == 1)
+        let whole = try exported.judgingLimits(catalogue: .all, keepsWhole: true) { _ in 10_000_000 }
+        #expect(whole.map { $0.hasSuffix("leave out --histories") } == [true])
     }
 }

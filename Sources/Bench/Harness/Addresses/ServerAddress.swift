@@ -27,8 +27,8 @@ package struct ServerAddress: Sendable, Hashable {
         }
         guard url.options.keys.allSatisfy(Self.optionNames.contains) else {
             throw AddressRefusal(
-                "the options after ? are username, password, \(Self.optionNames.joined(separator: ", ")), and with "
-                    + "rediss:// those of TLS")
+                "the options after ? are username, password, \(Self.optionNames.joined(separator: ", ")); TLS needs "
+                    + "rediss://, as in rediss://host:6379?cacert=ca.pem")
         }
         place = url.isSocket ? .path(url.host) : .host(url.host, port: url.port ?? Self.usualPort)
         database = try url.redisDatabase()

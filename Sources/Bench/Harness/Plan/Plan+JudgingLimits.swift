@@ -13,8 +13,11 @@ extension Plan {
         var limits: [String] = []
         for trial in trials where trial.isJudged && trial.subject.hasConnections {
             guard let judging = try catalogue.resolve(trial).judging else { continue }
-            if !keepsWhole, trial.canRest, judging.canSettle(trial.workload) { continue }
-            let limit = trial.judgingLimit(operations: (room ?? HistoryBound.room(for:))(trial))
+            let settles = trial.canRest && judging.canSettle(trial.workload)
+            if settles, !keepsWhole { continue }
+            let limit = trial.judgingLimit(operations: (room ?? HistoryBound.room(for:))(trial)).map {
+                $0 + "; shorten --duration" + (settles ? ", or leave out --histories" : "")
+            }
             if let limit, !limits.contains(limit) { limits.append(limit) }
         }
         return limits
@@ -34,8 +37,8 @@ extension PlannedTrial {
         let rate = offeredPerSecond ?? Self.highestRate
         let nanoseconds = UInt64(min(1e18, Double(operations) / rate * 1e9))
         guard nanoseconds < windowNanoseconds else { return nil }
-        return "\(variant): memory has room for the history of \(operations) operations, "
-            + "\(Quantity.describe(nanoseconds: nanoseconds)) at \(Int(rate))/s; "
-            + "past that the verdict is unknown"
+        let time = Quantity.describe(nanoseconds: nanoseconds)
+        return "\(variant): the verdict is unknown if the history outgrows the memory, which takes \(time) "
+            + (offeredPerSecond == nil ? "if a million operations end each second" : "at this rate")
     }
 }
