@@ -16,6 +16,10 @@ extension ByteWriter {
             let tens = value / 10
             return write(UInt16(0x3030 + tens + (value - tens * 10) << 8))
         }
+        if value >= 100 && value < 1_000 {
+            write(UInt8(0x30 + value / 100))
+            return write(UInt16(0x3030 + value / 10 % 10 + (value % 10) << 8))
+        }
         _ = fill(20) { digits in
             var magnitude = value.magnitude
             var count = value < 0 ? 1 : 0

@@ -5,10 +5,10 @@ import ByteCoding
 /// Valid only while the buffer it was parsed from is untouched.
 public struct RESPCommand {
     @usableFromInline let base: UnsafeRawPointer
-    @usableFromInline let spans: [RESPSpan]
+    @usableFromInline let spans: RESPSpans
 
     @inlinable
-    init(base: UnsafeRawPointer, spans: [RESPSpan]) {
+    init(base: UnsafeRawPointer, spans: RESPSpans) {
         self.base = base
         self.spans = spans
     }
@@ -66,6 +66,39 @@ struct RESPSpan {
     init(lower: UInt32, count: UInt32) {
         self.lower = lower
         self.count = count
+    }
+}
+
+/// The places of a command's arguments. Those of a usual command need no allocation.
+@usableFromInline
+struct RESPSpans {
+    @usableFromInline var lowers = SIMD4<UInt32>()
+    @usableFromInline var counts = SIMD4<UInt32>()
+    @usableFromInline var rest: [RESPSpan]?
+    @usableFromInline var count = 0
+
+    @inlinable init() {}
+
+    @inlinable @inline(__always)
+    subscript(index: Int) -> RESPSpan {
+        precondition(index >= 0 && index < count, "the command has no such argument")
+        guard index >= lowers.scalarCount, let rest else { return RESPSpan(lower: lowers[index], count: counts[index]) }
+        return rest[index - lowers.scalarCount]
+    }
+
+    @inlinable @inline(__always)
+    mutating func append(_ span: RESPSpan) {
+        if count < lowers.scalarCount { (lowers[count], counts[count]) = (span.lower, span.count) } else { spill(span) }
+        count &+= 1
+    }
+
+    @usableFromInline
+    mutating func spill(_ span: RESPSpan) {
+        if rest == nil {
+            rest = []
+            rest?.reserveCapacity(12)
+        }
+        rest?.append(span)
     }
 }
 

@@ -32,8 +32,7 @@ public struct RESPCommandParser {
             return .needMore
         }
         guard count > 0 else { return .nothing(consumed: header) }
-        var spans: [RESPSpan] = []
-        spans.reserveCapacity(min(count, 16))
+        var spans = RESPSpans()
         var offset = header
         for _ in 0..<count {
             guard offset < region.count else { return .needMore }
@@ -113,7 +112,7 @@ public struct RESPCommandParser {
         }
         guard newline <= limits.lineBytes else { throw .tooLarge(what: "inline command", limit: limits.lineBytes) }
         let end = newline > 0 && region[newline - 1] == 0x0D ? newline - 1 : newline
-        var spans: [RESPSpan] = []
+        var spans = RESPSpans()
         var offset = 0
         while offset < end {
             if region[offset] == 0x20 {
@@ -127,7 +126,7 @@ public struct RESPCommandParser {
             }
             spans.append(RESPSpan(lower: UInt32(start), count: UInt32(offset - start)))
         }
-        guard !spans.isEmpty, let base = region.baseAddress else { return .nothing(consumed: newline + 1) }
+        guard spans.count > 0, let base = region.baseAddress else { return .nothing(consumed: newline + 1) }
         return .command(RESPCommand(base: base, spans: spans), consumed: newline + 1)
     }
 }

@@ -120,18 +120,23 @@ public struct KeyValueRequest: Hashable, Sendable {
     static func code(
         _ tag: UInt8, key: UnsafeRawBufferPointer, middle: UnsafeRawBufferPointer? = nil, tail: UnsafeRawBufferPointer
     ) -> Bytes {
-        // Appended piece by piece: the initialisers that give a whole array to be filled aren't specialised.
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(headerBytes + key.count + (middle.map { $0.count + 4 } ?? 0) + tail.count)
-        withUnsafeBytes(of: (UInt64(tag) | UInt64(UInt32(key.count)) << 8).littleEndian) {
-            bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: $0[..<headerBytes]))
+        let middleStart = headerBytes + key.count + 4
+        let tailStart = middle.map { middleStart + $0.count } ?? middleStart - 4
+        // Zeroed first: the initialisers that give a whole array to be filled aren't specialised.
+        var bytes = [UInt8](repeating: 0, count: tailStart + tail.count)
+        bytes.withUnsafeMutableBytes { memory in
+            func copy(_ part: UnsafeRawBufferPointer, to start: Int) {
+                UnsafeMutableRawBufferPointer(rebasing: memory[start...]).copyMemory(from: part)
+            }
+            memory[0] = tag
+            memory.storeBytes(of: UInt32(key.count).littleEndian, toByteOffset: 1, as: UInt32.self)
+            copy(key, to: headerBytes)
+            if let middle {
+                memory.storeBytes(of: UInt32(middle.count).littleEndian, toByteOffset: middleStart - 4, as: UInt32.self)
+                copy(middle, to: middleStart)
+            }
+            copy(tail, to: tailStart)
         }
-        bytes.append(contentsOf: key)
-        if let middle {
-            withUnsafeBytes(of: UInt32(middle.count).littleEndian) { bytes.append(contentsOf: $0) }
-            bytes.append(contentsOf: middle)
-        }
-        bytes.append(contentsOf: tail)
         return Bytes(bytes)
     }
 }

@@ -27,7 +27,8 @@ struct RESPValueTests {
     }
 
     @Test(
-        "a number as a bulk string has the right length prefix", arguments: [0, 9, 10, -1, -10, 99, 100, .max, .min])
+        "a number as a bulk string has the right length prefix",
+        arguments: [0, 9, 10, -1, -10, 99, 100, 256, 909, 999, 1_000, .max, .min])
     func decimals(number: Int) throws {
         var writer = ByteWriter()
         writer.writeBulk(decimal: number)
