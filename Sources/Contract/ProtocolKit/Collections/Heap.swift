@@ -26,13 +26,18 @@ package struct Heap<Element: Comparable> {
         guard let last = elements.popLast() else { return nil }
         guard let first = elements.first else { return last }
         elements.withUnsafeMutableBufferPointer { heap in
+            // The last element mostly belongs near the leaves. So the hole sinks all the way, and then rises again.
             var (hole, child) = (0, 1)
-            while child < heap.count {
+            while child &+ 1 < heap.count {
                 // Either child is as likely to be the smaller one, so a branch would often be mispredicted.
-                if child + 1 < heap.count { child &+= heap[child + 1] < heap[child] ? 1 : 0 }
-                guard heap[child] < last else { break }
+                child &+= heap[child &+ 1] < heap[child] ? 1 : 0
                 heap[hole] = heap[child]
-                (hole, child) = (child, 2 * child + 1)
+                (hole, child) = (child, 2 &* child &+ 1)
+            }
+            if child < heap.count { (heap[hole], hole) = (heap[child], child) }
+            while hole > 0, !(heap[(hole &- 1) >> 1] < last) {
+                heap[hole] = heap[(hole &- 1) >> 1]
+                hole = (hole &- 1) >> 1
             }
             heap[hole] = last
         }

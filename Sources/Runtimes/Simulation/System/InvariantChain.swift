@@ -6,6 +6,7 @@ import ProtocolKit
 final class InvariantChain<Node: ProtocolNode> {
     @usableFromInline let first: InvariantCheck<Node>
     @usableFromInline let rest: InvariantChain?
+    @usableFromInline let next: Unmanaged<InvariantChain>?
 
     @inlinable
     convenience init?(_ checks: [InvariantCheck<Node>]) {
@@ -17,12 +18,20 @@ final class InvariantChain<Node: ProtocolNode> {
         guard let first = checks.first else { return nil }
         self.first = first
         rest = InvariantChain(checks.dropFirst())
+        next = rest.map { .passUnretained($0) }
     }
 
     /// The first invariant that a node's step violated, with its message.
-    @inlinable
+    @inlinable @inline(__always)
     func broken(_ nodes: NodeStates<Node>, changed: Int) -> (name: String, message: String)? {
-        if let message = first.check(nodes, changed) { return (first.name, message) }
-        return rest?.broken(nodes, changed: changed)
+        // Each link owns the next, and none changes. A loop over strong references would count them.
+        var next: Unmanaged<InvariantChain>? = .passUnretained(self)
+        while let link = next {
+            if let message = link._withUnsafeGuaranteedRef({ $0.first.check(nodes, changed) }) {
+                return (link.takeUnretainedValue().first.name, message)
+            }
+            next = link._withUnsafeGuaranteedRef { $0.next }
+        }
+        return nil
     }
 }

@@ -26,25 +26,32 @@ final class NodesUnderTest<Node: ProtocolNode> {
     /// Steps a node, checks the invariants, and carries out the step's effects.
     @inlinable @inline(never)
     func step(_ index: Int, _ event: NodeEvent, cause: Cause, in engine: Engine) {
-        do {
-            // Don't pass the input as an optional: that costs as much as a short step.
-            let input = try input(event, of: index, engine)
-            if case .passEnded = event {
-            } else {
+        if case .passEnded = event {
+            // Half of all inputs are this one. As a constant, it is neither built nor destroyed.
+            hand(.passEnded, to: index, cause: cause, in: engine)
+        } else {
+            do {
+                // Don't pass the input as an optional: that costs as much as a short step.
+                let input = try input(event, of: index, engine)
                 engine.steps &+= 1
                 if engine.trace.isOn { engine.note(event, ofNode: index) }
                 if let observe = options.observesInput { observe(index, input) }
+                hand(input, to: index, cause: cause, in: engine)
+            } catch {
+                return engine.violate(unreadable: event, at: "node", index, error)
             }
-            let allocated = options.countsCosts ? engine.meter.beforeStep() : 0
-            nodes[index].step(input, at: engine.time(ofNode: index), effects: &effects[index])
-            if options.countsCosts { engine.meter.countAllocatedBytes(since: allocated, cause) }
-        } catch {
-            return engine.violate(unreadable: event, at: "node", index, error)
         }
         if let invariants, let (name, message) = invariants.broken(nodes.states, changed: index) {
             return engine.violate(name, message)
         }
         if !effects[index].list.isEmpty { perform(index, cause: cause, engine) }
+    }
+
+    @inlinable @inline(__always)
+    func hand(_ input: Input<Node>, to index: Int, cause: Cause, in engine: Engine) {
+        let allocated = options.countsCosts ? engine.meter.beforeStep() : 0
+        nodes[index].step(input, at: engine.time(ofNode: index), effects: &effects[index])
+        if options.countsCosts { engine.meter.countAllocatedBytes(since: allocated, cause) }
     }
 
     @inlinable
