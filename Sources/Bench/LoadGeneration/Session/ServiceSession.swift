@@ -49,7 +49,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private let invoke: Invoke
     /// Whether an operation is kept until it has ended, because it may have to wait or to be sent again.
     private let keepsOperations: Bool
+    /// The users of a client lie together, because their answers come together. The processor then loads them ahead.
     private var work: ContiguousArray<Work>
+    /// Each user's place in `work`.
+    private let places: ContiguousArray<Int32>
     private var pending: ContiguousArray<Pending>
     private let judged: ServiceHistory<ProvidedService.Judge>
     private var unrecorded: ContiguousArray<Ended> = []
@@ -90,8 +93,11 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             ?? ServiceHistory(
                 plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: promise) : nil,
                 judgesParts: seat.recording == .packed)
+        let users = 0..<clients.count * plan.inFlight
+        places = ContiguousArray(users.map { Int32($0 % clients.count * plan.inFlight + $0 / clients.count) })
         work = ContiguousArray(
-            (0..<clients.count * plan.inFlight).map(seat.share.user).map { number in
+            users.map { place in
+                let number = seat.share.user(place % plan.inFlight * clients.count + place / plan.inFlight)
                 let options = plan.load(ofClient: number % plan.clients)
                 return Work(
                     number: number,
@@ -118,7 +124,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             // A tuple's pattern would copy the operation.
             let operation: Operation
             let note: ProvidedService.Note
-            (operation, note) = work[user].source.nextNoted()
+            (operation, note) = work[Int(places[user])].source.nextNoted()
             send(consume operation, note, by: user, at: now, in: session)
         case .followUp:
             guard let operation = pending[user].followUp.take() else { return }
@@ -140,7 +146,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             if session.holdsBack(user, kind: kind, at: now) { return }
         }
         session.load.noteSent(by: user, kind: kind, at: now)
-        work[user].note = note
+        work[Int(places[user])].note = note
         invoke(session.load.users[user].client, OperationID(UInt64(user)), consume operation, now)
     }
 
@@ -150,13 +156,14 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     ) {
         let user = Int(truncatingIfNeeded: id.rawValue)
         guard user < work.count else { return otherEnded(id, completion, at: now, in: session) }
-        guard let note = work[user].note.take() else { return }
+        let place = Int(places[user])
+        guard let note = work[place].note.take() else { return }
         let ending = ProvidedService.ending(of: completion)
         if keepsOperations, session.load.retries(user, after: ending, at: now) { return }
         let own = session.load.users[user]
-        record(client: own.client, user: work[user].number, note, completion, sent: own.sent, now, in: session)
+        record(client: own.client, user: work[place].number, note, completion, sent: own.sent, now, in: session)
         var pause: UInt64?
-        if let (next, delay) = work[user].source.followUp(note, completion) {
+        if let (next, delay) = work[place].source.followUp(note, completion) {
             (pending[user].followUp, pause) = (next, delay)
         }
         if let next = session.load.end(user, ending, followUpAfter: pause, at: now) { send(next, at: now, in: session) }
@@ -198,7 +205,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             switch part {
             case .prologue: ProvidedService.Source.prologue(options: plan.workload)
             case .pins: ProvidedService.Source.pins(options: plan.workload)
-            case .finalReads: ProvidedService.Source.finalReads(of: work.lazy.map { $0.source })
+            case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
             case .epilogue: ProvidedService.Source.epilogue(options: plan.workload)
             }
         return scripted.count
@@ -247,11 +254,11 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     }
 
     func giveUpOperations(at now: UInt64, in session: LoadSession) {
-        for user in work.indices {
-            guard let note = work[user].note.take() else { continue }
+        for (user, place) in places.map({ Int($0) }).enumerated() {
+            guard let note = work[place].note.take() else { continue }
             let own = session.load.users[user]
             record(
-                client: own.client, user: work[user].number, note, .indeterminate(.timedOut), sent: own.sent, now,
+                client: own.client, user: work[place].number, note, .indeterminate(.timedOut), sent: own.sent, now,
                 in: session)
         }
     }
