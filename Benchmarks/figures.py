@@ -130,8 +130,7 @@ def table(section: Section, trials: Trials) -> str:
     lines.append("|---|" + "--:|" * (len(section.columns) + 2))
     for variant, rows in trials.items():
         cells = [cell(rows, column) for column in section.columns]
-        valid = sum(row["valid"] == "true" for row in rows)
-        lines.append(f"| `{variant}` | {rows[0]['nodes']} | {' | '.join(cells)} | {valid} of {len(rows)} |")
+        lines.append(f"| `{variant}` | {rows[0]['nodes']} | {' | '.join(cells)} | {overhead.valid_trials(rows)} |")
     return "\n".join(lines)
 
 
@@ -142,7 +141,8 @@ def harness(program: str) -> str:
     return (
         "## What the harness adds\n\n"
         "Each figure is a ratio, and two programs take turns. The *floor* is the time of an operation's "
-        "messages and syncs alone.\nWhere a range includes 1, neither side was shown to be faster.\n\n"
+        "messages and syncs alone.\nWhere a range includes 1, neither side was shown to be faster.\n"
+        "The generator records a history, which `redis-benchmark` doesn't.\n\n"
         f"```sh\npython3 Benchmarks/overhead.py .build/release/coordbench {' '.join(parts)}\n```\n"
         + tables.getvalue().rstrip()
     )

@@ -23,6 +23,7 @@ import argparse
 import csv
 import json
 import os
+import re
 import resource
 import shlex
 import shutil
@@ -72,8 +73,8 @@ class Bench:
     """The measurements, each of which yields rows. A row's servers run until the next row is asked for."""
 
     earlier: str | None
-    # Whether each trial of the current measurement was valid.
-    validity: list[bool] = field(default_factory=list)
+    # The rows of the current measurement's trials.
+    trials: list[dict[str, str]] = field(default_factory=list)
     is_other_first: bool = False
 
     def run(self, program: str, arguments: str, column: str = "throughput_per_s") -> float:
@@ -81,7 +82,7 @@ class Bench:
         flags = "--duration 2s --warm-up 500ms --allow-invalid --format csv --output results"
         lines = shell(f"{program} run {arguments} {flags}").splitlines()
         row = next(row for row in csv.DictReader(lines) if row["operation"] == "all")
-        self.validity.append(row["valid"] == "true")
+        self.trials.append(row)
         return float(row[column])
 
     def trial(self, arguments: str, column: str = "throughput_per_s") -> Measure:
@@ -164,13 +165,16 @@ class Bench:
         with redis(port):
             for depth in 1, 16:
                 yield (
-                    f"the generator, recording a history, against `redis-benchmark -P {depth}` on one Redis",
+                    f"the generator's rate over that of `redis-benchmark -P {depth}`, on one Redis",
                     self.over(self.trial(redis_load(port, depth)), ignoring(partial(redis_benchmark, port, depth))),
                 )
         with ExitStack() as servers:
             case = redis_cluster(servers)[0]
             own = self.trial(f"{case.arguments} --clients 16")
-            yield "the same on a Redis Cluster, 16 clients", self.over(own, lambda _: case.tool(16)[0])
+            yield (
+                "the generator's rate over that of `redis-benchmark`, on a Redis Cluster with 16 clients",
+                self.over(own, lambda _: case.tool(16)[0]),
+            )
 
     def simulator(self) -> Iterator[Row]:
         def rate(program: str) -> float:
@@ -247,22 +251,31 @@ def built(revision: str) -> Path:
     return program
 
 
+def valid_trials(rows: list[dict[str, str]]) -> str:
+    """How many trials were valid, and the marks of the others."""
+    invalid = [row for row in rows if row["valid"] != "true"]
+    marks = {mark for row in invalid for mark in re.findall(r"(?:^|; )([a-z][a-z -]+): ", row["notes"])}
+    # These two make no trial invalid.
+    words = ", ".join(sorted(marks - {"too few samples", "noise unchecked"}))
+    return f"{len(rows) - len(invalid)} of {len(rows)}" + (f" ({words})" if words else "")
+
+
 def cells(bench: Bench, measure: Measure, programs: list[str], rounds: int) -> list[str]:
     """For each program the median, the range and the valid trials. The programs take turns."""
     ratios: list[list[float]] = [[] for _ in programs]
-    validity: list[list[bool]] = [[] for _ in programs]
+    trials: list[list[dict[str, str]]] = [[] for _ in programs]
     for number in range(rounds):
         for place, program in enumerate(programs):
-            bench.validity, bench.is_other_first = validity[place], number % 2 == 1
+            bench.trials, bench.is_other_first = trials[place], number % 2 == 1
             ratios[place].append(measure(program))
-    valid = f"{sum(validity[0])} of {len(validity[0])}" if validity[0] else "–"
+    valid = valid_trials(trials[0]) if trials[0] else "–"
     ranges = [f" ({min(own):.2f} to {max(own):.2f})" if rounds > 1 else "" for own in ratios]
     return [f"{statistics.median(own):.2f}{spread}" for own, spread in zip(ratios, ranges, strict=True)] + [valid]
 
 
 def print_tables(bench: Bench, program: str, parts: list[str], rounds: int) -> None:
     programs = [program, *filter(None, [bench.earlier])]
-    columns = ["this build", "earlier"][: len(programs)] + ["valid trials"]
+    columns = [*(["this build", "earlier"] if bench.earlier else ["ratio"]), "valid trials"]
     heading = None
     for name in parts:
         for title, measure in getattr(bench, name)():
