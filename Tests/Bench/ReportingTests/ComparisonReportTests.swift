@@ -106,6 +106,13 @@ struct ComparisonReportTests {
         #expect(!text.contains("nan") && !text.contains("inf"))
     }
 
+    @Test("a margin of any size can be drawn", arguments: [0.5, 0.7, 0.99, 3])
+    func wideMargin(margin: Double) throws {
+        var outcome = Self.outcome
+        outcome.margin = margin
+        #expect(try #require(Self.drawing(outcome)).contains("nan") == false)
+    }
+
     @Test("all files are written into the folder")
     func files() throws {
         let folder = try TemporaryFolder()

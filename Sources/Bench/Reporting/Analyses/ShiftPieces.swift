@@ -41,7 +41,7 @@ enum ShiftPieces {
         // Values from a file can't be trusted, so clamp them to the edges of the chart.
         let ends: [Double] = marks.joined().flatMap { [$0.value, $0.low ?? $0.value, $0.high ?? $0.value] }
         let least: [Double] = [margin * 1.5, -margin * 1.5, 0.01, -0.01]
-        let values = ends.map { min(max($0, -0.98), 50) } + least
+        let values = (ends + least).map { min(max($0, -0.98), 50) }
         let (low, high) = (values.min() ?? -0.01, values.max() ?? 0.01)
         let steps: [Double] = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 4, 9, 19, 49]
         let step = steps.first { $0 >= max(high, -low) / 2.5 } ?? 49
