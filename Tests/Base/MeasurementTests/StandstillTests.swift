@@ -36,6 +36,17 @@ struct StandstillTests {
         for _ in 0..<20 { #expect(try StandstillWatch().stoppedNanoseconds != nil) }
     }
 
+    @Test("a handler that blocks isn't taken for a stop", .timeLimit(.minutes(20)))
+    func blockedHandler() async throws {
+        let (beats, continuation) = AsyncStream.makeStream(of: Void.self)
+        let watch = try StandstillWatch {
+            continuation.yield()
+            sleep(2)
+        }
+        for await _ in beats.dropFirst() { break }
+        #expect(watch.stoppedNanoseconds ?? 0 < Self.second)
+    }
+
     @Test("the watch calls its handler at every beat", .timeLimit(.minutes(20)))
     func beats() async throws {
         let (beats, continuation) = AsyncStream.makeStream(of: Void.self)

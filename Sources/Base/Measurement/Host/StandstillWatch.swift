@@ -27,7 +27,9 @@ public final class StandstillWatch: Sendable {
 
     /// Starts watching, and calls `onBeat` at every beat. Throws if no thread can be created.
     public init(onBeat: @escaping @Sendable () -> Void = {}) throws(MeasurementError) {
-        _ = try OwnThread(isDetached: true) { [shared] in Self.watch(shared, onBeat) }
+        _ = try OwnThread(isDetached: true) { [shared] in Self.watch(shared) }
+        // A handler that waits for a lock would look like a stop, so it has a thread of its own.
+        _ = try OwnThread(isDetached: true) { [shared] in while Self.awaitBeat(shared) { onBeat() } }
         // On a busy machine a window could begin before the thread, which would miss a stop.
         while !shared.state.withLock({ $0.hasBegun }) { usleep(100) }
     }
@@ -37,21 +39,25 @@ public final class StandstillWatch: Sendable {
     /// The total time suspended since the watch began; nil if the kernel doesn't report scheduling delays.
     public var stoppedNanoseconds: UInt64? { shared.state.withLock { $0.stopped } }
 
-    private static func watch(_ shared: Shared, _ onBeat: () -> Void) {
+    /// Returns false once the watch has ended.
+    private static func awaitBeat(_ shared: Shared) -> Bool {
+        var pause = timespec(tv_sec: 0, tv_nsec: Int(beatNanoseconds))
+        nanosleep(&pause, nil)
+        return !shared.state.withLock { $0.isEnded }
+    }
+
+    private static func watch(_ shared: Shared) {
         let file = open(delaysPath, O_RDONLY | O_CLOEXEC)
         defer { if file >= 0 { close(file) } }
         let read = { reading(clock: MonotonicClock.now, waited: { waited(file) }) }
         var last = read()
         shared.state.withLock { ($0.stopped, $0.hasBegun) = (file < 0 ? nil : 0, true) }
-        while !shared.state.withLock({ $0.isEnded }) {
-            var pause = timespec(tv_sec: 0, tv_nsec: Int(beatNanoseconds))
-            nanosleep(&pause, nil)
+        while awaitBeat(shared) {
             let next = read()
             let stopped = standstill(
                 elapsed: next.time &- last.time, waitedForProcessor: next.waited &- last.waited)
             if stopped > 0 { shared.state.withLock { state in state.stopped = state.stopped.map { $0 + stopped } } }
             last = next
-            onBeat()
         }
     }
 
