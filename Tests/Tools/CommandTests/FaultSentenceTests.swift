@@ -33,6 +33,13 @@ struct FaultSentenceTests {
         #expect(longest > 100 && abs(stated - Int(longest)) <= 10 && text.contains(words), "\(text)")
     }
 
+    @Test("an outage that a second fault prolongs isn't put down to the first alone")
+    func prolonged() async throws {
+        let (_, text) = try await run(
+            "raft --rate 200 --duration 3s --fault '1s kill leader; 1010ms kill 0; 1010ms kill 1'")
+        #expect(text.contains("the leader was killed and more faults followed"), "\(text)")
+    }
+
     @Test("a dead server serves nothing, although its users pause between their attempts")
     func thinking() async throws {
         let (record, text) = try await run("unreplicated --think 400ms --timeout 200ms --fault '1s kill 0'")

@@ -76,6 +76,23 @@ struct FirstFault {
         return later.nanoseconds > least ? later : nil
     }
 
+    /// Whether a further fault struck during ``outage``, and so may have prolonged it.
+    var isOutageProlonged: Bool {
+        guard let longest = sides.first?.flatMap({ $0.outages ?? [] }).max(by: { $0.nanoseconds < $1.nanoseconds }),
+            longest.nanoseconds > OutageRecord.noteworthyNanoseconds
+        else { return false }
+        return record.faults.dropFirst(1 + together.count).contains {
+            $0.failure == nil && !Self.endsFault($0.fault)
+                && longest.fromNanoseconds < $0.afterNanoseconds && $0.afterNanoseconds < longest.toNanoseconds
+        }
+    }
+
+    /// The words that follow the first fault's, if later faults explain some of these rows' outages; otherwise empty.
+    static func sequel(in rows: [ResultRow]) -> String {
+        let isProlonged = rows.flatMap(\.records).contains { FirstFault($0)?.isOutageProlonged == true }
+        return isProlonged || Figure.laterOutage.isShown(for: rows) ? " and more faults followed" : ""
+    }
+
     /// The hold of a lock, if it makes up most of ``outage``; otherwise nil.
     var explainingHold: UInt64? {
         let hold = record.plan.longestHoldNanoseconds

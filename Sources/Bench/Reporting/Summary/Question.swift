@@ -41,7 +41,7 @@ struct Question {
     /// The first fault in the past tense; nil unless it was the same in all rows.
     private var event: String? {
         let events = contest.rows.map(\.firstFault).uniqued()
-        let more = Figure.laterOutage.isShown(for: contest.rows) ? " and more faults followed" : ""
+        let more = FirstFault.sequel(in: contest.rows)
         return events.count == 1 ? events[0].map { $0 + more } : nil
     }
 

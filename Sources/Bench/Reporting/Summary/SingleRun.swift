@@ -65,7 +65,7 @@ struct SingleRun {
             let side = figure.title == Figure.worstOutage.title && Figure.minorityOutage.isShown(for: [row]) ? main : ""
             return figure.reading(of: row).map { "\(side)\(figure.noun) was \($0.words)" }
         }
-        let story = Figure.laterOutage.isShown(for: [row]) ? "\(event) and more faults followed" : event
+        let story = event + FirstFault.sequel(in: [row])
         let effects =
             clauses.isEmpty ? "\(story.capitalisedSentence)." : "After \(story), \(clauses.joined(separator: "; "))."
         return effects + (noOutage.map { " \($0)" } ?? "")
