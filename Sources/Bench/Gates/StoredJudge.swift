@@ -136,7 +136,9 @@ struct StoredJudge {
             finding.outcome = .inconclusive
         }
         if finding.outcome != .passed, let record = trials.records.first(where: { !$0.verdict.isCorrect }) {
-            finding.reason = "repetition \(record.plan.repetition): \(record.verdict)"
+            let causes = record.verdict.isViolated ? [] : record.validity.gapsInEvidence + record.warnings
+            finding.reason = (["repetition \(record.plan.repetition): \(record.verdict)"] + causes).joined(
+                separator: "; ")
         }
         for record in trials.records where finding.outcome == .passed {
             guard case let gaps = record.validity.gapsInEvidence, !gaps.isEmpty else { continue }

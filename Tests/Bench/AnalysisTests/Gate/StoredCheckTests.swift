@@ -170,6 +170,20 @@ struct StoredCheckTests {
         #expect(finding(report).reason.contains("the cause") == (outcome == .inconclusive))
     }
 
+    @Test("an unknown verdict comes with the fate of the server")
+    func lostServer() throws {
+        let gate = try GateFixtures.stored("verdict == correct")
+        let results = try GateFixtures.results(
+            of: gate,
+            change: {
+                $0.withdrawProof("no reads")
+                $0.validity.refuse(.serverLost, "exit code 1")
+                $0.warnings = ["its last output: bad log"]
+            })
+        let reason = finding(try GateFixtures.report(on: gate, results)).reason
+        #expect(reason.hasSuffix("no reads; server lost: exit code 1; its last output: bad log"), "\(reason)")
+    }
+
     @Test("a stored check refuses an incomplete run")
     func cutOff() throws {
         let gate = try GateFixtures.stored("latency_p99 < 5ms")
