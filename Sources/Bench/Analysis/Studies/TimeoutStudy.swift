@@ -81,7 +81,8 @@ package struct TimeoutStudy: Sendable {
 
     /// The trials that the recommendation rests on.
     package var decisive: [TrialRecord] {
-        [shortestStable?.quiet, recommended?.quiet, recommended?.crashes].compactMap(\.self)
+        guard let recommended else { return records }
+        return [shortestStable?.quiet, recommended.quiet, recommended.crashes].compactMap(\.self)
     }
 
     package var records: [TrialRecord] { rows.flatMap { [$0.quiet] + [$0.crashes].compactMap(\.self) } }

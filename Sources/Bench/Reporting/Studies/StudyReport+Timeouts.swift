@@ -30,7 +30,7 @@ extension StudyReport {
         guard let longest = study.rows.last else { return "No timeout was measured." }
         guard study.shortestStable != nil else {
             return
-                "None can be recommended: even with \(study.option)=\(longest.milliseconds), \(trouble(longest)) without a crash."
+                "None can be recommended, since the longest didn't hold. With \(study.option)=\(longest.milliseconds) and no crash, \(trouble(longest))."
         }
         guard let best = study.recommended, let count = best.crashes?.outages.count else {
             return
