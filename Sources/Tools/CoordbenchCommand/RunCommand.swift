@@ -238,16 +238,15 @@ struct RunCommand: ParsableCommand {
             outcome.results.records, audits: audits, thresholds: judged, isInterrupted: outcome.isInterrupted,
             allowsInvalid: allowInvalid)
         let invalid = outcome.results.records.filter { !$0.validity.isValid }
-        if ExitStatus(judgement) == .inconclusive, !allowInvalid, !invalid.isEmpty, invalid.allSatisfy(\.doubts.isEmpty)
-        {
+        // The flag doesn't help with an unknown verdict.
+        let lacksFlag =
+            ExitStatus(judgement) == .inconclusive && !allowInvalid
+            && !outcome.results.records.contains { $0.plan.isJudged && $0.verdict.isUnknown }
+        if lacksFlag, !invalid.isEmpty, invalid.allSatisfy(\.doubts.isEmpty) {
             Terminal.note("exit code 5, because operations were left unanswered; see --allow-invalid")
-        } else if ExitStatus(judgement) == .inconclusive, !allowInvalid,
-            invalid.contains(where: { !$0.unplannedOutages.isEmpty })
-        {
+        } else if lacksFlag, invalid.contains(where: { !$0.unplannedOutages.isEmpty }) {
             Terminal.note("exit code 5, because the figures include an outage; see --allow-invalid")
-        } else if ExitStatus(judgement) == .inconclusive, !allowInvalid,
-            let drill = invalid.first(where: \.plan.isDrill)
-        {
+        } else if lacksFlag, let drill = invalid.first(where: \.plan.isDrill) {
             let reasons = drill.validity.refusals.map(\.rawValue).joined(separator: ", ")
             Terminal.note("exit code 5, because the row isn't valid (\(reasons)); see --allow-invalid")
         }

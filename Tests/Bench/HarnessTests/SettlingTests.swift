@@ -71,7 +71,8 @@ struct SettlingTests {
         #expect(try limits("systems: [zab, dynamo], duration: 5s").isEmpty)
         #expect(try limits("systems: zab, duration: 10m, rate: 10k").isEmpty)
         let closed = try limits("systems: zab, duration: 10m, clients: [1, 2]")
-        #expect(closed.count == 1 && closed[0].contains("takes 10 s if a million operations end each second"))
+        #expect(
+            closed.count == 1 && closed[0].contains("10 million operations, which fill the memory. That takes 10 s at"))
         #expect(try limits("systems: zab, duration: 10m, rate: 20k").first?.contains("8 min 20 s at this rate") == true)
         #expect(try limits("systems: raft, duration: 10m, faults: '1s heal'").count == 1)
         #expect(try limits("systems: raft, duration: 10m, mix: 'get=1,append=1'").count == 1)

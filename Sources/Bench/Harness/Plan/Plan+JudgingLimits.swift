@@ -38,7 +38,9 @@ extension PlannedTrial {
         let nanoseconds = UInt64(min(1e18, Double(operations) / rate * 1e9))
         guard nanoseconds < windowNanoseconds else { return nil }
         let time = Quantity.describe(nanoseconds: nanoseconds)
-        return "\(variant): the verdict is unknown if the history outgrows the memory, which takes \(time) "
-            + (offeredPerSecond == nil ? "if a million operations end each second" : "at this rate")
+        let count = operations < 10_000_000 ? "\(operations)" : "\(operations / 1_000_000) million"
+        return
+            "\(variant): the verdict is unknown after \(count) operations, which fill the memory. That takes \(time) "
+            + (offeredPerSecond == nil ? "at a million a second" : "at this rate")
     }
 }
