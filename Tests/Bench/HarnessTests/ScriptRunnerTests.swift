@@ -70,6 +70,12 @@ struct ScriptRunnerTests {
         #expect(result.failure == nil && result.answered.sorted() == Array(0..<count))
     }
 
+    @Test("the second pass outlasts an election")
+    func election() throws {
+        let result = try run(count: 16, inTwoPasses: true) { _, _, elapsed in elapsed < .seconds(4) }
+        #expect(result.failure == nil && result.answered.count == 16)
+    }
+
     @Test("one operation that keeps failing isn't excused by the answers to all others")
     func oneUnreadable() throws {
         let result = try run(count: 1_000) { _, place, _ in place == 7 }

@@ -178,12 +178,12 @@ final class TrialLoad: @unchecked Sendable {  // other threads only send orders
     }
 
     /// Ends the load. The first generator reads the final state once no other has anything under way.
-    func finish(_ need: FinalStateNeed) {
+    func finish(insisting insists: Bool) {
         if plan.generators > 1 {
-            tell(.finish(first: false, insists: false))
+            tell(.finish(first: false, insists: insists))
             _ = wait(for: .ended, until: .max, from: 1)
         }
-        tell(.finish(first: true, insists: need != .nothing))
+        tell(.finish(first: true, insists: insists))
         _ = wait(for: .ended, until: .max)
     }
 

@@ -177,7 +177,8 @@ final class ClusterTrial {
         (record.verdicts, record.consistency) = (judgement.verdicts, judgement.consistency)
         if judgement.operations != nil { record.promise = promise.name(shownBy: judgement.verdicts) }
         if let warning = load.clockWarning { record.warnings.append(warning) }
-        if !record.isInterrupted, let reason = environment.histories?.write(load.exporter, of: plan) {
+        guard let histories = environment.histories else { return }
+        if let reason = record.isInterrupted ? "the trial was interrupted" : histories.write(load.exporter, of: plan) {
             record.warnings.append("the history wasn't written: \(reason)")
         }
     }
@@ -286,12 +287,14 @@ extension ClusterTrial {
         shared?.watch.endLooking()
         if let danger = shared?.watch.danger { record.warnings.append(danger) }
         deployment.abilities.redirectClients?()
-        let need = FinalStateNeed(plan, isForeign: isForeign, isShortOfNodes: isShortOfNodes)
-        load.finish(need)
+        let generators = reports.prefix(load.loadParts).compactMap(\.self)
+        fill(from: generators)
+        let evidence = FinalEvidence(record, isForeign: isForeign, isShortOfNodes: isShortOfNodes)
+        load.finish(insisting: evidence.needsReads)
         let status = load.status()
         record.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         if let left = removeWrites() { record.warnings.append(left) }
-        fill(from: reports.prefix(load.loadParts).compactMap(\.self))
+        watch.fill(&record, generators: generators.map(\.use))
         if load.turns == 1, environment.kept == nil || plan.search != nil, plan.ranks == nil,
             let snapshots = deployment.abilities.snapshots?(self.status.windowStart)
         {
@@ -300,9 +303,7 @@ extension ClusterTrial {
         record.isInterrupted = environment.interruption.isRequested
         if !record.isInterrupted { record.warnings += status.unmetSettings(of: load.plan) }
         judge()
-        if !need.isMet(by: status), !record.isInterrupted || record.allOperations.servedShare < 1 {
-            record.withdrawProof("reads after the load stayed unanswered, so acknowledged writes may be lost")
-        }
+        if let doubt = evidence.doubt(about: record, status) { record.withdrawProof(doubt) }
         // A deployment needs the place of a violation, and may add one.
         record.placeViolations(windowStart: self.status.windowStart)
         deployment.review(&record)
@@ -332,7 +333,6 @@ extension ClusterTrial {
             outages: silences?.outages(windowNanoseconds: record.windowNanoseconds) ?? [],
             partialOutages: reports.flatMap(\.partialOutages), leaders: leaders?.changes ?? [],
             inDoubt: figures?.inDoubt(besides: plan.profile.readingKinds) ?? 0)
-        watch.fill(&record, generators: reports.map(\.use))
     }
 }
 

@@ -42,35 +42,38 @@ extension LoadSession {
 
     /// Ends, after the users' final reads and the first generator's epilogue. Only called while the load is paused.
     ///
-    /// - Parameter insists: whether the verdict depends on the epilogue, so that its failed reads are tried again.
+    /// - Parameter insists: see ``insistsOnReads``.
     package func finish(insisting insists: Bool) {
         loop.perform { [self] in
             guard phase == .rest else { return }
             let now = MonotonicClock.now()
-            // A verdict depends on each final read, so they have their own timeouts and are tried again.
+            insistsOnReads = insists
             epilogueDeadline = isInterrupted ? now + Interruption.graceNanoseconds : .max
             enter(.epilogue, now)
-            let count = plan.isJudged ? service.prepare(.finalReads) : 0
-            scripts.run(count: count, mustSucceed: true) { [unowned self] _ in
+            read(plan.isJudged ? service.prepare(.finalReads) : 0) { [unowned self] in
                 lacksFinalReads = scripts.lacksAnswers
-                runEpilogue(insisting: insists)
+                runEpilogue()
             }
         }
     }
 
-    /// The epilogue shares one timeout with the operations that the window left under way. Faults may use that up, so
-    /// after them an epilogue that must be answered has its own timeouts.
-    private func runEpilogue(insisting insists: Bool) {
+    /// A slow epilogue is cut off one timeout after the window, unless faults have put the data at risk.
+    private func runEpilogue() {
         guard phase == .epilogue else { return }
-        if !insists || plan.faults.isEmpty {
+        if !insistsOnReads || plan.faults.isEmpty {
             let now = MonotonicClock.now()
             let drainEnd = min(load.recorder.windowEnd, now) + plan.drainNanoseconds
             epilogueDeadline = min(epilogueDeadline, max(drainEnd, now + Interruption.graceNanoseconds))
         }
-        let count = plan.isJudged && share.generator == 0 ? service.prepare(.epilogue) : 0
+        read(plan.isJudged && share.generator == 0 ? service.prepare(.epilogue) : 0) { [unowned self] in
+            end(MonotonicClock.now())
+        }
+    }
+
+    private func read(_ count: Int, then done: @escaping () -> Void) {
+        if count > 0 { hasFinalReads = true }
         scripts.run(count: count, mustSucceed: false) { [unowned self] _ in
-            guard insists, phase == .epilogue else { return end(MonotonicClock.now()) }
-            scripts.insist { [unowned self] _ in end(MonotonicClock.now()) }
+            if insistsOnReads, phase == .epilogue { scripts.insist { _ in done() } } else { done() }
         }
     }
 

@@ -34,6 +34,9 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
         send: { [unowned self] in service.sendScripted($0, $1, at: $2) })
     /// Whether some of the users' final reads stayed unanswered.
     var lacksFinalReads = false
+    var hasFinalReads = false
+    /// Whether the verdict depends on the reads after the load, so that those that fail are tried again.
+    var insistsOnReads = false
     var failure: TrialError?
     /// The clients that a fault has paused or killed, with the attempts that they send once they run.
     var stoppedClients: [Int: (isKilled: Bool, waiting: [LoadMachine.Attempt])] = [:]
@@ -91,7 +94,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
             case .entered(let phase): enter(phase, now)
             }
         }
-        if phase == .epilogue, now >= epilogueDeadline { end(now) }
+        guard phase == .epilogue, now >= epilogueDeadline else { return }
+        if insistsOnReads, !isInterrupted, !scripts.isOnlySlow(at: now) { epilogueDeadline = .max } else { end(now) }
     }
 
     func begin(_ turn: LoadTurn, at start: UInt64, now: UInt64) {

@@ -32,8 +32,7 @@ package struct LoadStatus: Sendable, Codable {
     package var pausedHolder: Holder?
     /// Whether one of the reads after the load stayed unanswered.
     package var lacksFinalState = false
-    /// Whether the epilogue has reads, and none was answered.
-    package var isEpilogueUnanswered = false
+    package var hasFinalReads = false
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -44,7 +43,7 @@ package struct LoadStatus: Sendable, Codable {
         if let held = other.heldRecords { heldRecords = (heldRecords ?? 0) + held }
         pausedHolder = pausedHolder ?? other.pausedHolder
         lacksFinalState = lacksFinalState || other.lacksFinalState
-        isEpilogueUnanswered = isEpilogueUnanswered || other.isEpilogueUnanswered
+        hasFinalReads = hasFinalReads || other.hasFinalReads
         ended += other.ended
         issued += other.issued
         mayHaveWritten = mayHaveWritten || other.mayHaveWritten
@@ -96,6 +95,6 @@ extension LoadSession {
             issued: load.issued, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers),
-            isEpilogueUnanswered: phase == .ended && scripts.isUnanswered)
+            hasFinalReads: hasFinalReads)
     }
 }

@@ -16,6 +16,8 @@ final class ScriptRunner {
         case epilogue
     }
 
+    private enum Effort { case once, mustSucceed, insisting }
+
     /// The operation at which a script that must succeed has given up.
     typealias Failure = (place: Int, count: Int, error: OperationError)
 
@@ -23,6 +25,8 @@ final class ScriptRunner {
     private static let depth = 32
     /// A script that must succeed gives up after this many failures in a row, if they have taken at least this long.
     private static let patience = (failures: 50, nanoseconds: UInt64.seconds(1))
+    /// The patience of ``insist(then:)``. After a fault, an election or a recovery may outlast a short timeout.
+    private static let insistence = (failures: 3, nanoseconds: UInt64.seconds(5))
     /// The pause before another attempt grows by a millisecond with each failure in a row, up to this.
     private static let longestPause = UInt64.milliseconds(20)
 
@@ -39,7 +43,7 @@ final class ScriptRunner {
     private var dropped = 0..<0
     /// The failed operations that are still to be sent a second time, the next one last.
     private var repeated: [Int] = []
-    private var mustSucceed = false
+    private var effort = Effort.once
     /// The attempts that have failed since the last answer.
     private var failures = 0
     /// When an operation was answered last; before the first, when the script began.
@@ -54,12 +58,15 @@ final class ScriptRunner {
     }
 
     /// Whether the latest script has operations, and none was answered.
-    private(set) var isUnanswered = false
+    private var isUnanswered = false
     /// Its operations that have failed, and haven't been answered since.
     private var failedPlaces: Set<Int> = []
 
     /// Whether the latest script got no answer at all, or none to an operation that has failed.
     var lacksAnswers: Bool { isUnanswered || !failedPlaces.isEmpty }
+
+    /// Whether no operation has failed, and answers still arrive.
+    func isOnlySlow(at now: UInt64) -> Bool { !lacksAnswers && now < lastAnswer + Interruption.graceNanoseconds }
 
     var isBusy: Bool { !underWay.isEmpty }
 
@@ -67,19 +74,19 @@ final class ScriptRunner {
     func run(count: Int, mustSucceed: Bool, then done: @escaping (Failure?) -> Void) {
         abandon()
         (self.count, unsent, dropped, isUnanswered, failedPlaces) = (count, 0..<count, 0..<0, count > 0, [])
-        begin(mustSucceed: mustSucceed, then: done)
+        begin(mustSucceed ? .mustSucceed : .once, then: done)
     }
 
-    /// Runs the operations that the latest script left unanswered, as a script that must succeed.
+    /// Runs the operations that the latest script left unanswered, until they are answered.
     ///
     /// Attempts at keys that are never served take all places under way. A first pass has read the other keys by then.
     func insist(then done: @escaping (Failure?) -> Void) {
         (unsent, dropped, repeated) = (dropped, 0..<0, failedPlaces.sorted(by: >))
-        begin(mustSucceed: true, then: done)
+        begin(.insisting, then: done)
     }
 
-    private func begin(mustSucceed: Bool, then done: @escaping (Failure?) -> Void) {
-        (self.mustSucceed, failures, lastAnswer, onEnd) = (mustSucceed, 0, MonotonicClock.now(), done)
+    private func begin(_ effort: Effort, then done: @escaping (Failure?) -> Void) {
+        (self.effort, failures, lastAnswer, onEnd) = (effort, 0, MonotonicClock.now(), done)
         advance()
     }
 
@@ -107,6 +114,12 @@ final class ScriptRunner {
         }
     }
 
+    private func givesUp(afterSilence silence: UInt64) -> Bool {
+        if effort == .insisting { return failures >= Self.insistence.failures && silence > Self.insistence.nanoseconds }
+        let isRefused = failures > Self.patience.failures && silence > Self.patience.nanoseconds
+        return isRefused || silence > max(timeout, .seconds(2))
+    }
+
     /// Completes an operation and starts further ones.
     ///
     /// - Parameter record: reports the operation to the judge, given its index in the script and its send time.
@@ -121,14 +134,13 @@ final class ScriptRunner {
         case .failed(let error), .indeterminate(let error):
             failedPlaces.insert(place)
             let silence = received - min(received, lastAnswer)
-            guard mustSucceed else {
+            guard effort != .once else {
                 // Give up, or dead servers would cause another timeout every few operations.
                 if silence >= timeout, !unsent.isEmpty { (dropped, unsent) = (unsent, 0..<0) }
                 break
             }
             failures += 1
-            let isRefused = failures > Self.patience.failures && silence > Self.patience.nanoseconds
-            guard !isRefused, silence <= max(timeout, .seconds(2)) else {
+            if givesUp(afterSilence: silence) {
                 // The callback may begin the next script.
                 let done = onEnd
                 abandon()

@@ -45,7 +45,7 @@ extension PlannedTrial {
 extension TrialRecord {
     /// The length of the outage that lasted until the window's end, if operations failed in it or waited for unusually
     /// long; otherwise nil.
-    var finalOutageNanoseconds: UInt64? {
+    package var finalOutageNanoseconds: UInt64? {
         let long = max(windowNanoseconds / 10, usualOutageNanoseconds)
         return availability.flatMap { $0.outages ?? [] }
             .filter { $0.end == .window && ($0.hasFailures || $0.nanoseconds > long) }.map(\.nanoseconds).max()

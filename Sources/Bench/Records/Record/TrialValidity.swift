@@ -159,6 +159,13 @@ package enum TrialValidity {
         record.withdrawProof("no operation of the window was answered")
     }
 
+    /// Whether operations that failed or stayed unanswered make a trial invalid.
+    package static func hasErrors(_ record: TrialRecord) -> Bool {
+        var judged = record
+        judgeOutcome(&judged)
+        return judged.validity.has(.errors) || judged.validity.has(.nothingCompleted)
+    }
+
     private static func judgeOutcome(_ record: inout TrialRecord) {
         let all = record.allOperations
         guard all.completed > 0 else {

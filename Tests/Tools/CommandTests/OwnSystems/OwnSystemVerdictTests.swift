@@ -86,6 +86,21 @@ struct OwnSystemVerdictTests {
         #expect(run.result.status == 5)
     }
 
+    @Test("a store that takes writes, and can't read some keys afterwards, proves nothing")
+    func unreadableKeys() async throws {
+        let run = try await OwnSystem(lie: "rot").run("\(Self.load) 300 --mix put --key-count 10")
+        #expect(
+            run.records.first?.verdict.reason?.contains("stayed unanswered") == true, "\(run.result.testDescription)")
+    }
+
+    @Test("a lock server that doesn't come back from a late restart doesn't pass")
+    func lateRestart() async throws {
+        let run = try await OwnSystem(service: "lock", lie: "no-return").run(
+            "--duration 8s --warm-up 0s --timeout 200ms --fault '7.3s kill 0' --fault '7.4s restart 0'")
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        #expect(record.verdict.isUnknown || record.validity.has(.errors), "\(run.result.testDescription)")
+    }
+
     @Test("a write that is done and then redirected isn't sent again")
     func redirectAfterWrite() async throws {
         let run = try await OwnSystem(lie: "see-other", every: 20).run("\(Self.load) 900 --key-count 4")

@@ -20,9 +20,9 @@ values, first_values, locks, lists = {}, {}, {}, {}
 counts = {"chances": 0, "tokens": 1}
 guard = threading.Lock()
 
-# The lie "blind" begins with a restart, which loses all data.
+# These lies begin with a restart, which loses all data.
 is_blind = False
-if LIE == "blind":
+if LIE in ("blind", "no-return"):
     is_blind = os.path.exists(os.environ["DATA"] + "/started")
     open(os.environ["DATA"] + "/started", "w").close()
 
@@ -44,6 +44,8 @@ def serve_store(kind, key, request):
     if kind == "read":
         if key not in values:
             return error(20)
+        if str(key).endswith("7") and lies("rot", key):
+            return error(1000)
         is_stale = first_values[key] != values[key] and lies("stale-read", key)
         return {"value": first_values[key] if is_stale else values[key]}
     if kind == "delete":
@@ -153,6 +155,8 @@ class Handler(BaseHTTPRequestHandler):
 
 
 def serve_http():
+    if is_blind and LIE == "no-return":
+        time.sleep(600)
     ThreadingHTTPServer.request_queue_size = 1024
     server = ThreadingHTTPServer((os.environ["HOST"], int(os.environ["PORT"])), Handler)
     if "CERTIFICATE" in os.environ:
