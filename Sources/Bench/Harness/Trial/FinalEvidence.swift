@@ -16,8 +16,8 @@ struct FinalEvidence {
     ///   - isShortOfNodes: whether the faults have left a node down.
     init(_ record: TrialRecord, isForeign: Bool, isShortOfNodes: Bool) {
         (self.isShortOfNodes, hasErrors) = (isShortOfNodes, TrialValidity.hasErrors(record))
-        // Overload or a lost majority explain errors, and the trial is invalid for them.
-        let isExplained = hasErrors && (isShortOfNodes || record.plan.faults.isEmpty)
+        // A lost majority explains errors, as does overload of our algorithms. The trial is invalid for them.
+        let isExplained = hasErrors && (isShortOfNodes || (!isForeign && record.plan.faults.isEmpty))
         needsReads = record.plan.subject.sharesServers || (!isExplained && (isForeign || !isShortOfNodes))
     }
 

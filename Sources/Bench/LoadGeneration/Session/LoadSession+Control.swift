@@ -57,10 +57,10 @@ extension LoadSession {
         }
     }
 
-    /// A slow epilogue is cut off one timeout after the window, unless faults have put the data at risk.
+    /// An epilogue that the verdict doesn't depend on is cut off one timeout after the window.
     private func runEpilogue() {
         guard phase == .epilogue else { return }
-        if !insistsOnReads || plan.faults.isEmpty {
+        if !insistsOnReads {
             let now = MonotonicClock.now()
             let drainEnd = min(load.recorder.windowEnd, now) + plan.drainNanoseconds
             epilogueDeadline = min(epilogueDeadline, max(drainEnd, now + Interruption.graceNanoseconds))

@@ -35,7 +35,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     /// Whether some of the users' final reads stayed unanswered.
     var lacksFinalReads = false
     var hasFinalReads = false
-    /// Whether the verdict depends on the reads after the load, so that those that fail are tried again.
+    /// Whether the verdict depends on the reads after the load, so that all are sent, and those that fail tried again.
     var insistsOnReads = false
     var failure: TrialError?
     /// The clients that a fault has paused or killed, with the attempts that they send once they run.
@@ -94,8 +94,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
             case .entered(let phase): enter(phase, now)
             }
         }
-        guard phase == .epilogue, now >= epilogueDeadline else { return }
-        if insistsOnReads, !isInterrupted, !scripts.isOnlySlow(at: now) { epilogueDeadline = .max } else { end(now) }
+        if phase == .epilogue, now >= epilogueDeadline { end(now) }
     }
 
     func begin(_ turn: LoadTurn, at start: UInt64, now: UInt64) {

@@ -65,9 +65,6 @@ final class ScriptRunner {
     /// Whether the latest script got no answer at all, or none to an operation that has failed.
     var lacksAnswers: Bool { isUnanswered || !failedPlaces.isEmpty }
 
-    /// Whether no operation has failed, and answers still arrive.
-    func isOnlySlow(at now: UInt64) -> Bool { !lacksAnswers && now < lastAnswer + Interruption.graceNanoseconds }
-
     var isBusy: Bool { !underWay.isEmpty }
 
     /// Runs the operations `0..<count`, in place of any earlier script.

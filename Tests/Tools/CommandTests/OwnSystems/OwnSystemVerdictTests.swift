@@ -38,7 +38,8 @@ struct OwnSystemVerdictTests {
                 ("key-value", "lost-write", 20), ("key-value", "denied-write", 20),
             ])))
     func lie(_ system: OwnSystem) async throws {
-        let run = try await system.run("\(Self.load) 2500")
+        // A denied put is sent again, so only a compare-and-set that succeeds shows that lie. It needs few keys.
+        let run = try await system.run("\(Self.load) 2500" + (system.lie == "denied-write" ? " --key-count 16" : ""))
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
@@ -91,6 +92,13 @@ struct OwnSystemVerdictTests {
         let run = try await OwnSystem(lie: "rot").run("\(Self.load) 300 --mix put --key-count 10")
         #expect(
             run.records.first?.verdict.reason?.contains("stayed unanswered") == true, "\(run.result.testDescription)")
+    }
+
+    @Test("final reads that outlast the timeout still reach the last key")
+    func slowReads() async throws {
+        let run = try await OwnSystem(lie: "slow-loss").run(
+            "\(Self.load) 1500 --mix put --key-count 100 --clients 32 --timeout 3s")
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
     @Test("a lock server that doesn't come back from a late restart doesn't pass")

@@ -59,6 +59,8 @@ def serve_store(kind, key, request):
     if key in values and lies("lost-write", key):
         return {}
     is_denied = key in values and lies("denied-write", key)
+    if str(key).endswith("k99") and lies("slow-loss", key):
+        return {}
     first_values.setdefault(key, value)
     values[key] = value
     return error(10) if is_denied else {}
@@ -130,6 +132,8 @@ class Handler(BaseHTTPRequestHandler):
         )
         answer = serve(request | (json.loads(body) if body.startswith("{") else {}))
         code = answer.get("code")
+        if kind == "read" and LIE == "slow-loss":
+            time.sleep(1.5)
         if code == 0:
             time.sleep(2)
         if code == 13:
