@@ -3,6 +3,7 @@ import Harness
 import Measurement
 import Records
 import Statistics
+import UserText
 
 /// Judges a run's cells against fixed bounds and a stored baseline.
 ///
@@ -136,7 +137,13 @@ struct StoredJudge {
             finding.outcome = .inconclusive
         }
         if finding.outcome != .passed, let record = trials.records.first(where: { !$0.verdict.isCorrect }) {
-            let causes = record.verdict.isViolated ? [] : record.validity.gapsInEvidence + record.warnings
+            // A gate's report goes into pull requests, and the rest of a warning may quote a command with passwords.
+            let outputs = record.warnings.compactMap { warning in
+                warning.firstRange(of: "its last output").map {
+                    Credentials.hidden(in: String(warning[$0.lowerBound...]))
+                }
+            }
+            let causes = record.verdict.isViolated ? [] : record.validity.gapsInEvidence + outputs
             finding.reason = (["repetition \(record.plan.repetition): \(record.verdict)"] + causes).joined(
                 separator: "; ")
         }

@@ -184,6 +184,21 @@ struct StoredCheckTests {
         #expect(reason.hasSuffix("no reads; server lost: exit code 1; its last output: bad log"), "\(reason)")
     }
 
+    @Test("the reason for an unknown verdict leaves out the server's command, which may have passwords")
+    func hiddenPasswords() throws {
+        let gate = try GateFixtures.stored("verdict == correct")
+        let results = try GateFixtures.results(
+            of: gate,
+            change: {
+                $0.withdrawProof("no reads")
+                $0.warnings = [
+                    "its command: env DB=postgresql://u:S3CRET@db/x PASSWORD=S3CRET ./server; its last output: bad log"
+                ]
+            })
+        let reason = finding(try GateFixtures.report(on: gate, results)).reason
+        #expect(reason.contains("bad log") && !reason.contains("S3CRET"), "\(reason)")
+    }
+
     @Test("a stored check refuses an incomplete run")
     func cutOff() throws {
         let gate = try GateFixtures.stored("latency_p99 < 5ms")
