@@ -3,9 +3,15 @@ package enum Credentials {
     /// The text that replaces a password in messages.
     package static let mask = "***"
 
-    private static let introductions = [
-        "password=", "pass=", "auth=", "token=", "--requirepass ", "--masterauth ", "--password ",
-    ]
+    /// What comes before a password: a variable or option with `=`, a flag, a setting of Redis, or a key of JSON or YAML.
+    private static var introduction: Regex<Substring> {
+        #/
+        (?i) (?: pass(?:word|wd|phrase)? | pwd | auth | token | secret | (?:api|access|secret)[-_]?key ) (?: = | ":\ * )
+        | (?: ^ | \s ) --? (?: [\w-]*- )? (?: pass(?:word|wd|phrase)? | auth | token | secret | api-?key ) \ +
+        | (?: requirepass | masterauth | primaryauth ) \ +
+        | ^ \s* \w* password: \ +
+        /#
+    }
 
     /// Whether a word is an address with a login: `scheme://secret@host`, `user:secret@host:1` or `host?password=secret`.
     package static func areIn(address word: String) -> Bool {
@@ -18,21 +24,29 @@ package enum Credentials {
         return word[..<at].contains("://") || (word[..<at].contains(":") && port?.first?.isNumber == true)
     }
 
-    /// The text without the logins of URLs and the values of password options.
-    package static func hidden(in text: String) -> String {
-        text.split(separator: "\n", omittingEmptySubsequences: false).map { hidden(inLine: String($0)) }
-            .joined(separator: "\n")
+    /// The text without the logins of URLs and the values of password options and variables.
+    ///
+    /// - Parameter command: the command that printed the text. Its passwords are hidden in any context.
+    package static func hidden(in text: String, printedBy command: String = "") -> String {
+        let introduction = introduction
+        let named = command.matches(of: introduction).map { value(atStartOf: command[$0.range.upperBound...]) }
+        // A rule of a Redis user gives a password as '>secret'.
+        let ruled = command.matches(of: /['"]>([^'"\s]+)/).map(\.output.1)
+        let known = (named + ruled).map { $0.filter { $0 != "'" && $0 != "\"" } }.filter { $0.count >= 4 }
+        let lines = known.reduce(text) { $0.replacing($1, with: mask) }
+            .split(separator: "\n", omittingEmptySubsequences: false)
+        return lines.map { hidden(inLine: String($0), introduction) }.joined(separator: "\n")
     }
 
-    private static func hidden(inLine line: String) -> String {
+    private static func hidden(inLine line: String, _ introduction: Regex<Substring>) -> String {
         let parts = line.split(separator: "://", omittingEmptySubsequences: false)
-        var shown = ([String(parts[0])] + parts.dropFirst().map(withoutLogin)).joined(separator: "://")
-        for introduction in introductions {
-            let pieces = shown.split(separator: introduction, omittingEmptySubsequences: false)
-            shown = ([String(pieces[0])] + pieces.dropFirst().map { mask + withoutValue($0) })
-                .joined(separator: introduction)
+        let text = ([String(parts[0])] + parts.dropFirst().map(withoutLogin)).joined(separator: "://")
+        var (shown, rest) = ("", text[...])
+        while let match = rest.firstMatch(of: introduction) {
+            shown += rest[..<match.range.upperBound] + mask
+            rest = rest[value(atStartOf: rest[match.range.upperBound...]).endIndex...]
         }
-        return shown
+        return (shown + rest).replacing(/(['"]>)[^'"\s]+(['"])/) { $0.output.1 + mask + $0.output.2 }
     }
 
     /// The text after a scheme. A user without a password, `ann:@host`, stays.
@@ -43,9 +57,10 @@ package enum Credentials {
         return mask + text[at...]
     }
 
-    private static func withoutValue(_ text: Substring) -> Substring {
-        guard let quote = text.first, quote == "'" || quote == "\"" else { return text.drop { !$0.isWhitespace } }
-        return text.dropFirst().drop { $0 != quote }.dropFirst()
+    /// The first word, or the text in quotes with its quotes.
+    private static func value(atStartOf text: Substring) -> Substring {
+        guard let quote = text.first, quote == "'" || quote == "\"" else { return text.prefix { !$0.isWhitespace } }
+        return text.dropFirst().firstIndex(of: quote).map { text[...$0] } ?? text
     }
 }
 

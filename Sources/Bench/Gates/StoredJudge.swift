@@ -137,7 +137,7 @@ struct StoredJudge {
             finding.outcome = .inconclusive
         }
         if finding.outcome != .passed, let record = trials.records.first(where: { !$0.verdict.isCorrect }) {
-            // A gate's report goes into pull requests, and the rest of a warning may quote a command with passwords.
+            // A gate's report goes into pull requests. The warnings of earlier revisions quote commands with passwords.
             let outputs = record.warnings.compactMap { warning in
                 warning.firstRange(of: "its last output").map {
                     Credentials.hidden(in: String(warning[$0.lowerBound...]))

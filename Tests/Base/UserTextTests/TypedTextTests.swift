@@ -62,10 +62,21 @@ struct TypedTextTests {
         "passwords are hidden in any message",
         arguments: [
             "redis://:S3CRET@h:1", "can't reach redis://ann:S3,CR@ET@h:1/2", "h:1?password=S3CRET",
-            "redis-server --requirepass 'a S3CRET'",
+            "redis-server --requirepass 'a S3CRET'", "env DB_PASSWORD=S3CRET ./server", "API_KEY='S3CRET' ./server",
+            "./server --admin-token S3CRET", "x --tls-key-file-pass  S3CRET", #">>> 'masterauth "S3CRET" "b"'"#,
+            #"{"Password": "a S3CRET"}"#, "  password: S3CRET", "MYSQL_PWD=S3CRET x", "--user app on '>S3CRET'",
         ])
     func credentials(text: String) {
         let shown = Credentials.hidden(in: text)
         #expect(!shown.contains("S3") && shown.contains(Credentials.mask), "\(shown)")
+    }
+
+    @Test("a command's password is hidden in its output in any context, and other words stay")
+    func repeated() {
+        let shown = Credentials.hidden(in: "can't use horse battery", printedBy: "x --password 'horse battery' -v")
+        #expect(shown == "can't use ***")
+        let harmless =
+            "invalid-token received, duplicate_key=k17, --tls-key=/a.pem, --secret-file f, a wrong password: x"
+        #expect(Credentials.hidden(in: harmless) == harmless)
     }
 }

@@ -3,6 +3,7 @@ import Glibc
 import LoopbackRuntime
 import Measurement
 import Records
+import UserText
 
 /// A shell command with all the processes that it starts, none of which outlives this program.
 ///
@@ -74,7 +75,7 @@ package final class ProcessGroup {
     }
 
     /// The last lines of a command's output, indented.
-    package static func lastLines(of output: String) -> String {
+    package static func lastLines(of output: String, command: String = "") -> String {
         var bytes = [UInt8](repeating: 0, count: 2048)
         let file = open(output, O_RDONLY | O_CLOEXEC)
         let count = pread(file, &bytes, bytes.count, off_t(max(0, (AtomicFile.size(of: output) ?? 0) - bytes.count)))
@@ -82,7 +83,7 @@ package final class ProcessGroup {
         let lines = String(decoding: bytes.prefix(max(0, count)), as: UTF8.self).split(whereSeparator: \.isNewline)
         return lines.suffix(8).map { line in
             let scalars = line.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }
-            return "    " + String(String.UnicodeScalarView(scalars))
+            return "    " + Credentials.hidden(in: String(String.UnicodeScalarView(scalars)), printedBy: command)
         }.joined(separator: "\n")
     }
 

@@ -84,6 +84,7 @@ final class StartedServer {
 
     func failure(_ reason: String) -> ServerCommandError {
         let full = FullDisk.words(about: output).map { "\n  \($0)" } ?? ""
-        return ServerCommandError(command: command, reason: reason + full, output: ProcessGroup.lastLines(of: output))
+        return ServerCommandError(
+            command: command, reason: reason + full, output: ProcessGroup.lastLines(of: output, command: command.text))
     }
 }

@@ -242,16 +242,16 @@ final class ManagedCluster: MemberProcesses {
         }
     }
 
+    /// The text is stored in reports. So it lacks a user's command, which may hold a password in any form.
     func describe(_ member: Int, _ trouble: String) -> String {
-        let lines = ProcessGroup.lastLines(of: output(of: member))
+        let lines = ProcessGroup.lastLines(of: output(of: member), command: layout.program)
         // A program that refuses a flag names it first, and then prints its usage.
-        let start = ((try? AtomicFile.read(output(of: member))) ?? []).prefix(200).prefix { $0 != 0x0A }
-        let first = Printable.line(String(decoding: start, as: UTF8.self))
+        let start = ((try? AtomicFile.read(output(of: member))) ?? []).prefix(4_096).prefix { $0 != 0x0A }
+        let hidden = Credentials.hidden(in: String(decoding: start, as: UTF8.self), printedBy: layout.program)
+        let first = Printable.line(String(hidden.prefix(200)))
         let full = FullDisk.words(about: folder, onRank: isOnRank).map { "\n  \($0)" } ?? ""
-        let program = layout.program.split(whereSeparator: \.isNewline).map { Printable.line(String($0)) }.joined(
-            separator: "\n    ")
-        return
-            "\(name) node \(member) \(trouble)\(full)\(advice(on: trouble, lines))\n  its \(isUsersOwn ? "command" : "program"): \(program)\n  "
+        return "\(name) node \(member) \(trouble)\(full)\(advice(on: trouble, lines))\n  "
+            + (isUsersOwn ? "" : "its program: \(Printable.line(layout.program))\n  ")
             + (first.isEmpty || lines.contains(first) ? "" : "its first output: \(first)\n  ")
             + (lines.isEmpty ? "it printed nothing" : "its last output:\n\(lines)")
     }

@@ -297,8 +297,9 @@ final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable
             if faults.contains(where: { $0.fault == "wipe \(incident.node)" }) {
                 return "\(record.plan.variant): node \(incident.node) refused to start without its data"
             }
-            return cluster.describe(incident.node, "ended without a fault").replacing("\n    ", with: " ").replacing(
-                "\n  ", with: "; ")
+            let isRestarted = faults.contains { $0.fault == "restart \(incident.node)" }
+            return cluster.describe(incident.node, isRestarted ? "ended after its restart" : "ended without a fault")
+                .replacing("\n    ", with: " ").replacing("\n  ", with: "; ")
         }
     }
 

@@ -23,6 +23,28 @@ struct OwnSystemInputTests {
             status: 69, error: message)
     }
 
+    @Test("a node that doesn't start is reported without its command")
+    func hiddenCommand() async throws {
+        let run = try await OwnSystem.run(Self.file(start: "UNUSUAL=S3CRET no-such-program"), Self.load)
+        #expect(run.result.status == 69 && !run.result.errors.contains("S3CRET"), "\(run.result.testDescription)")
+    }
+
+    @Test("a node that ends by itself is reported without the passwords of its command")
+    func passwords() async throws {
+        let start = """
+            echo A_PASSWORD=S3CRET; test -e "$DATA/ran" && exit 3; touch "$DATA/ran"; \
+            exec env UNUSUAL=S3CRET python3 '\(OwnSystem.script)' http
+            """
+        let run = try await OwnSystem.run(
+            Self.file(start: start),
+            "--duration 3s --warm-up 0s --timeout 1s --fault '1s kill 0' --fault '1.1s restart 0'")
+        let stored = String(decoding: try JSONEncoder().encode(run.records), as: UTF8.self)
+        #expect(
+            stored.contains("ended after its restart; its last output: A_PASSWORD=***"), "\(run.result.testDescription)"
+        )
+        #expect(!stored.contains("S3CRET"))
+    }
+
     @Test("the self-test shows the request and the answer that the file doesn't expect")
     func selfTest() async throws {
         let text = OwnSystem().text.replacing("get: {path: /read/$KEY}", with: "get: {path: /read/$KEY, missing: 410}")
