@@ -42,16 +42,19 @@ extension LoadSession {
 
     /// Ends, after the users' final reads and the first generator's epilogue. Only called while the load is paused.
     ///
-    /// - Parameter insists: see ``insistsOnReads``.
-    package func finish(insisting insists: Bool) {
+    /// - Parameters:
+    ///   - insists: see ``insistsOnReads``.
+    ///   - limit: the time after which all reads are given up, in nanoseconds.
+    package func finish(insisting insists: Bool, within limit: UInt64 = .seconds(600)) {
         loop.perform { [self] in
             guard phase == .rest else { return }
             let now = MonotonicClock.now()
             insistsOnReads = insists
-            epilogueDeadline = isInterrupted ? now + Interruption.graceNanoseconds : .max
+            epilogueDeadline = now + (isInterrupted ? Interruption.graceNanoseconds : limit)
             enter(.epilogue, now)
-            read(plan.isJudged ? service.prepare(.finalReads) : 0) { [unowned self] in
-                lacksFinalReads = scripts.lacksAnswers
+            // These are few, and may show a lost write even if the verdict doesn't depend on them.
+            read(plan.isJudged ? service.prepare(.finalReads) : 0, retrying: true) { [unowned self] in
+                if scripts.lacksAnswers { lacksFinalReads = true }
                 runEpilogue()
             }
         }
@@ -65,15 +68,17 @@ extension LoadSession {
             let drainEnd = min(load.recorder.windowEnd, now) + plan.drainNanoseconds
             epilogueDeadline = min(epilogueDeadline, max(drainEnd, now + Interruption.graceNanoseconds))
         }
-        read(plan.isJudged && share.generator == 0 ? service.prepare(.epilogue) : 0) { [unowned self] in
+        read(plan.isJudged && share.generator == 0 ? service.prepare(.epilogue) : 0, retrying: insistsOnReads) {
+            [unowned self] in
             end(MonotonicClock.now())
         }
     }
 
-    private func read(_ count: Int, then done: @escaping () -> Void) {
+    /// - Parameter retrying: whether a second pass tries the failed reads again.
+    private func read(_ count: Int, retrying: Bool, then done: @escaping () -> Void) {
         if count > 0 { hasFinalReads = true }
         scripts.run(count: count, mustSucceed: false) { [unowned self] _ in
-            if insistsOnReads, phase == .epilogue { scripts.insist { _ in done() } } else { done() }
+            if retrying, phase == .epilogue { scripts.insist { _ in done() } } else { done() }
         }
     }
 

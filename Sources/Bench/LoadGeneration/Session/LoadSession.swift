@@ -32,7 +32,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     private(set) lazy var scripts = ScriptRunner(
         timeoutNanoseconds: plan.timeoutNanoseconds, setAlarm: { [unowned self] in loop.alarms.set(at: $0, $1) },
         send: { [unowned self] in service.sendScripted($0, $1, at: $2) })
-    /// Whether some of the users' final reads stayed unanswered.
+    /// Whether some of the users' final reads stayed unanswered, or the time for the reads ran out.
     var lacksFinalReads = false
     var hasFinalReads = false
     /// Whether the verdict depends on the reads after the load, so that all are sent, and those that fail tried again.
@@ -94,7 +94,9 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
             case .entered(let phase): enter(phase, now)
             }
         }
-        if phase == .epilogue, now >= epilogueDeadline { end(now) }
+        guard phase == .epilogue, now >= epilogueDeadline else { return }
+        if !isInterrupted { lacksFinalReads = true }
+        end(now)
     }
 
     func begin(_ turn: LoadTurn, at start: UInt64, now: UInt64) {
