@@ -179,10 +179,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     ) {
         var ending = ProvidedService.ending(of: completion)
         if id.rawValue >= Cleanup.firstID { return session.cleanup?.ended(id, ending) ?? () }
-        // A transaction that aborts has seen nothing of the final state.
-        if session.phase == .epilogue, case .answered(let result) = completion,
-            ProvidedService.outcome(of: result) == "aborted"
-        {
+        if session.phase == .epilogue, case .answered(let result) = completion, ProvidedService.isAborted(result) {
             ending = .failed(.overloaded)
         }
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }

@@ -38,6 +38,9 @@ public protocol Service: Sendable {
     /// Whether the answer says that nothing was done, as when a transaction aborts. Such operations don't count as
     /// throughput, and their latencies are recorded apart.
     static func isDeclined(_ result: Result) -> Bool
+    /// Whether the answer is that of an aborted transaction. It shows nothing of the state, so a final read with such an
+    /// answer is sent again.
+    static func isAborted(_ result: Result) -> Bool
     /// The kinds that only complete an earlier operation, as a release completes a grant. They have rows of their own,
     /// but don't add to the throughput of all kinds together.
     static var followUpKinds: [String] { get }
@@ -70,6 +73,9 @@ extension Service {
     /// By default an answered operation was done.
     @inlinable
     public static func isDeclined(_ result: Result) -> Bool { false }
+
+    /// By default nothing aborts.
+    public static func isAborted(_ result: Result) -> Bool { false }
 
     /// By default every operation stands alone.
     public static var followUpKinds: [String] { [] }

@@ -32,6 +32,9 @@ public enum BankService: Service {
 
     /// Whether the transaction aborted.
     public static func isDeclined(_ result: BankResult) -> Bool { if case .aborted = result { true } else { false } }
+
+    /// The same as ``isDeclined(_:)``.
+    public static func isAborted(_ result: BankResult) -> Bool { isDeclined(result) }
 }
 
 /// The kinds of operations in a load on a bank. The raw value is the position in ``BankService/kinds``.

@@ -37,6 +37,9 @@ public enum TransactionService: Service {
 
     /// Whether the last retry aborted too.
     public static func isDeclined(_ result: TransactionResult) -> Bool { !result.isCommitted }
+
+    /// The same as ``isDeclined(_:)``.
+    public static func isAborted(_ result: TransactionResult) -> Bool { isDeclined(result) }
 }
 
 /// The isolation level that a store promises for single keys.
