@@ -1,4 +1,5 @@
 import Glibc
+import Synchronization
 import Testing
 
 @testable import Measurement
@@ -36,15 +37,19 @@ struct StandstillTests {
         for _ in 0..<20 { #expect(try StandstillWatch().stoppedNanoseconds != nil) }
     }
 
-    @Test("a handler that blocks isn't taken for a stop", .timeLimit(.minutes(20)))
+    @Test("the watch goes on while its handler blocks", .timeLimit(.minutes(20)))
     func blockedHandler() async throws {
         let (beats, continuation) = AsyncStream.makeStream(of: Void.self)
+        let isBlocking = Mutex(true)
         let watch = try StandstillWatch {
             continuation.yield()
-            sleep(2)
+            while isBlocking.withLock({ $0 }) { usleep(1_000) }
         }
-        for await _ in beats.dropFirst() { break }
-        #expect(watch.stoppedNanoseconds ?? 0 < Self.second)
+        defer { isBlocking.withLock { $0 = false } }
+        for await _ in beats { break }
+        let before = watch.readings
+        while watch.readings < before + 3 { try await Task.sleep(for: .milliseconds(10)) }
+        #expect(watch.readings > before)
     }
 
     @Test("the watch calls its handler at every beat", .timeLimit(.minutes(20)))

@@ -9,7 +9,8 @@ public final class StandstillWatch: Sendable {
     private struct State {
         /// Nil if the kernel doesn't report scheduling delays.
         var stopped: UInt64?
-        var hasBegun = false
+        /// The readings so far.
+        var readings = 0
         var isEnded = false
     }
 
@@ -31,13 +32,15 @@ public final class StandstillWatch: Sendable {
         // A handler that waits for a lock would look like a stop, so it has a thread of its own.
         _ = try OwnThread(isDetached: true) { [shared] in while Self.awaitBeat(shared) { onBeat() } }
         // On a busy machine a window could begin before the thread, which would miss a stop.
-        while !shared.state.withLock({ $0.hasBegun }) { usleep(100) }
+        while !shared.state.withLock({ $0.readings > 0 }) { usleep(100) }
     }
 
     deinit { shared.state.withLock { $0.isEnded = true } }
 
     /// The total time suspended since the watch began; nil if the kernel doesn't report scheduling delays.
     public var stoppedNanoseconds: UInt64? { shared.state.withLock { $0.stopped } }
+
+    var readings: Int { shared.state.withLock { $0.readings } }
 
     /// Returns false once the watch has ended.
     private static func awaitBeat(_ shared: Shared) -> Bool {
@@ -51,12 +54,15 @@ public final class StandstillWatch: Sendable {
         defer { if file >= 0 { close(file) } }
         let read = { reading(clock: MonotonicClock.now, waited: { waited(file) }) }
         var last = read()
-        shared.state.withLock { ($0.stopped, $0.hasBegun) = (file < 0 ? nil : 0, true) }
+        shared.state.withLock { ($0.stopped, $0.readings) = (file < 0 ? nil : 0, 1) }
         while awaitBeat(shared) {
             let next = read()
             let stopped = standstill(
                 elapsed: next.time &- last.time, waitedForProcessor: next.waited &- last.waited)
-            if stopped > 0 { shared.state.withLock { state in state.stopped = state.stopped.map { $0 + stopped } } }
+            shared.state.withLock { state in
+                state.stopped = state.stopped.map { $0 + stopped }
+                state.readings += 1
+            }
             last = next
         }
     }
