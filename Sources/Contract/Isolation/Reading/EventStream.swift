@@ -161,7 +161,7 @@ struct EventStream {
             throw hasEnded
                 ? HistoryError(
                     line: start, "the file ends inside the value that starts here",
-                    remedy: "it was cut off: copy it again, or drop the unfinished rest")
+                    remedy: "close its bracket or quote; if the file was cut off, copy it again")
                 : HistoryError(line: start, "an event that is too long", remedy: InputLimit.line.sentence)
         }
         return try event(of: fields, scanner, line: start)

@@ -273,7 +273,7 @@ struct DataReader {
     private func truncated(_ line: Int) -> HistoryError {
         error(
             line, "the file ends inside the value that starts here",
-            "it was cut off: copy it again, or drop the unfinished rest")
+            "close its bracket or quote; if the file was cut off, copy it again")
     }
 
     private func tooLong(_ line: Int) -> HistoryError {
