@@ -65,11 +65,12 @@ struct PlainEventTests {
             let (quick, general) = (HistoryBytes(of: bytes), HistoryBytes(of: bytes))
             var (quickReader, quickNotes) = (DataReader(quick, isJSON: isJSON), Self.earlierNotes)
             var event = HistoryEvent(line: 1)
-            guard quickReader.readUsual(&event, &layout, &quickNotes) else {
+            guard quickReader.readUsual(&event, &layout, quickNotes.skippedFields) else {
                 #expect(round > 0)
                 continue
             }
             taken += 1
+            quickNotes.count(.unknownField, line: 1, times: Int(event.skippedFields))
             var (reader, notes) = (DataReader(general, isJSON: isJSON), Self.earlierNotes)
             let input = Comment(rawValue: String(decoding: bytes, as: UTF8.self))
             guard case .map(let pairs)? = try? reader.next() else { return _ = Issue.record(input) }

@@ -11,29 +11,28 @@ extension DataReader {
     /// Each of its other fields must be one of the ``HistoryNotes/skippedFields``.
     ///
     /// - Parameter event: an event without fields, which is valid afterwards only if the result is true.
-    mutating func readUsual(_ event: inout HistoryEvent, _ layout: inout EventLayout, _ notes: inout HistoryNotes)
+    mutating func readUsual(_ event: inout HistoryEvent, _ layout: inout EventLayout, _ skipped: SkippedFields)
         -> Bool
     {
         let (start, isLastChunk) = (bytes.scanner, bytes.isLastChunk)
         bytes.isLastChunk = true
         defer { bytes.isLastChunk = isLastChunk }
         elementsLeft = Self.mostElements
-        var (scanner, skipped) = (start, 0)
-        guard readFields(&scanner, into: &event, &layout, &notes, &skipped),
+        var scanner = start
+        guard readFields(&scanner, into: &event, &layout, skipped),
             scanner.place &- start.place <= Self.longestEvent
         else {
             bytes.scanner = start
             return false
         }
         bytes.scanner = scanner
-        if skipped > 0 { notes.count(.unknownField, line: event.line, times: skipped) }
         return true
     }
 
     @inline(__always)
     private mutating func readFields(
         _ scanner: inout TokenScanner, into event: inout HistoryEvent, _ layout: inout EventLayout,
-        _ notes: inout HistoryNotes, _ skipped: inout Int
+        _ skipped: SkippedFields
     ) -> Bool {
         guard scanner.skip("{") else { return false }
         var (seen, number, needsValue) = (UInt64(0), 0, false)
@@ -44,7 +43,7 @@ extension DataReader {
                 scanner.skipBlank()
             } else {
                 var ahead = scanner
-                let found = Self.readLead(number, &ahead, &layout, &notes)
+                let found = Self.readLead(number, &ahead, &layout, skipped)
                 (scanner.place, scanner.line) = (ahead.place, ahead.line)
                 if case .end = found { break }
                 guard case .field(let other) = found else { return false }
@@ -53,7 +52,7 @@ extension DataReader {
             guard seen & field.bit == 0, read(field, &scanner, into: &event) else { return false }
             (seen, number) = (seen | field.bit, number &+ 1)
             if case .skipped(_, let isRemark) = field {
-                (skipped, needsValue) = (skipped &+ 1, needsValue || !isRemark)
+                (event.skippedFields, needsValue) = (event.skippedFields &+ 1, needsValue || !isRemark)
             }
         }
         let required = Field.process.bit | Field.type.bit | Field.function.bit
@@ -65,7 +64,7 @@ extension DataReader {
     /// Moves past the closing brace, or to the value of the next field, whose lead it remembers.
     @inline(never)
     private static func readLead(
-        _ number: Int, _ scanner: inout TokenScanner, _ layout: inout EventLayout, _ notes: inout HistoryNotes
+        _ number: Int, _ scanner: inout TokenScanner, _ layout: inout EventLayout, _ skipped: SkippedFields
     ) -> Lead {
         let start = scanner
         scanner.skipBlank()
@@ -74,10 +73,7 @@ extension DataReader {
         var field = scanner.name().flatMap(Self.field)
         if field == nil {
             scanner.place = name
-            guard let other = scanner.otherName(), let place = notes.place(ofSkippedField: other) else {
-                return .unusual
-            }
-            field = .skipped(place: UInt8(place), isRemark: notes.skippedFields[place].isRemark)
+            field = scanner.otherName().flatMap { skipped.field(named: $0) }
         }
         guard let field, scanner.skipToValue() else { return .unusual }
         layout.remember(field, number, from: start, to: scanner)

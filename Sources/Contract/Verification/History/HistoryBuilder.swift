@@ -57,6 +57,7 @@ struct HistoryBuilder {
     }
 
     mutating func add(_ event: HistoryEvent) throws(HistoryError) {
+        if event.skippedFields > 0 { notes.count(.unknownField, line: event.line, times: Int(event.skippedFields)) }
         if tuples.isKeyed == nil {
             tuples.wait(event)
             if tuples.isKeyed != nil { try addWaiting() }

@@ -8,6 +8,7 @@ final class HistoryBytes {
     var scanner = TokenScanner(bytes: UnsafeBufferPointer(start: nil, count: 0), isJSON: false, place: 0, line: 1)
     /// Whether the stream ends with the chunk.
     var isLastChunk = false
+    private var chunkStart = 0
 
     init(_ source: @escaping Source) {
         self.source = source
@@ -24,6 +25,9 @@ final class HistoryBytes {
 
     /// The line of the next byte, from 1.
     var line: Int { scanner.line }
+
+    /// The number of bytes consumed.
+    var position: Int { chunkStart &+ scanner.place }
 
     /// Returns the next byte without consuming it; `nil` at the end.
     @inline(__always)
@@ -92,6 +96,7 @@ final class HistoryBytes {
         let chunk = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: rest.count + more.count)
         _ = chunk[chunk.initialize(fromContentsOf: rest)...].initialize(fromContentsOf: more)
         scanner.bytes.deallocate()
+        chunkStart = position
         (scanner.bytes, scanner.place) = (UnsafeBufferPointer(chunk), 0)
     }
 }

@@ -31,6 +31,8 @@ struct HistoryEvent {
     var verb: HistoryModel.Verb?
     /// Whether the event has a value, be it nil.
     var hasValue = false
+    /// The number of its ``HistoryNotes/skippedFields`` that the notes haven't counted yet.
+    var skippedFields: UInt8 = 0
     var key: DataValue?
     /// Nanoseconds, if the event has a time.
     var time: Int64?
@@ -114,7 +116,7 @@ extension HistoryEvent {
         index = Self.integer(fields["index"], fields.line, &notes)
         guard client != nil else { return }
         notes.skip(unknownOf: fields)
-        for name in fields.unknown { notes.remember(skippedField: name) }
+        for name in fields.unknown { notes.skippedFields.remember(name) }
     }
 
     private static func integer(_ value: DataValue?, _ line: Int, _ notes: inout HistoryNotes) -> Int64? {

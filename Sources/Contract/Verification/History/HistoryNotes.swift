@@ -33,13 +33,12 @@ struct HistoryNotes {
     }
 
     private static let mostFieldNames = 8
-    private static let mostSkippedFields = 32
 
     private var counts = [Int](repeating: 0, count: Kind.allCases.count)
     private var firstLines = [Int](repeating: 0, count: Kind.allCases.count)
     private var fieldNames: [String] = []
     /// Unknown fields of earlier events. The notes have their names, so another occurrence only needs to be counted.
-    private(set) var skippedFields: [(name: [UInt8], isRemark: Bool)] = []
+    var skippedFields = SkippedFields()
     /// The assumptions about the history as a whole.
     var assumptions: [String] = []
 
@@ -55,15 +54,6 @@ struct HistoryNotes {
             let shown = "'\(DataValue.shown(Array(name.prefix(40).utf8)))'"
             if !fieldNames.contains(shown) { fieldNames.append(shown) }
         }
-    }
-
-    mutating func remember(skippedField name: String) {
-        guard skippedFields.count < Self.mostSkippedFields, place(ofSkippedField: name.utf8) == nil else { return }
-        skippedFields.append((Array(name.utf8), HistoryFields.isRemark(name)))
-    }
-
-    func place(ofSkippedField name: some Collection<UInt8>) -> Int? {
-        skippedFields.firstIndex { $0.name.count == name.count && $0.name.elementsEqual(name) }
     }
 
     /// One sentence for each assumption, and for each kind that was met.

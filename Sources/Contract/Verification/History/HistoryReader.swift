@@ -56,6 +56,8 @@ public struct HistoryReader {
     public var ignoresTimes: Bool
     /// The value that every key begins with, written as in the file; nil for none.
     package var initial: String?
+    /// The bytes that are parsed while another thread builds operations from those before.
+    var batchBytes = 1 << 18
 
     /// A reader of histories of `model`.
     public init(
@@ -83,7 +85,7 @@ public struct HistoryReader {
         if format == .log {
             try LogLines(bytes: bytes).read(into: &history)
         } else {
-            try readMaps(DataReader(bytes, isJSON: format == .json), into: &history)
+            history = try readMaps(DataReader(bytes, isJSON: format == .json), into: history)
         }
         return try history.finished(format)
     }
@@ -139,12 +141,23 @@ public struct HistoryReader {
         return value == .null ? nil : value
     }
 
-    private func readMaps(_ reader: DataReader, into history: inout HistoryBuilder) throws(HistoryError) {
-        var (reader, layout) = (reader, EventLayout())
+    private func readMaps(_ reader: DataReader, into history: HistoryBuilder) throws(HistoryError) -> HistoryBuilder {
+        let queue = BuilderQueue(history, batchBytes: batchBytes)
+        do {
+            try parseMaps(reader, into: queue)
+        } catch {
+            // The builder's error or limit lies earlier in the file.
+            guard try queue.finished().isFull else { throw error }
+        }
+        return try queue.finished()
+    }
+
+    private func parseMaps(_ reader: DataReader, into history: BuilderQueue) throws(HistoryError) {
+        var (reader, layout, skipped) = (reader, EventLayout(), SkippedFields())
         let bytes = reader.bytes
         var isInList = try bytes.peek().map("[(".utf8.contains) == true
         if isInList { bytes.advance() }
-        while !history.isFull {
+        while !history.hasEnded {
             try bytes.skipSpace()
             guard let byte = try bytes.peek() else {
                 guard isInList else { return }
@@ -159,12 +172,13 @@ public struct HistoryReader {
             }
             let line = bytes.line
             var event = HistoryEvent(line: line)
-            if reader.readUsual(&event, &layout, &history.notes) {
-                try history.add(event)
+            if reader.readUsual(&event, &layout, skipped) {
+                history.add(consume event, endingAt: bytes.position)
                 continue
             }
             guard let value = try reader.next(), !value.isDiscarded else { continue }
-            try history.add(value, line: line)
+            history.add(value, line: line, endingAt: bytes.position)
+            skipped = history.skippedFields
         }
     }
 }
