@@ -1,7 +1,8 @@
-// The processor's hint that a loop is only waiting for another core's write.
+// Hints to the processor.
 #ifndef CLINUX_PAUSE_H
 #define CLINUX_PAUSE_H
 
+// Says that a loop is only waiting for another core's write.
 static inline void clinux_pause(void) {
 #if defined(__x86_64__) || defined(__i386__)
     __builtin_ia32_pause();
@@ -11,4 +12,8 @@ static inline void clinux_pause(void) {
     __asm__ __volatile__("" ::: "memory");
 #endif
 }
+
+// Asks the processor to load a cache line. The address needn't be valid.
+static inline void clinux_prefetch(const void *address) { __builtin_prefetch(address); }
+
 #endif

@@ -21,6 +21,22 @@ package struct Heap<Element: Comparable> {
         }
     }
 
+    /// Puts an element in the place of the smallest one, which must exist.
+    @inlinable
+    package mutating func replaceFirst(by element: Element) {
+        precondition(!elements.isEmpty, "the heap is empty")
+        elements.withUnsafeMutableBufferPointer { heap in
+            var (hole, child) = (0, 1)
+            while child < heap.count {
+                if child &+ 1 < heap.count { child &+= heap[child &+ 1] < heap[child] ? 1 : 0 }
+                guard heap[child] < element else { break }
+                heap[hole] = heap[child]
+                (hole, child) = (child, 2 &* child &+ 1)
+            }
+            heap[hole] = element
+        }
+    }
+
     @inlinable
     package mutating func popFirst() -> Element? {
         guard let last = elements.popLast() else { return nil }

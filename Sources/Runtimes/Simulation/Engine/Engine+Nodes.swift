@@ -63,7 +63,7 @@ extension Engine {
         for other in 0..<links.count where other != index {
             breakLink(index, other, cutsFlight: random.chance(0.5), isSlow: false)
         }
-        for number in connections.indices where connections[number].node == index {
+        for number in host.connections {
             breakConnection(number, cutsFlight: random.chance(0.5), isSlow: false)
         }
     }
@@ -89,7 +89,11 @@ extension Engine {
 
     /// Delivers an event to a node, either immediately or batched with others in one pass.
     func deliver(_ event: NodeEvent, to index: Int, cause: Cause, generation: UInt32 = 0) {
-        let host = hosts[index]
+        withHost(index) { deliver(event, to: index, $0, cause: cause, generation: generation) }
+    }
+
+    @inline(__always)
+    private func deliver(_ event: NodeEvent, to index: Int, _ host: Host, cause: Cause, generation: UInt32) {
         guard host.isUp else { return }
         if host.isPaused || host.isPassScheduled || host.measured.isBlocked {
             host.inbox.append(Arrival(event: event, cause: cause, generation: generation))
@@ -121,7 +125,9 @@ extension Engine {
         // Block direct delivery during the pass.
         host.isPassScheduled = true
         for _ in 0..<count {
-            let arrival = host.inbox[host.inboxHead]
+            // Moving it out counts no reference.
+            var arrival = Arrival(event: .passEnded, cause: Cause(), generation: 0)
+            swap(&arrival, &host.inbox[host.inboxHead])
             host.inboxHead += 1
             if case .timer(let timer) = arrival.event {
                 guard host.timers.isCurrent(timer, generation: arrival.generation) else { continue }

@@ -85,7 +85,7 @@ extension Engine {
 
     /// Records the unfinished operations and closes the trace.
     func finish() {
-        if phase != .finished, violation == nil, queue.heap.elements.isEmpty {
+        if phase != .finished, violation == nil, queue.isEmpty {
             liveness = .violated("nothing is left to happen and \(underWay) operations are under way")
         }
         if isMeasured, violation == nil { noteExcuses() }

@@ -37,7 +37,7 @@ final class Engine {
 
     let root: SeededGenerator
     /// The random delays between clients and nodes, by client and node.
-    @exclusivity(unchecked) var clientRandom: [SeededGenerator]
+    @exclusivity(unchecked) var clientRandom: OwnedArray<SeededGenerator>
     /// The minimum propagation delay in nanoseconds, by client and node.
     let clientDistance: [UInt64]
 
@@ -54,9 +54,9 @@ final class Engine {
     @exclusivity(unchecked) var messages = Slab<Flight>()
     @exclusivity(unchecked) var reads = Slab<(part: SnapshotPart, incarnation: UInt64)>()
 
-    @exclusivity(unchecked) var clients: [SimulatedClient]
+    @exclusivity(unchecked) var clients = OwnedArray<SimulatedClient>()
     @exclusivity(unchecked) var pausedClients = 0
-    @exclusivity(unchecked) var connections: [SimulatedConnection] = []
+    @exclusivity(unchecked) var connections = OwnedArray<SimulatedConnection>()
     /// The connection that a client uses to a node, -1 for none, by client and node.
     @exclusivity(unchecked) var current: [Int]
     /// Whether a client and a node are cut off from each other.
@@ -121,7 +121,7 @@ final class Engine {
         self.root = root
         let places = 0..<options.clients * options.nodes
         let (clientStream, regions) = (root.split(2), options.network.regions)
-        clientRandom = places.map { clientStream.split(UInt64($0)) }
+        clientRandom = OwnedArray(places.map { clientStream.split(UInt64($0)) })
         clientDistance = places.map { regions.delay(from: $0 / options.nodes, to: $0 % options.nodes) }
         trace = Trace(limit: options.traceLimit, start: Self.startTime)
         network = options.network
@@ -133,14 +133,13 @@ final class Engine {
         paths = OnDemandPaths(count: world.linksOnDemand ? options.nodes : 0, random: root.split(1))
         current = Array(repeating: -1, count: places.count)
         isClientBlocked = Array(repeating: false, count: places.count)
-        clients = (0..<options.clients).map { client in
+        users = (0..<options.clients * options.usersPerClient).map { User(random: root.split(4).split(UInt64($0))) }
+        for client in 0..<options.clients {
             // Clients have perfect clocks unless they take part in the algorithm.
             var random = root.split(11).split(UInt64(client))
-            return SimulatedClient(
-                clock: drawClock(
-                    &random, options.clocks, isExact: options.countsCosts || !world.model.includesClients))
+            let isExact = options.countsCosts || !world.model.includesClients
+            clients.append(SimulatedClient(clock: drawClock(&random, options.clocks, isExact: isExact)))
         }
-        users = (0..<options.clients * options.usersPerClient).map { User(random: root.split(4).split(UInt64($0))) }
         setUp()
     }
 
@@ -221,6 +220,12 @@ final class Engine {
         guard violation == nil else { return }
         violate(goal, message)
         violation?.isOfProgress = true
+    }
+
+    /// Calls `body` with a node's host, without counting a reference. Hosts live as long as the engine.
+    @inlinable @inline(__always)
+    func withHost(_ index: Int, _ body: (Host) -> Void) {
+        Unmanaged.passUnretained(hosts[index])._withUnsafeGuaranteedRef(body)
     }
 
     @usableFromInline

@@ -70,27 +70,33 @@ struct Event: Comparable {
 }
 
 struct EventQueue {
-    var heap = Heap<Event>()
-    var nextSequence = UInt64(0)
+    private var heap = Heap<Event>()
+    private var nextSequence = UInt64(0)
+    /// Whether the heap's first event has been handed out. Most events cause another that is due soon, and that one
+    /// takes its place in few steps.
+    private var isFirstTaken = false
 
-    init() {
-        heap.elements.reserveCapacity(1024)
-    }
+    var isEmpty: Bool { heap.elements.count == (isFirstTaken ? 1 : 0) }
 
     mutating func push(_ kind: EventKind, at time: UInt64, target: Int, payload: UInt32) {
         let target = UInt16(truncatingIfNeeded: target)
-        heap.insert(Event(time: time, sequence: nextSequence, payload: payload, target: target, kind: kind))
-        nextSequence &+= 1
+        let event = Event(time: time, sequence: nextSequence, payload: payload, target: target, kind: kind)
+        if isFirstTaken { heap.replaceFirst(by: event) } else { heap.insert(event) }
+        (nextSequence, isFirstTaken) = (nextSequence &+ 1, false)
     }
 
     /// Takes the next event out, or nil when there is none.
-    mutating func pop() -> Event? { heap.popFirst() }
+    mutating func pop() -> Event? {
+        if isFirstTaken { _ = heap.popFirst() }
+        isFirstTaken = !heap.elements.isEmpty
+        return heap.elements.first
+    }
 }
 
 /// Stores values in numbered slots that are reused.
-struct Slab<Element> {
-    var elements: [Element?] = []
-    var free: [UInt32] = []
+struct Slab<Element>: ~Copyable {
+    private var elements = OwnedArray<Element?>()
+    private var free = OwnedArray<UInt32>()
 
     mutating func insert(_ element: consuming Element) -> UInt32 {
         if let slot = free.popLast() {

@@ -12,6 +12,8 @@ final class Host {
     @exclusivity(unchecked) var clock = SimulatedClock()
     @exclusivity(unchecked) var inbox: [Arrival] = []
     @exclusivity(unchecked) var inboxHead = 0
+    /// The numbers of all connections that clients have ever made to the node.
+    @exclusivity(unchecked) var connections: [Int] = []
     @exclusivity(unchecked) var held: [Held] = []
     /// Persisting effects so far in this incarnation, and how many of them are durable.
     @exclusivity(unchecked) @usableFromInline var ticketsIssued = UInt64(0)

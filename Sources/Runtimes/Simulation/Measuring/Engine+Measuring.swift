@@ -3,7 +3,7 @@ import ProtocolKit
 import Workload
 
 /// The state that only a measured run has.
-struct MeasuredState {
+struct MeasuredState: ~Copyable {
     /// A request that waits for a node of limited capacity.
     struct QueuedRequest {
         var request: Bytes

@@ -2,44 +2,55 @@ import ByteCoding
 import ProtocolKit
 
 /// A client's connection to a node: requests arrive in order and are answered in order, as in RESP.
-final class SimulatedConnection {
+struct SimulatedConnection {
+    struct WaitingRequest {
+        var request: Bytes
+        var id: RequestID
+        var cause: Cause
+    }
+
     let client: Int
     let node: Int
     /// Whether the client is still connecting.
-    @exclusivity(unchecked) var isConnecting = true
-    @exclusivity(unchecked) var isOpenAtClient = false
-    @exclusivity(unchecked) var isOpenAtNode = false
+    var isConnecting = true
+    var isOpenAtClient = false
+    var isOpenAtNode = false
     /// Whether the connection is cut, so that messages in flight are lost.
-    @exclusivity(unchecked) var isCut = false
+    var isCut = false
     /// Requests that wait for the connection.
-    @exclusivity(unchecked) var waiting: [(request: Bytes, id: RequestID, cause: Cause)] = []
-    @exclusivity(unchecked) var lastArrivalAtNode = UInt64(0)
-    @exclusivity(unchecked) var lastArrivalAtClient = UInt64(0)
+    var waiting: [WaitingRequest] = []
+    var lastArrivalAtNode = UInt64(0)
+    var lastArrivalAtClient = UInt64(0)
     /// The requests that the node has and that aren't answered, from the sequence number `firstUnanswered`.
-    @exclusivity(unchecked) var unanswered: [(id: RequestID, response: Bytes?, cause: Cause)] = []
-    @exclusivity(unchecked) var head = 0
-    @exclusivity(unchecked) var firstUnanswered = UInt64(0)
+    var unanswered: [(id: RequestID, response: Bytes?, cause: Cause)] = []
+    var head = 0
+    var firstUnanswered = UInt64(0)
 
     /// Notices, each with the sequence number of the first request whose answer may follow it.
-    @exclusivity(unchecked) var notices: [(behind: UInt64, content: Bytes, cause: Cause)] = []
+    var notices: [(behind: UInt64, content: Bytes, cause: Cause)] = []
 
     init(client: Int, node: Int) {
         self.client = client
         self.node = node
     }
 
+    mutating func wait(with request: consuming Bytes, id: RequestID, cause: Cause) {
+        if waiting.isEmpty { waiting.reserveCapacity(4) }
+        waiting.append(WaitingRequest(request: request, id: id, cause: cause))
+    }
+
     /// Registers a received request and returns its sequence number.
-    func admit(_ id: RequestID) -> UInt64 {
+    mutating func admit(_ id: RequestID) -> UInt64 {
         unanswered.append((id, nil, Cause()))
         return firstUnanswered + UInt64(unanswered.count - head - 1)
     }
 
     /// Stores a response. Returns false if the request is unknown or already answered.
-    func settle(_ sequence: UInt64, _ response: Bytes, cause: Cause) -> Bool {
+    mutating func settle(_ sequence: UInt64, _ response: consuming Bytes, cause: Cause) -> Bool {
         guard sequence >= firstUnanswered else { return false }
         let place = head + Int(sequence - firstUnanswered)
         guard place < unanswered.count, unanswered[place].response == nil else { return false }
-        unanswered[place].response = response
+        unanswered[place].response = consume response
         unanswered[place].cause = cause
         return true
     }
@@ -50,17 +61,16 @@ final class SimulatedConnection {
     }
 
     /// The next notice, once all earlier responses have been sent.
-    func nextNotice() -> (content: Bytes, cause: Cause)? {
+    mutating func nextNotice() -> (content: Bytes, cause: Cause)? {
         guard let next = notices.first, next.behind <= firstUnanswered else { return nil }
         notices.removeFirst()
         return (next.content, next.cause)
     }
 
     /// The next answer in order, if it is there.
-    func nextAnswer() -> (id: RequestID, response: Bytes, cause: Cause)? {
-        guard head < unanswered.count, let response = unanswered[head].response else { return nil }
-        let (id, _, cause) = unanswered[head]
-        unanswered[head].response = nil
+    mutating func nextAnswer() -> (id: RequestID, response: Bytes, cause: Cause)? {
+        guard head < unanswered.count, let response = unanswered[head].response.take() else { return nil }
+        let (id, cause) = (unanswered[head].id, unanswered[head].cause)
         head += 1
         firstUnanswered += 1
         if head == unanswered.count {

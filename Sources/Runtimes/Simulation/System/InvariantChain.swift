@@ -23,9 +23,11 @@ final class InvariantChain<Node: ProtocolNode> {
 
     /// The first invariant that a node's step violated, with its message.
     @inlinable @inline(__always)
-    func broken(_ nodes: NodeStates<Node>, changed: Int) -> (name: String, message: String)? {
+    static func broken(
+        from first: Unmanaged<InvariantChain>?, _ nodes: NodeStates<Node>, changed: Int
+    ) -> (name: String, message: String)? {
         // Each link owns the next, and none changes. A loop over strong references would count them.
-        var next: Unmanaged<InvariantChain>? = .passUnretained(self)
+        var next = first
         while let link = next {
             if let message = link._withUnsafeGuaranteedRef({ $0.first.check(nodes, changed) }) {
                 return (link.takeUnretainedValue().first.name, message)

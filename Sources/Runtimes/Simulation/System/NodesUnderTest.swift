@@ -8,8 +8,10 @@ final class NodesUnderTest<Node: ProtocolNode> {
     @usableFromInline let makeNode: (NodeID, _ members: [NodeID]) -> Node
     @usableFromInline let options: SimulationOptions
     @usableFromInline let nodes: NodeStore<Node>
-    @exclusivity(unchecked) @usableFromInline var effects: [Effects<Node>]
+    @exclusivity(unchecked) @usableFromInline var effects: OwnedArray<Effects<Node>>
     @usableFromInline let invariants: InvariantChain<Node>?
+    /// The same, for a step that counts no reference.
+    @usableFromInline let firstInvariant: Unmanaged<InvariantChain<Node>>?
     @exclusivity(unchecked) @usableFromInline var writer = ByteWriter(capacity: 4096)
     @usableFromInline let parser = RESPCommandParser()
 
@@ -19,8 +21,9 @@ final class NodesUnderTest<Node: ProtocolNode> {
     ) {
         (self.options, self.makeNode) = (options, makeNode)
         nodes = NodeStore(count: options.nodes)
-        effects = Array(repeating: Effects(), count: options.nodes)
+        effects = OwnedArray(Array(repeating: Effects(), count: options.nodes))
         self.invariants = InvariantChain(invariants)
+        firstInvariant = self.invariants.map { .passUnretained($0) }
     }
 
     /// Steps a node, checks the invariants, and carries out the step's effects.
@@ -37,14 +40,15 @@ final class NodesUnderTest<Node: ProtocolNode> {
                 if engine.trace.isOn { engine.note(event, ofNode: index) }
                 if let observe = options.observesInput { observe(index, input) }
                 hand(input, to: index, cause: cause, in: engine)
+                discard(consume input)
             } catch {
                 return engine.violate(unreadable: event, at: "node", index, error)
             }
         }
-        if let invariants, let (name, message) = invariants.broken(nodes.states, changed: index) {
+        if let (name, message) = InvariantChain.broken(from: firstInvariant, nodes.states, changed: index) {
             return engine.violate(name, message)
         }
-        if !effects[index].list.isEmpty { perform(index, cause: cause, engine) }
+        if !effects[index].list.isEmpty { engine.withHost(index) { perform(index, $0, cause: cause, engine) } }
     }
 
     @inlinable @inline(__always)
@@ -52,6 +56,16 @@ final class NodesUnderTest<Node: ProtocolNode> {
         let allocated = options.countsCosts ? engine.meter.beforeStep() : 0
         nodes[index].step(input, at: engine.time(ofNode: index), effects: &effects[index])
         if options.countsCosts { engine.meter.countAllocatedBytes(since: allocated, cause) }
+    }
+
+    /// Destroys the frequent inputs by their own types. The compiler would go through the metadata of `Input`.
+    @inlinable @inline(__always)
+    func discard(_ input: consuming Input<Node>) {
+        switch consume input {
+        case .message(let message, _): withExtendedLifetime(message) {}
+        case .request(let request, _): withExtendedLifetime(request) {}
+        default: break
+        }
     }
 
     @inlinable
@@ -94,8 +108,7 @@ final class NodesUnderTest<Node: ProtocolNode> {
     }
 
     @inlinable
-    func perform(_ index: Int, cause: Cause, _ engine: Engine) {
-        let host = engine.hosts[index]
+    func perform(_ index: Int, _ host: Host, cause: Cause, _ engine: Engine) {
         var list: [Effect<Node>] = []
         swap(&list, &effects[index].list)
         // Popping from the end moves the effects instead of copying them.

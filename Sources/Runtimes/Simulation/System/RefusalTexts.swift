@@ -33,7 +33,7 @@ struct RefusalTexts {
     @usableFromInline
     func refusal(in answer: UnsafeRawBufferPointer) -> Refusal? {
         guard answer.first == UInt8(ascii: "-") else { return nil }
-        for place in texts.indices where texts[place].equals(answer) { return readings[place] }
-        return nil
+        return texts.withUnsafeBufferPointer { texts in texts.indices.first { texts[$0].equals(answer) } }
+            .flatMap { readings[$0] }
     }
 }

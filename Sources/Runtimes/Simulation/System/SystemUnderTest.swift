@@ -32,7 +32,7 @@ where ProvidedService.Operation == Client.Operation, ProvidedService.Result == C
     private let replicaState: (Int) -> ReplicaState?
     /// The source of operations that are never sent.
     private var droppedSource: ProvidedService.Source?
-    @exclusivity(unchecked) @usableFromInline var clients: [Client]
+    @exclusivity(unchecked) @usableFromInline var clients: OwnedArray<Client>
     @exclusivity(unchecked) @usableFromInline var clientEffects = ClientEffects<Client>()
     @exclusivity(unchecked) @usableFromInline var users: [Activity]
     @exclusivity(unchecked) @usableFromInline var judge: ProvidedService.Judge
@@ -64,7 +64,7 @@ where ProvidedService.Operation == Client.Operation, ProvidedService.Result == C
                 preferred: members[seat ?? options.preferredNode ?? number % members.count],
                 timeoutNanoseconds: options.operationTimeoutNanoseconds)
         }
-        clients = (0..<options.clients).map(makeClient)
+        clients = OwnedArray((0..<options.clients).map(makeClient))
         let total = options.clients * options.usersPerClient
         users = (0..<total).map { user in
             var own = options.workloadsOfClients.dropFirst(user / options.usersPerClient).first ?? workload

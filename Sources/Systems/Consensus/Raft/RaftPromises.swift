@@ -25,7 +25,7 @@ struct VotesAreKept<Machine: StateMachine>: Invariant {
             }
         }
         guard nodes[changed].hardStateTicket <= nodes[changed].replica.durable.persistedThrough else { return nil }
-        (terms[changed], votes[changed]) = (term, vote)
+        if terms[changed] != term || votes[changed] != vote { (terms[changed], votes[changed]) = (term, vote) }
         return nil
     }
 }
@@ -85,7 +85,8 @@ struct JointAgreement<Machine: StateMachine>: Invariant {
     var name: String { "joint-agreement" }
 
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
-        longest[changed] = max(longest[changed], nodes[changed].replica.log.lastIndex)
+        let last = nodes[changed].replica.log.lastIndex
+        if last > longest[changed] { longest[changed] = last }
         guard nodes[changed].role == .leader else { return nil }
         let (term, committed) = (nodes[changed].currentTerm, nodes[changed].replica.commitIndex)
         if let change = changes[changed], change.term == term, change.index <= committed {

@@ -52,14 +52,13 @@ public struct LogMatching<Node: ProtocolNode, Machine: StateMachine>: Invariant 
         let record = nodes[node, replica].log[index]
         guard let previous = nodes[node, replica].log.tag(at: index.previous) else { return nil }
         while seen.count <= Int(index.rawValue) { seen.append([]) }
-        for other in seen[Int(index.rawValue)] where other.record.tag == record.tag {
-            if other.record != record { return "entry \(index) of term \(record.tag) has two contents" }
-            if other.previousTag != previous {
-                return "entry \(index) of term \(record.tag) follows both terms \(other.previousTag) and \(previous)"
-            }
-            return nil
+        let place = Int(index.rawValue)
+        for number in seen[place].indices where seen[place][number].record.tag == record.tag {
+            if seen[place][number].record != record { return "entry \(index) of term \(record.tag) has two contents" }
+            guard case let other = seen[place][number].previousTag, other != previous else { return nil }
+            return "entry \(index) of term \(record.tag) follows both terms \(other) and \(previous)"
         }
-        seen[Int(index.rawValue)].append(Seen(previousTag: previous, record: record))
+        seen[place].append(Seen(previousTag: previous, record: record))
         return nil
     }
 }

@@ -8,8 +8,9 @@ public struct StateMachineSafety<Node: ProtocolNode, Machine: StateMachine, Log:
     /// The last index checked for each node.
     private var looked: [LogIndex] = []
     private var incarnations: [UInt64] = []
-    /// The state digest at each index at which a step ended.
-    private var digests: [LogIndex: UInt64] = [:]
+    /// The state digest at each index at which a step ended. Low indices need no hash.
+    private var lowDigests = GrowingArray(of: UInt64?.none)
+    private var highDigests: [LogIndex: UInt64] = [:]
 
     /// Creates the invariant from the key path to a node's replica.
     public init(_ replica: KeyPath<Node, Replica<Machine, Log>>) {
@@ -48,10 +49,16 @@ public struct StateMachineSafety<Node: ProtocolNode, Machine: StateMachine, Log:
             index = index.next
         }
         let digest = nodes[changed, replica].machine.digest
-        if let other = digests[lastApplied], other != digest {
+        if let other = exchange(digest, at: lastApplied), other != digest {
             return "node \(nodes[changed, replica].id) has a divergent state after \(lastApplied)"
         }
-        digests[lastApplied] = digest
         return nil
+    }
+
+    /// Stores a digest, and returns the one that was there.
+    private mutating func exchange(_ digest: UInt64, at index: LogIndex) -> UInt64? {
+        guard index.rawValue < 1 << 16 else { return highDigests.updateValue(digest, forKey: index) }
+        defer { lowDigests[Int(index.rawValue)] = digest }
+        return lowDigests[Int(index.rawValue)]
     }
 }
