@@ -182,7 +182,9 @@ let package = Package(
             ]),
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
         // parallel with each other and with the command, which depends on no system.
-        .target(name: "ConsensusRuntimes", dependencies: ["Consensus", "LoadGeneration"]),
+        .target(
+            name: "ConsensusRuntimes",
+            dependencies: ["Consensus", "KeyValue", "LoadGeneration", "LoopbackRuntime", "ProtocolKit"]),
         .target(name: "FileSystemRuntimes", dependencies: ["FileSystem", "LoadGeneration"]),
         .target(name: "LockRuntimes", dependencies: ["LoadGeneration", "Locks"]),
         .target(name: "LockServiceRuntimes", dependencies: ["LoadGeneration", "LockServices"]),

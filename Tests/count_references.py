@@ -7,20 +7,50 @@ Two runs differ only in their number of operations, so the difference of their c
 
 import os
 import re
+import socket
 import subprocess
 import sys
 import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 OPERATIONS = 200_000
 # The most retains and allocations of an operation, with its part of the history and of the verdict.
-BOUNDS = {"put": (5.5, 1.1), "get": (5.5, 1.1)}
+BOUNDS = {
+    ("unreplicated", "put"): (3.5, 1.1),
+    ("unreplicated", "get"): (5.5, 1.1),
+    ("--connect", "put"): (0.5, 0.1),
+}
 
 
-def counts(program: Path, kind: str, operations: int, folder: Path) -> tuple[int, int]:
+@contextmanager
+def server(folder: Path) -> Iterator[str]:
+    """The address of a new Redis."""
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
+    command = ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", ""]
+    with subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        try:
+            while not is_listening(port):
+                if process.poll() is not None:
+                    sys.exit(f"error: the server ended with exit code {process.returncode}")
+                time.sleep(0.05)
+            yield f"127.0.0.1:{port}"
+        finally:
+            process.terminate()
+
+
+def is_listening(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+def counts(program: Path, target: str, kind: str, operations: int, folder: Path) -> tuple[int, int]:
     flags = f"--mix {kind} --clients 4 --in-flight 64 --requests {operations} --warm-up 0 --duration 5m --allow-invalid"
     run = subprocess.run(
-        [program, "run", "unreplicated", *flags.split(), "--live", "off"],
+        [program, "run", target, *flags.split(), "--live", "off"],
         cwd=folder,
         env=os.environ | {"LD_PRELOAD": str(folder / "count.so")},
         capture_output=True,
@@ -35,17 +65,18 @@ def counts(program: Path, kind: str, operations: int, folder: Path) -> tuple[int
 
 def main() -> None:
     program = Path(sys.argv[1]).resolve()
-    with tempfile.TemporaryDirectory() as name:
+    with tempfile.TemporaryDirectory() as name, server(Path(name)) as address:
         folder = Path(name)
         source = Path(__file__).with_suffix(".c")
         subprocess.run(
             ["clang", "-O2", "-Wall", "-Werror", "-shared", "-fPIC", "-o", folder / "count.so", source], check=True
         )
-        for kind, bounds in BOUNDS.items():
-            few, many = (counts(program, kind, operations, folder) for operations in (OPERATIONS, 3 * OPERATIONS))
+        for (load, kind), bounds in BOUNDS.items():
+            target = f"{load}={address}" if load == "--connect" else load
+            few, many = (counts(program, target, kind, count, folder) for count in (OPERATIONS, 3 * OPERATIONS))
             for what, low, high, bound in zip(("retains", "allocations"), few, many, bounds, strict=True):
                 each = (high - low) / (2 * OPERATIONS)
-                print(f"{what} for each {kind}: {each:.2f}, at most {bound}")
+                print(f"{what} for each {kind} of {load}: {each:.2f}, at most {bound}")
                 if each > bound:
                     sys.exit(f"error: the generator has more {what} than before; see Documentation/development.md")
 

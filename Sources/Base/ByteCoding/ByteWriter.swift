@@ -157,9 +157,12 @@ public struct ByteWriter: ~Copyable {
     }
 
     /// Appends the UTF-8 bytes of a literal, without their length.
-    @inlinable
+    @inlinable @inline(__always)
     public mutating func write(literal: StaticString) {
-        write(raw: UnsafeRawBufferPointer(start: literal.utf8Start, count: literal.utf8CodeUnitCount))
+        // With a constant length, the copy is one or two stores.
+        reserve(literal.utf8CodeUnitCount)
+        memcpy(base + tail, literal.utf8Start, literal.utf8CodeUnitCount)
+        tail &+= literal.utf8CodeUnitCount
     }
 
     /// Appends bytes with a 32-bit length prefix.

@@ -77,6 +77,9 @@ public struct Timeline: Sendable {
     }
 
     private mutating func interval(at offset: UInt64) -> Int? {
+        // A division takes as long as the rest of a recording.
+        let openStart = UInt64(openIndex) &* intervalNanoseconds
+        if offset >= openStart, offset &- openStart < intervalNanoseconds, openIndex < closed.count { return openIndex }
         let index = offset / intervalNanoseconds
         guard index < Self.largestIntervalCount else {
             rejectedCount += 1

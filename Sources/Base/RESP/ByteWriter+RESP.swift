@@ -11,15 +11,18 @@ extension ByteWriter {
     /// Appends an integer's decimal digits.
     @inlinable
     public mutating func write(decimal value: Int) {
-        if value >= 0 && value < 10 { return write(UInt8(0x30 + value)) }
-        if value >= 10 && value < 100 {
-            let tens = value / 10
-            return write(UInt16(0x3030 + tens + (value - tens * 10) << 8))
+        guard value >= 0, value < 1_000 else { return write(longDecimal: value) }
+        let number = UInt32(truncatingIfNeeded: value)
+        let digits = 0x30_3030 &+ number / 100 &+ (number / 10 % 10) << 8 &+ (number % 10) << 16
+        let count = number < 10 ? 1 : number < 100 ? 2 : 3
+        _ = fill(4) {
+            $0.storeBytes(of: (digits &>> UInt32(24 &- 8 &* count)).littleEndian, as: UInt32.self)
+            return count
         }
-        if value >= 100 && value < 1_000 {
-            write(UInt8(0x30 + value / 100))
-            return write(UInt16(0x3030 + value / 10 % 10 + (value % 10) << 8))
-        }
+    }
+
+    @usableFromInline @inline(never)
+    mutating func write(longDecimal value: Int) {
         _ = fill(20) { digits in
             var magnitude = value.magnitude
             var count = value < 0 ? 1 : 0

@@ -46,8 +46,10 @@ extension SystemCatalogue {
         guard let singleServer = try? catalogue.cluster(named: UnreplicatedSystem.descriptor.name) else {
             preconditionFailure("the single server is among the replicated systems")
         }
-        catalogue.addServersElsewhere(load: singleServer.load)
-        catalogue.addRealSystems(singleServerLoad: singleServer.load)
+        var load = singleServer.load
+        load.compiled = .lean()
+        catalogue.addServersElsewhere(load: load)
+        catalogue.addRealSystems(singleServerLoad: load)
         catalogue.markChecked()
         return catalogue
     }()

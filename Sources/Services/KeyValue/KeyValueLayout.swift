@@ -1,18 +1,16 @@
 import ByteCoding
 import ProtocolKit
+import RESP
 import Synchronization
 import Workload
 
 /// The kinds, keys and values of a load. All its users share one, which keeps each user's own state small.
 final class KeyValueLayout: Sendable {
+    /// In the order of ``KeyValueService/kinds``.
     enum Kind: Int {
         case get, put, delete, compareAndSet, increment, append
     }
 
-    /// The largest value that gets templates for puts. For larger values, copying dominates the cost of a put.
-    private static let largestTemplateBytes = 4_096
-    /// The maximum number of digits after the letter in a key's name.
-    private static let mostDigits = 10
     private static let latest = Mutex<KeyValueLayout?>(nil)
 
     let options: WorkloadOptions
@@ -25,9 +23,8 @@ final class KeyValueLayout: Sendable {
     let lists: KeyNames
     /// The template for values, if all have the same size.
     private let template: [UInt8]?
-    /// Blank puts, indexed by the key's length without the prefix; empty if values vary in size or are large.
-    private let requests: [[UInt8]]
-    private let prefixBytes: Int
+    /// The template as a bulk string of the Redis protocol; empty without one.
+    private let blankValue: Bytes
 
     /// The layout for these options. The last one is reused, also under another seed.
     static func of(_ options: WorkloadOptions) -> KeyValueLayout {
@@ -44,18 +41,18 @@ final class KeyValueLayout: Sendable {
         let kinds = options.mix.kinds.compactMap { KeyValueService.kinds.firstIndex(of: $0).flatMap(Kind.init) }
         precondition(kinds.count == options.mix.kinds.count, "the mix was checked against the service's kinds")
         let (spaces, prefix) = (Self.spaces(writtenBy: kinds), options.prefixBytes)
-        (self.options, self.kinds, self.spaces, prefixBytes) = (options, kinds, spaces, prefix.count)
+        (self.options, self.kinds, self.spaces) = (options, kinds, spaces)
         registers = .of(.register, count: spaces.contains(.register) ? options.keyCount : 0, prefix: prefix)
         counters = .of(.counter, count: spaces.contains(.counter) ? options.keyCount : 0, prefix: prefix)
         lists = .of(.list, count: spaces.contains(.list) ? options.keyCount : 0, prefix: prefix)
         template = if case .fixed(let size) = options.valueSize { KeyValueNaming.template(size: size) } else { nil }
-        guard let size = template?.count, size <= Self.largestTemplateBytes, kinds.contains(.put) else {
-            requests = []
-            return
+        var writer = ByteWriter(capacity: 64)
+        if let template, kinds.contains(.put) {
+            writer.writeBulkHeader(template.count)
+            template.withUnsafeBytes { writer.write(raw: $0) }
+            writer.writeLineEnd()
         }
-        requests = (0...1 + Self.mostDigits).map {
-            KeyValueRequest.putTemplate(keyBytes: prefix.count + $0, valueBytes: size, filling: KeyValueNaming.filling)
-        }
+        blankValue = writer.bytes()
     }
 
     private static func spaces(writtenBy kinds: [Kind]) -> [KeyValueNaming.Space] {
@@ -67,6 +64,9 @@ final class KeyValueLayout: Sendable {
         return spaces
     }
 
+    @inline(never)
+    func drawKind(_ generator: inout SeededGenerator) -> Kind { kinds[options.mix.next(&generator)] }
+
     func name(_ space: KeyValueNaming.Space, _ key: Int) -> Bytes {
         switch space {
         case .register: registers[key]
@@ -75,15 +75,45 @@ final class KeyValueLayout: Sendable {
         }
     }
 
+    @inline(__always)
+    func command(_ draw: KeyValueDraw) -> KeyValueCommand {
+        switch draw.kind {
+        case .get: .get(key: name(draw.space, draw.key))
+        case .put: put(draw.key, draw.identity)
+        case .delete: .delete(key: registers[draw.key])
+        case .compareAndSet:
+            .compareAndSet(
+                key: registers[draw.key], expected: draw.seen == 0 ? nil : value(draw.seen), value: value(draw.identity)
+            )
+        case .increment: .increment(key: counters[draw.key], by: 1)
+        case .append: .append(key: lists[draw.key], value: value(draw.identity))
+        }
+    }
+
+    /// Writes the request of ``command(_:)``. A get of a register, or a put of a fixed size, allocates nothing.
+    func encode(_ draw: KeyValueDraw, into writer: inout ByteWriter) {
+        let isPut = draw.kind == .put
+        guard isPut ? !blankValue.isEmpty : draw.kind == .get && draw.space == .register else {
+            return KeyValueRequest(command(draw)).encode(into: &writer)
+        }
+        registers.withName(draw.key) { writer.writeGetOrPut(key: $0, isPut: isPut) }
+        guard isPut, let size = template?.count else { return }
+        let count = blankValue.count
+        _ = writer.fill(count) { room in
+            blankValue.withUnsafeBytes { UnsafeMutableRawBufferPointer(start: room, count: count).copyMemory(from: $0) }
+            let value = (room + (count - 2 - size)).assumingMemoryBound(to: UInt8.self)
+            KeyValueNaming.write(draw.identity, into: UnsafeMutableBufferPointer(start: value, count: size))
+            return count
+        }
+    }
+
     /// A put to a register, in one allocation.
-    func put(_ key: Int, _ identity: UInt64) -> KeyValueCommand {
+    private func put(_ key: Int, _ identity: UInt64) -> KeyValueCommand {
         guard let size = template?.count else { return .put(key: registers[key], value: value(identity)) }
         return registers.withName(key) { name in
-            let request =
-                name.count - prefixBytes < requests.count
-                ? requests[name.count - prefixBytes].withUnsafeBytes { [UInt8]($0) }
-                : KeyValueRequest.putTemplate(keyBytes: name.count, valueBytes: size, filling: KeyValueNaming.filling)
-            return KeyValueRequest.put(key: name, template: request) { KeyValueNaming.write(identity, into: $0) }
+            KeyValueRequest.put(key: name, valueBytes: size, filling: KeyValueNaming.filling) {
+                KeyValueNaming.write(identity, into: $0)
+            }
         }
     }
 

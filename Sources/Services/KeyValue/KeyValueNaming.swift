@@ -112,13 +112,22 @@ enum KeyValueNaming {
 
     /// Writes an identity at the beginning of a value, and its seal at the end.
     static func write(_ identity: UInt64, into value: UnsafeMutableBufferPointer<UInt8>) {
-        for place in 0..<identityBytes {
-            let nibble = UInt8(truncatingIfNeeded: identity >> UInt64(4 * (identityBytes - 1 - place))) & 15
-            value[place] = nibble < 10 ? 0x30 + nibble : 0x57 + nibble
-        }
+        precondition(value.count >= identityBytes, "a value has room for its identity")
+        let memory = UnsafeMutableRawBufferPointer(value)
+        memory.storeBytes(of: hexadecimal(identity >> 32).bigEndian, as: UInt64.self)
+        memory.storeBytes(of: hexadecimal(identity & 0xFFFF_FFFF).bigEndian, toByteOffset: 8, as: UInt64.self)
         guard value.count >= identityBytes + sealBytes else { return }
-        UnsafeMutableRawBufferPointer(value)
-            .storeBytes(of: seal(of: identity), toByteOffset: value.count - sealBytes, as: UInt32.self)
+        memory.storeBytes(of: seal(of: identity), toByteOffset: value.count - sealBytes, as: UInt32.self)
+    }
+
+    /// The eight digits of 32 bits, the first one highest.
+    private static func hexadecimal(_ bits: UInt64) -> UInt64 {
+        // Each four bits move into a byte of their own. Adding 6 carries for 10 to 15, which become letters.
+        var digits = (bits | bits << 16) & 0x0000_FFFF_0000_FFFF
+        digits = (digits | digits << 8) & 0x00FF_00FF_00FF_00FF
+        digits = (digits | digits << 4) & 0x0F0F_0F0F_0F0F_0F0F
+        let letters = (digits &+ 0x0606_0606_0606_0606) >> 4 & 0x0101_0101_0101_0101
+        return digits &+ 0x3030_3030_3030_3030 &+ letters &* 39
     }
 
     /// The identity of a value that was read; several pieces in a row are a list.

@@ -51,24 +51,16 @@ public struct KeyValueRequest: Hashable, Sendable {
         return start
     }
 
-    /// A put request with a key and a value of the given lengths, both consisting of `filling`.
-    static func putTemplate(keyBytes: Int, valueBytes: Int, filling: UInt8) -> [UInt8] {
-        var request = [UInt8](repeating: filling, count: headerBytes + keyBytes + valueBytes)
-        request.withUnsafeMutableBufferPointer { writeHeader(CommandTag.put, keyBytes, at: headerBytes, in: $0) }
-        return request
-    }
-
-    /// Creates a put in a copy of a template, laid out so that encoding it needs no further copy. `change` fills in the
-    /// value.
-    ///
-    /// - Parameter template: from ``putTemplate(keyBytes:valueBytes:filling:)``, for the key's length.
+    /// Creates a put that is laid out so that encoding it needs no copy. Its value is `filling`, until `change` writes to it.
+    @inline(__always)
     static func put(
-        key: UnsafeRawBufferPointer, template: consuming [UInt8], _ change: (UnsafeMutableBufferPointer<UInt8>) -> Void
+        key: UnsafeRawBufferPointer, valueBytes: Int, filling: UInt8,
+        _ change: (UnsafeMutableBufferPointer<UInt8>) -> Void
     ) -> KeyValueCommand {
         let start = headerBytes + key.count
-        precondition(template.count >= start, "the template is for shorter keys")
-        var request = template
+        var request = allocate(start + valueBytes, filling: filling)
         request.withUnsafeMutableBufferPointer { memory in
+            writeHeader(CommandTag.put, key.count, at: headerBytes, in: memory)
             UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(memory)[headerBytes..<start])
                 .copyMemory(from: key)
             change(UnsafeMutableBufferPointer(rebasing: memory[start...]))
@@ -98,7 +90,7 @@ public struct KeyValueRequest: Hashable, Sendable {
         }
     }
 
-    /// The encoded request around a key and value from ``put(key:template:_:)``; nil for any others.
+    /// The encoded request around a key and value from ``put(key:valueBytes:filling:_:)``; nil for any others.
     private static func laidOut(_ key: Bytes, _ value: Bytes) -> Bytes? {
         guard let whole = key.joined(to: value, before: headerBytes), begins(whole, CommandTag.put, key) else {
             return nil
@@ -115,6 +107,12 @@ public struct KeyValueRequest: Hashable, Sendable {
         }
     }
 
+    /// The other initialisers of `Array` aren't specialised, and take 500 instructions.
+    @inline(__always)
+    private static func allocate(_ count: Int, filling: UInt8) -> [UInt8] {
+        Array(repeatElement(filling, count: count))
+    }
+
     /// Lays a command out in one allocation.
     @usableFromInline
     static func code(
@@ -122,8 +120,7 @@ public struct KeyValueRequest: Hashable, Sendable {
     ) -> Bytes {
         let middleStart = headerBytes + key.count + 4
         let tailStart = middle.map { middleStart + $0.count } ?? middleStart - 4
-        // Zeroed first: the initialisers that give a whole array to be filled aren't specialised.
-        var bytes = [UInt8](repeating: 0, count: tailStart + tail.count)
+        var bytes = allocate(tailStart + tail.count, filling: 0)
         bytes.withUnsafeMutableBytes { memory in
             func copy(_ part: UnsafeRawBufferPointer, to start: Int) {
                 UnsafeMutableRawBufferPointer(rebasing: memory[start...]).copyMemory(from: part)
@@ -292,10 +289,16 @@ extension ByteWriter {
         let keyEnd = 5 + Int(UInt32(littleEndian: region.loadUnaligned(fromByteOffset: 1, as: UInt32.self)))
         guard keyEnd <= region.count else { return false }
         let isPut = region[0] == CommandTag.put
-        if isPut { write(literal: "*3\r\n$3\r\nSET\r\n") } else { write(literal: "*2\r\n$3\r\nGET\r\n") }
-        writeBulk(region: UnsafeRawBufferPointer(rebasing: region[5..<keyEnd]))
+        writeGetOrPut(key: UnsafeRawBufferPointer(rebasing: region[5..<keyEnd]), isPut: isPut)
         if isPut { writeBulk(region: UnsafeRawBufferPointer(rebasing: region[keyEnd...])) }
         return true
+    }
+
+    /// Writes a get, or a put up to its value.
+    @inline(__always)
+    mutating func writeGetOrPut(key: UnsafeRawBufferPointer, isPut: Bool) {
+        if isPut { write(literal: "*3\r\n$3\r\nSET\r\n") } else { write(literal: "*2\r\n$3\r\nGET\r\n") }
+        writeBulk(region: key)
     }
 
     fileprivate mutating func writeCommand(

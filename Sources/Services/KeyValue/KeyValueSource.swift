@@ -8,7 +8,7 @@ public struct KeyValueSource: OperationSource {
     public typealias Operation = KeyValueCommand
     public typealias Result = KeyValueResponse
 
-    private let layout: KeyValueLayout
+    let layout: KeyValueLayout
     private var keys: KeySampler
     private var generator: SeededGenerator
     private var nextIdentity: UInt64
@@ -33,45 +33,38 @@ public struct KeyValueSource: OperationSource {
 
     /// The user's next operation and its note. They are created together, so the command needn't be parsed.
     public mutating func nextNoted() -> (operation: KeyValueCommand, note: KeyValueNote) {
-        let layout = layout
-        let kind = layout.kinds[layout.options.mix.next(&generator)]
-        let key = keys.next(&generator)
+        let draw = draw()
+        return (layout.command(draw), draw.note)
+    }
+
+    @inline(__always)
+    mutating func draw() -> KeyValueDraw {
+        let kind = Unmanaged.passUnretained(layout)._withUnsafeGuaranteedRef { $0.drawKind(&generator) }
+        var draw = KeyValueDraw(kind: kind, space: .register, key: keys.next(&generator))
         switch kind {
-        case .get:
-            let space = layout.spaces[layout.spaces.count == 1 ? 0 : generator.below(layout.spaces.count)]
-            return (.get(key: layout.name(space, key)), KeyValueNote(.get, space, key))
-        case .put:
-            let identity = freshIdentity()
-            return (layout.put(key, identity), KeyValueNote(.put, .register, key, argument: identity))
-        case .delete: return (.delete(key: layout.registers[key]), KeyValueNote(.delete, .register, key))
-        case .compareAndSet:
-            let (seen, identity) = (lastSeen[key], freshIdentity())
-            return (
-                .compareAndSet(
-                    key: layout.registers[key], expected: seen == 0 ? nil : layout.value(seen),
-                    value: layout.value(identity)),
-                KeyValueNote(
-                    .compareAndSet, .register, key, argument: identity,
-                    expected: seen == 0 ? ValueIdentity.absent : seen)
-            )
-        case .increment:
-            return (.increment(key: layout.counters[key], by: 1), KeyValueNote(.increment, .counter, key, argument: 1))
-        case .append:
-            let identity = freshIdentity()
-            return (
-                .append(key: layout.lists[key], value: layout.value(identity)),
-                KeyValueNote(.append, .list, key, argument: identity)
-            )
+        case .get: draw.space = layout.spaces[layout.spaces.count == 1 ? 0 : generator.below(layout.spaces.count)]
+        case .put: draw.identity = freshIdentity()
+        case .delete: break
+        case .compareAndSet: (draw.seen, draw.identity) = (lastSeen[draw.key], freshIdentity())
+        case .increment: draw.space = .counter
+        case .append: (draw.space, draw.identity) = (.list, freshIdentity())
         }
+        return draw
     }
 
     /// Records the observed value for compare-and-set. There is never a follow-up.
     public mutating func followUp(
         _ note: KeyValueNote, _ completion: Completion<KeyValueResponse>
     ) -> (operation: KeyValueCommand, delayNanoseconds: UInt64)? {
+        observe(note, completion)
+        return nil
+    }
+
+    @usableFromInline
+    mutating func observe(_ note: KeyValueNote, _ completion: Completion<KeyValueResponse>) {
         if keys.keyCount > Self.visitedKeys { remember(note, completion) }
         // A number beyond the registers belongs to another space.
-        guard !lastSeen.isEmpty, let key = note.key.map(Int.init), key < lastSeen.count else { return nil }
+        guard !lastSeen.isEmpty, let key = note.key.map(Int.init), key < lastSeen.count else { return }
         switch (note.kind, completion) {
         case (.get, .answered(.value(let value))):
             let identity = KeyValueNaming.identity(of: value, isCounter: false)
@@ -82,7 +75,6 @@ public struct KeyValueSource: OperationSource {
             lastSeen[key] = 0
         default: break
         }
-        return nil
     }
 
     private mutating func remember(_ note: KeyValueNote, _ completion: Completion<KeyValueResponse>) {

@@ -57,8 +57,9 @@ struct KeyValueRequestTests {
 
     @Test("a put laid out as a request encodes to the same bytes without a copy")
     func laidOut() {
-        let template = KeyValueRequest.putTemplate(keyBytes: 3, valueBytes: 4, filling: 7)
-        let made = Bytes("key").withUnsafeBytes { KeyValueRequest.put(key: $0, template: template) { $0[0] = 9 } }
+        let made = Bytes("key").withUnsafeBytes {
+            KeyValueRequest.put(key: $0, valueBytes: 4, filling: 7) { $0[0] = 9 }
+        }
         let plain = KeyValueCommand.put(key: "key", value: Bytes([9, 7, 7, 7]))
         #expect(made == plain)
         #expect(KeyValueRequest(made) == KeyValueRequest(plain))

@@ -118,6 +118,14 @@ struct KeyValueSourceTests {
         #expect(KeyValueNote(.get(key: "other")).key == nil)
     }
 
+    @Test("a value begins with its identity in hexadecimal digits", arguments: [1, 0x0123_4567_89AB_CDEF, UInt64.max])
+    func digits(identity: UInt64) {
+        let digits = String(identity, radix: 16)
+        #expect(
+            KeyValueNaming.value(identity: identity, size: 16).text == String(repeating: "0", count: 16 - digits.count)
+                + digits)
+    }
+
     @Test("registers, counters and lists don't share keys")
     func spaces() throws {
         for command in draw(0, try options("get=40,put=20,increment=20,append=20"), 2_000) {

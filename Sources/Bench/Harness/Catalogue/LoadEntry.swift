@@ -12,7 +12,7 @@ public struct LoadEntry: Sendable {
     private(set) var loadDefaults: LoadDefaults
     /// Whether several hosts can make the load of a judged trial.
     let canPack: Bool
-    let compiled: CompiledLoad
+    package var compiled: CompiledLoad
     /// The system whose clients make the load. It is one of ours, or an outside system.
     private(set) var own: (any ClusterSystem.Type)?
     private(set) var outside: OutsideKind?

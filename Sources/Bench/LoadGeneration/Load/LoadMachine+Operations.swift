@@ -1,3 +1,4 @@
+import ByteCoding
 import Measurement
 import ProtocolKit
 import Records
@@ -28,6 +29,8 @@ extension LoadMachine {
     /// - Returns: the user's next attempt, if that is due at once.
     @inline(__always)
     mutating func end(_ user: Int, _ ending: Ending, followUpAfter delay: UInt64?, at now: UInt64) -> Attempt? {
+        // The answers to a client's users come together, and those users lie far apart.
+        users.prefetch(user &+ 2 &* think.count)
         let own = users[user]
         activeUsers -= 1
         (users[user].isBusy, users[user].isWaiting) = (false, false)

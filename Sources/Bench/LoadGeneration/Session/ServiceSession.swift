@@ -1,3 +1,4 @@
+import ByteCoding
 import Foundation
 import LoopbackRuntime
 import Measurement
@@ -49,8 +50,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private let invoke: Invoke
     /// Whether an operation is kept until it has ended, because it may have to wait or to be sent again.
     private let keepsOperations: Bool
-    /// The users of a client lie together, because their answers come together. The processor then loads them ahead.
-    private var work: ContiguousArray<Work>
+    /// The users of a client lie together, because their answers come together. They are then loaded ahead.
+    private var work: OwnedArray<Work>
     /// Each user's place in `work`.
     private let places: ContiguousArray<Int32>
     private var pending: ContiguousArray<Pending>
@@ -95,7 +96,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
                 judgesParts: seat.recording == .packed)
         let users = 0..<clients.count * plan.inFlight
         places = ContiguousArray(users.map { Int32($0 % clients.count * plan.inFlight + $0 / clients.count) })
-        work = ContiguousArray(
+        work = OwnedArray(
             users.map { place in
                 let number = seat.share.user(place % plan.inFlight * clients.count + place / plan.inFlight)
                 let options = plan.load(ofClient: number % plan.clients)
@@ -157,6 +158,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         let user = Int(truncatingIfNeeded: id.rawValue)
         guard user < work.count else { return otherEnded(id, completion, at: now, in: session) }
         let place = Int(places[user])
+        work.prefetch(place &+ 2)
         guard let note = work[place].note.take() else { return }
         let ending = ProvidedService.ending(of: completion)
         if keepsOperations, session.load.retries(user, after: ending, at: now) { return }

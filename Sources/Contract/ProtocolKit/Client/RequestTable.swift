@@ -1,3 +1,5 @@
+import ByteCoding
+
 /// A client's operations in flight, and its current server.
 ///
 /// An operation waits in a slot until its request is sent, and waits again if the request definitely had no effect.
@@ -30,6 +32,12 @@ public struct RequestTable<Content: Sendable>: Sendable {
             state = .sent(to: server)
             sending &+= 1
             return sending
+        }
+
+        /// Returns the operation that it had.
+        mutating func free(next: Int) -> OperationID {
+            state = .free(next: next)
+            return operation
         }
     }
 
@@ -97,6 +105,8 @@ public struct RequestTable<Content: Sendable>: Sendable {
     @inline(__always)
     mutating func answered(_ request: RequestID) -> Int? {
         let slot = Int(request.rawValue & 0xFFFF_FFFF)
+        // Answers mostly come in the order of their slots, and after the round trip those have left the cache.
+        entries.prefetch(slot &+ 2)
         guard slot < entries.count, case .sent = entries[slot].state,
             UInt64(entries[slot].sending) == request.rawValue >> 32
         else { return nil }
@@ -114,9 +124,9 @@ public struct RequestTable<Content: Sendable>: Sendable {
     public mutating func end<Client>(
         _ slot: Int, _ completion: consuming Completion<Client.Result>, _ effects: inout ClientEffects<Client>
     ) {
-        entries[slot].state = .free(next: nextSlot)
+        let operation = entries[slot].free(next: nextSlot)
         nextSlot = slot
-        effects.complete(entries[slot].operation, completion)
+        effects.complete(operation, completion)
     }
 
     /// Ends an operation without an answer: it has failed if it definitely had no effect.

@@ -15,9 +15,19 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
     public typealias Result = Client.Result
 
     /// Called when an operation ends, with the time at which its answer was received.
-    public var onComplete: (_ client: Int, OperationID, Completion<Client.Result>, _ received: UInt64) -> Void = {
-        _, _, _, _ in
+    public var onComplete: (_ client: Int, OperationID, Completion<Client.Result>, _ received: UInt64) -> Void {
+        get { listeners[listeners.count - 1].call }
+        set { listeners.append(Listener(newValue)) }
     }
+
+    private final class Listener {
+        let call: (Int, OperationID, Completion<Client.Result>, UInt64) -> Void
+
+        init(_ call: @escaping (Int, OperationID, Completion<Client.Result>, UInt64) -> Void) { self.call = call }
+    }
+
+    /// The last one counts. None is released before the host, so a call needn't count a reference.
+    private var listeners = OwnedArray([Listener { _, _, _, _ in }])
 
     /// Whether an operation that ends with an unknown error may have had an effect.
     var distrustsErrors = false
@@ -29,7 +39,8 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
 
     private let links: ClientLinks
     private let limits = RESPLimits()
-    private var clients: ContiguousArray<Client> = []
+    private let ok = Client.Node.Response(.ok)
+    private var clients = OwnedArray<Client>()
     private var effects = ClientEffects<Client>()
     /// How far the wall clock is ahead of the monotonic one, and when that was last sampled.
     private var wallAhead: UInt64 = 0
@@ -113,7 +124,8 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
         case .request(let request, let id, let server): links.withConnection(place, to: server) { $0.send(request, id) }
         case .complete(let operation, var completion):
             if isInDoubt, case .failed(.rejected) = completion { completion = .indeterminate(.rejected) }
-            onComplete(place, operation, completion, now)
+            Unmanaged.passUnretained(listeners[listeners.count &- 1])
+                ._withUnsafeGuaranteedRef { $0.call(place, operation, completion, now) }
         case .setTimer(let timer, let deadline): links.setTimer(place, timer, at: deadline)
         case .cancelTimer(let timer): links.cancelTimer(place, timer)
         }
@@ -121,7 +133,11 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
 
     private func receive(_ place: Int, _ connection: ServerConnection, _ server: NodeID) throws(RESPError) {
         let now = MonotonicClock.now()
-        while let (value, request) = try connection.next(limits) {
+        while true {
+            while let ok, let request = connection.nextOK() {
+                step(place, .response(ok, to: request, from: server), now)
+            }
+            guard let (value, request) = try connection.next(limits) else { return }
             let response: Client.Node.Response
             if case .error(let line) = value {
                 links.note(line, of: Int(server.rawValue))

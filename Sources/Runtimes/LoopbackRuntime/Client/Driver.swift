@@ -69,16 +69,27 @@ extension ClientHost: Driver {
     @_documentation(visibility: internal)
     public static func driver<System: ClusterSystem>(of system: System, _ settings: DriverSettings) -> ClientHost
     where System.Client == Client {
-        let erased = ErasedSystem(type: System.self) {
+        driver(for: System.self, settings) {
             system.makeClient(number: $0, members: $1, preferred: $2, timeoutNanoseconds: $3, keyPrefix: $4)
         }
-        return driver(of: erased, settings)
+    }
+
+    @usableFromInline
+    package typealias ClientFactory = (Int, [NodeID], _ preferred: NodeID, _ timeout: UInt64, _ prefix: String?) ->
+        Client
+
+    /// The driver of other clients, which are seated as a system's own.
+    @usableFromInline
+    package static func driver(
+        for system: any ClusterSystem.Type, _ settings: DriverSettings, makeClient: @escaping ClientFactory
+    ) -> ClientHost {
+        driver(of: ErasedSystem(type: system, makeClient: makeClient), settings)
     }
 
     /// If these were arguments, the optimiser would copy the function below for each system.
     private struct ErasedSystem {
         let type: any ClusterSystem.Type
-        let makeClient: (Int, [NodeID], _ preferred: NodeID, _ timeout: UInt64, _ prefix: String?) -> Client
+        let makeClient: ClientFactory
     }
 
     /// This part is compiled once for all systems with the same client.

@@ -35,6 +35,18 @@ final class ServerConnection {
         request.encode(into: &channel.outbound)
     }
 
+    /// Consumes the next response if it is `OK`, the answer to most writes, and returns its request.
+    @inline(__always)
+    func nextOK() -> RequestID? {
+        let answers = channel.inbound.readable
+        guard answers.count >= 5, answers.loadUnaligned(as: UInt32.self).littleEndian == 0x0D4B_4F2B,
+            answers[4] == 0x0A,
+            greetings == 0, channel.isOpen, let request = awaiting.popFirst()
+        else { return nil }
+        channel.inbound.consume(5)
+        return request
+    }
+
     /// Returns the next response with its request, or the next notice without a request.
     @inline(__always)
     func next(_ limits: RESPLimits) throws(RESPError) -> (value: RESPValue, request: RequestID?)? {
