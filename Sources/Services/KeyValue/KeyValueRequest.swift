@@ -142,6 +142,12 @@ extension KeyValueRequest: ServiceRequest {
     public typealias Operation = KeyValueCommand
     public typealias Response = KeyValueResponse
 
+    /// The response; nil if a get or a put has an answer of another type.
+    public func result(of response: consuming KeyValueResponse) -> KeyValueResponse? {
+        let tag = payload.withUnsafeBytes { StampedCommand($0)?.operation }
+        return response.fits(get: tag == CommandTag.get, put: tag == CommandTag.put) ? response : nil
+    }
+
     /// Opens a session.
     public static var openSession: KeyValueRequest? { KeyValueRequest(CommandTag.openSession, Bytes()) }
 

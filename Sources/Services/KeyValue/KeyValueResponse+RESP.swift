@@ -39,3 +39,15 @@ extension KeyValueResponse: ClientResponse {
         }
     }
 }
+
+extension KeyValueResponse {
+    /// Whether it can be the answer to a command. Otherwise it says nothing about the command's effect.
+    @inlinable
+    func fits(get isGet: Bool, put isPut: Bool) -> Bool {
+        switch self {
+        case .done: !isGet
+        case .value, .absent: !isPut
+        case .integer, .refused: !isGet && !isPut
+        }
+    }
+}

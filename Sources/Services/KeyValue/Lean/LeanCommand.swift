@@ -34,6 +34,11 @@ package struct LeanCommand: ClientRequest {
 
     var isRead: Bool { kind == KeyValueLayout.Kind.get.rawValue }
 
+    @usableFromInline
+    func fits(_ response: KeyValueResponse) -> Bool {
+        response.fits(get: isRead, put: kind == KeyValueLayout.Kind.put.rawValue)
+    }
+
     var note: KeyValueNote {
         switch form {
         case .drawn(let draw, _): draw.note
