@@ -1,5 +1,6 @@
 import Testing
-import Verification
+
+@testable import Verification
 
 @Suite("Reading histories")
 struct HistoryReaderTests {
@@ -224,16 +225,19 @@ struct HistoryReaderTests {
         #expect(history.operations == operations)
     }
 
-    @Test("reading stops at the limit on operations and reports it")
-    func limit() throws {
+    @Test("reading stops at the limit on operations and reports it", arguments: [1_000, 1 << 18])
+    func limit(batchBytes: Int) throws {
         let line = "{:process 0 :type :invoke :f :write :value 1}{:process 0 :type :ok :f :write :value 1}\n"
-        var lines = 0
-        let history = try HistoryReader(model: .register, limit: 100).read { () throws(HistoryError) -> [UInt8] in
+        var (reader, lines) = (HistoryReader(model: .register, limit: 100), 0)
+        reader.batchBytes = batchBytes
+        let history = try reader.read { () throws(HistoryError) -> [UInt8] in
             lines += 1
             return Array(line.utf8)
         }
         #expect(history.obstacle?.contains("more than 100 operations") == true)
-        #expect(lines * line.utf8.count < 70_000, "no more than the 64 KiB that show the format")
+        #expect(
+            lines * line.utf8.count < max(70_000, 2 * batchBytes + 1_000),
+            "the 64 KiB that show the format, or two batches")
     }
 
     @Test("a completion that stands late in the file ends at its own time")
