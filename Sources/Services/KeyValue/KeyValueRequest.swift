@@ -143,8 +143,10 @@ extension KeyValueRequest: ServiceRequest {
     public typealias Response = KeyValueResponse
 
     /// The response; nil if a get or a put has an answer of another type.
+    @inlinable @inline(__always)
     public func result(of response: consuming KeyValueResponse) -> KeyValueResponse? {
-        let tag = payload.withUnsafeBytes { StampedCommand($0)?.operation }
+        // A call would retain the payload. The top bit of the first byte only announces a stamp.
+        let tag = payload.withUnsafeBytes { ($0.first ?? 0) & 0x7F }
         return response.fits(get: tag == CommandTag.get, put: tag == CommandTag.put) ? response : nil
     }
 
