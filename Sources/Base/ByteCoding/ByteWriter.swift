@@ -156,6 +156,19 @@ public struct ByteWriter: ~Copyable {
         bytes.withUnsafeBytes { write(raw: $0) }
     }
 
+    /// Appends `count` bytes that lie in a collection. Making room before they are fetched saves counting a reference.
+    @inlinable @inline(__always)
+    package mutating func write(count: Int, raw bytes: @autoclosure () -> Bytes) {
+        guard count < SharedPieces.minimumBytes else { return write(raw: bytes()) }
+        reserve(count)
+        let room = UnsafeMutableRawBufferPointer(start: base + tail, count: count)
+        bytes().withUnsafeBytes {
+            precondition($0.count == count, "the count is that of the bytes")
+            room.copyMemory(from: $0)
+        }
+        tail &+= count
+    }
+
     /// Appends the UTF-8 bytes of a literal, without their length.
     @inlinable @inline(__always)
     public mutating func write(literal: StaticString) {

@@ -9,9 +9,9 @@
 /// Entries of a log, keys and values travel as `Bytes`, so that decoding a batch costs one allocation for the batch and
 /// none for each piece. A slice keeps the whole storage alive, so copy long-lived slices with ``compacted()``.
 public struct Bytes: Sendable {
-    @usableFromInline let storage: [UInt8]
-    @usableFromInline let lower: UInt32
-    @usableFromInline let upper: UInt32
+    @usableFromInline var storage: [UInt8]
+    @usableFromInline var lower: UInt32
+    @usableFromInline var upper: UInt32
 
     /// Wraps a whole array without copying it.
     @inlinable
@@ -100,6 +100,26 @@ public struct Bytes: Sendable {
         }
     }
 
+    /// Asks the processor to load the first few hundred bytes into its cache. Its own prefetcher follows longer runs.
+    @inlinable @inline(__always)
+    package func prefetch() {
+        storage.withUnsafeBufferPointer {
+            if let base = $0.baseAddress { ByteCoding.prefetch(base + Int(lower), bytes: min(count, 384)) }
+        }
+    }
+
+    /// The size of the storage that it is a slice of.
+    @inlinable
+    package var storageBytes: Int { storage.count }
+
+    /// Becomes a copy of a region that fits its storage. Other slices of that storage don't change.
+    @inlinable
+    package mutating func overwrite(with region: UnsafeRawBufferPointer) {
+        precondition(region.count <= storage.count, "the region fits the storage")
+        storage.withUnsafeMutableBytes { $0.copyMemory(from: region) }
+        (lower, upper) = (0, UInt32(truncatingIfNeeded: region.count))
+    }
+
     /// The same bytes in storage of exactly their size.
     @inlinable
     public func compacted() -> Bytes {
@@ -120,16 +140,24 @@ public struct Bytes: Sendable {
 
 extension Bytes: Hashable {
     /// Compares the contents, regardless of their storage.
-    @inlinable
+    @inlinable @inline(__always)
     public static func == (left: Bytes, right: Bytes) -> Bool {
-        left.count == right.count && right.withUnsafeBytes { left.equals($0) }
+        guard left.count == right.count else { return false }
+        return right.withUnsafeBytes { left.equals($0) }
     }
 
     /// Whether a region holds the same bytes.
-    @inlinable
+    @inlinable @inline(__always)
     public func equals(_ region: UnsafeRawBufferPointer) -> Bool {
-        count == region.count
-            && withUnsafeBytes { $0.count == 0 || memcmp($0.baseAddress!, region.baseAddress!, $0.count) == 0 }
+        guard count == region.count else { return false }
+        return withUnsafeBytes { Self.areEqual($0, region) }
+    }
+
+    /// Without the attribute, the compiler would retain the storage around a call of a C function.
+    @usableFromInline @inline(never) @_effects(releasenone)
+    static func areEqual(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Bool {
+        guard let start = left.baseAddress, let other = right.baseAddress else { return true }
+        return memcmp(start, other, left.count) == 0
     }
 
     /// Hashes the contents.

@@ -47,6 +47,17 @@ package struct KeyTable<Content: Sendable>: Sendable {
         find(hash) { items[$0].key.equals(key) }
     }
 
+    /// Asks the processor to load the beginnings of the index and of the items, which are all of a small table.
+    @inlinable @inline(__always)
+    package func prefetch() {
+        index.withUnsafeBytes { if let base = $0.baseAddress { ByteCoding.prefetch(base, bytes: 1) } }
+        items.withUnsafeBytes { if let base = $0.baseAddress { ByteCoding.prefetch(base, bytes: 192) } }
+    }
+
+    /// The position of a key with this hash, without a look at the key; nil if there is none.
+    @inlinable @inline(__always)
+    package func firstPosition(of hash: UInt64) -> Int? { find(hash) { _ in true } }
+
     /// The positions of all keys of one hash: nearly always one or none.
     @inlinable
     package func positions(of hash: UInt64) -> [Int] {

@@ -1,7 +1,7 @@
 import CLinux
 
 /// Asks the processor to load some bytes into its cache. It reads nothing, so they may lie beyond an allocation.
-@usableFromInline
+@usableFromInline @_effects(releasenone)
 package func prefetch(_ start: UnsafeRawPointer, bytes: Int) {
     var offset = 0
     while offset < bytes {

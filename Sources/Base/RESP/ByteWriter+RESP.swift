@@ -12,12 +12,34 @@ extension ByteWriter {
     @inlinable
     public mutating func write(decimal value: Int) {
         guard value >= 0, value < 1_000 else { return write(longDecimal: value) }
+        _ = fill(4) { Self.store(shortDecimal: value, at: $0) }
+    }
+
+    /// Stores a number below 1,000 where there is room for four bytes, and returns the number of its digits.
+    @inlinable @inline(__always)
+    static func store(shortDecimal value: Int, at place: UnsafeMutableRawPointer) -> Int {
         let number = UInt32(truncatingIfNeeded: value)
         let digits = 0x30_3030 &+ number / 100 &+ (number / 10 % 10) << 8 &+ (number % 10) << 16
         let count = number < 10 ? 1 : number < 100 ? 2 : 3
-        _ = fill(4) {
-            $0.storeBytes(of: (digits &>> UInt32(24 &- 8 &* count)).littleEndian, as: UInt32.self)
-            return count
+        place.storeBytes(of: (digits &>> UInt32(24 &- 8 &* count)).littleEndian, as: UInt32.self)
+        return count
+    }
+
+    /// Appends a bulk string.
+    package mutating func writeBulk(region: UnsafeRawBufferPointer) {
+        guard region.count < 1_000, let source = region.baseAddress else {
+            writeBulkHeader(region.count)
+            write(raw: region)
+            return writeLineEnd()
+        }
+        let lineEnd = UInt16(0x0A0D).littleEndian
+        _ = fill(region.count &+ 8) { room in
+            room.storeBytes(of: 0x24, as: UInt8.self)
+            let start = 3 &+ Self.store(shortDecimal: region.count, at: room + 1)
+            room.storeBytes(of: lineEnd, toByteOffset: start &- 2, as: UInt16.self)
+            (room + start).copyMemory(from: source, byteCount: region.count)
+            room.storeBytes(of: lineEnd, toByteOffset: start &+ region.count, as: UInt16.self)
+            return start &+ region.count &+ 2
         }
     }
 

@@ -82,9 +82,11 @@ struct RESPSpans {
     @inlinable @inline(__always)
     subscript(index: Int) -> RESPSpan {
         precondition(index >= 0 && index < count, "the command has no such argument")
-        guard index >= lowers.scalarCount, let rest else { return RESPSpan(lower: lowers[index], count: counts[index]) }
-        return rest[index - lowers.scalarCount]
+        return index < lowers.scalarCount ? RESPSpan(lower: lowers[index], count: counts[index]) : spilled(index)
     }
+
+    @usableFromInline @inline(never)
+    func spilled(_ index: Int) -> RESPSpan { (rest ?? [])[index - lowers.scalarCount] }
 
     @inlinable @inline(__always)
     mutating func append(_ span: RESPSpan) {

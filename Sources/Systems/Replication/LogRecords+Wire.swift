@@ -30,7 +30,7 @@ extension ByteWriter {
             write(record.kind)
             write(UInt32(record.payload.count))
         }
-        for record in records { write(raw: record.payload) }
+        for place in records.indices { write(count: records[place].payload.count, raw: records[place].payload) }
     }
 }
 

@@ -4,6 +4,16 @@ import Testing
 
 @Suite("Bytes")
 struct BytesTests {
+    @Test("overwriting one leaves the other slices of its storage as they were")
+    func overwriting() {
+        var whole = Bytes("hello world")
+        let slice = whole[0..<5]
+        Bytes("bye").withUnsafeBytes { whole.overwrite(with: $0) }
+        #expect(whole == "bye" && slice == "hello")
+        Bytes("and again").withUnsafeBytes { whole.overwrite(with: $0) }
+        #expect(whole == "and again" && whole.storageBytes == 11)
+    }
+
     @Test("a slice shares its storage, a compacted one has its own")
     func storage() {
         let whole = Bytes("hello world")

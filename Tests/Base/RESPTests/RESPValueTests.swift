@@ -5,6 +5,19 @@ import Testing
 
 @Suite("RESP values")
 struct RESPValueTests {
+    @Test("a bulk string is the same from a region as from bytes, whatever its length")
+    func bulkOfRegion() {
+        var direct = ByteWriter(capacity: 64)
+        var plain = ByteWriter(capacity: 64)
+        for count in 0...1_001 {
+            let bytes = Bytes((0..<count).map { UInt8(truncatingIfNeeded: $0) })
+            bytes.withUnsafeBytes { direct.writeBulk(region: $0) }
+            plain.writeBulk(bytes)
+        }
+        let (written, expected) = (direct.bytes(), plain.bytes())
+        #expect(written == expected)
+    }
+
     private func parse(
         _ bytes: Bytes, _ limits: RESPLimits = RESPLimits()
     ) throws(RESPError) -> (value: RESPValue, consumed: Int)? {

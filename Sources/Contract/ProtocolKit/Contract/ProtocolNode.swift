@@ -106,6 +106,13 @@ public struct LogRecord: Hashable, Sendable {
         self.kind = kind
         self.payload = payload
     }
+
+    /// Compares all fields. Unlike the derived function, it lets callers compare records in place.
+    @inlinable @inline(__always)
+    public static func == (left: LogRecord, right: LogRecord) -> Bool {
+        guard left.index == right.index, left.tag == right.tag, left.kind == right.kind else { return false }
+        return left.payload == right.payload
+    }
 }
 
 /// The log position up to and including which a snapshot covers the state.
