@@ -40,33 +40,37 @@ public struct Timeline: Sendable {
 
     /// Records a success at an offset from the start of the run, with its latency.
     public mutating func recordCompletion(atNanoseconds offset: UInt64, latencyNanoseconds: UInt64) {
-        guard let index = interval(at: offset) else { return }
-        closed[index].completed += 1
-        record(latencyNanoseconds, in: index)
+        record(1, atNanoseconds: offset, latencyNanoseconds: latencyNanoseconds, areCompletions: true)
     }
 
     /// Records the latency of an answer that doesn't count as a success, such as an abort.
     public mutating func recordLatency(atNanoseconds offset: UInt64, latencyNanoseconds: UInt64) {
-        guard let index = interval(at: offset) else { return }
-        record(latencyNanoseconds, in: index)
+        record(1, atNanoseconds: offset, latencyNanoseconds: latencyNanoseconds, areCompletions: false)
     }
 
+    /// Records several answers with the same times.
     @inline(__always)
-    private mutating func record(_ latencyNanoseconds: UInt64, in index: Int) {
+    package mutating func record(
+        _ count: UInt64, atNanoseconds offset: UInt64, latencyNanoseconds: UInt64, areCompletions: Bool
+    ) {
+        guard let index = interval(at: offset, for: count) else { return }
+        if areCompletions { closed[index].completed += count }
         guard latencyNanoseconds <= HistogramLayout.timeline.highestTrackable else {
-            rejectedCount += 1
+            rejectedCount += count
             return
         }
         if index > openIndex {
             closeOpenInterval()
             openIndex = index
         }
-        if index == openIndex {
+        if index != openIndex {
+            var late = PackedCounts.Writer()
+            late.append(count, at: HistogramLayout.timeline.counterIndex(of: latencyNanoseconds))
+            closed[index].counters = closed[index].counters.adding(late.finished)
+        } else if count == 1 {
             open.record(latencyNanoseconds)
         } else {
-            var late = PackedCounts.Writer()
-            late.append(1, at: HistogramLayout.timeline.counterIndex(of: latencyNanoseconds))
-            closed[index].counters = closed[index].counters.adding(late.finished)
+            open.record(latencyNanoseconds, count: count)
         }
     }
 
@@ -76,13 +80,13 @@ public struct Timeline: Sendable {
         closed[index].errors += 1
     }
 
-    private mutating func interval(at offset: UInt64) -> Int? {
+    private mutating func interval(at offset: UInt64, for count: UInt64 = 1) -> Int? {
         // A division takes as long as the rest of a recording.
         let openStart = UInt64(openIndex) &* intervalNanoseconds
         if offset >= openStart, offset &- openStart < intervalNanoseconds, openIndex < closed.count { return openIndex }
         let index = offset / intervalNanoseconds
         guard index < Self.largestIntervalCount else {
-            rejectedCount += 1
+            rejectedCount += count
             return nil
         }
         while closed.count <= index { closed.append(Interval()) }

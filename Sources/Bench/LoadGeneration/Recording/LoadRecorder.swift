@@ -26,11 +26,13 @@ package struct LoadRecorder {
     }
 
     private let names: [String]
-    var kinds: ContiguousArray<Kind>
+    /// The latest answers are missing here and in `completedPerClient` until ``endBurst()``.
+    private(set) var kinds: ContiguousArray<Kind>
+    private var burst = AnswerBurst()
     var account = ArrivalAccount()
     /// The retries and hedges of the offered operations.
     private var furtherAttempts: UInt64 = 0
-    var completedPerClient: [UInt64]
+    private(set) var completedPerClient: [UInt64]
     var wakeLateness = LatencyHistogram()
     var backPressureWait = LatencyHistogram()
     /// Operations that users of a closed loop didn't start while they waited for operations that were never served.
@@ -45,8 +47,8 @@ package struct LoadRecorder {
     package var silences: Silences?
     /// Nil in the simulator.
     var setbacks: PartialOutages?
-    package var windowStart = UInt64.max
-    package var windowEnd = UInt64.max
+    package var windowStart = UInt64.max { willSet { endBurst() } }
+    package var windowEnd = UInt64.max { willSet { endBurst() } }
     /// Whether operations that end now belong to the current turn. False once the turn's unfinished operations have
     /// been counted.
     private var isOpen = true
@@ -60,6 +62,7 @@ package struct LoadRecorder {
     var windowNanoseconds: UInt64 { nanosecondsBefore &+ (windowEnd &- windowStart) }
 
     mutating func beginWindow(at start: UInt64, nanoseconds: UInt64) {
+        endBurst()
         nanosecondsBefore = windowNanoseconds
         availability?.begin(at: start)
         windowStart = start
@@ -70,6 +73,7 @@ package struct LoadRecorder {
 
     /// All operations of the turn are accounted for; one that ends later doesn't count.
     mutating func closeAccounts() {
+        endBurst()
         isOpen = false
         let length = windowEnd &- min(windowStart, windowEnd)
         let served = kinds.reduce(UInt64(0)) { $0 &+ $1.completedInWindow }
@@ -129,7 +133,8 @@ package struct LoadRecorder {
 
     /// The times in which some operations weren't served.
     package var partialOutages: [OutageRecord] {
-        setbacks?.outages { kind, span in
+        let kinds = settled.kinds
+        return setbacks?.outages { kind, span in
             let timeline = kinds[kind].timeline
             let last = min(UInt64(timeline.count), span.upperBound / timeline.intervalNanoseconds)
             // An interval with a failure may have its answers on either side of that.
@@ -153,6 +158,52 @@ package struct LoadRecorder {
     mutating func ended(
         kind: Int, client: Int, user: Int = 0, ending: Ending, intended: UInt64, sent: UInt64, received: UInt64
     ) {
+        if case .answered = ending,
+            burst.takes(kind: kind, client: client, intended: intended, sent: sent, received: received)
+        {
+            account.completed &+= 1
+        } else {
+            record(
+                kind: kind, client: client, user: user, ending: ending, intended: intended, sent: sent,
+                received: received)
+        }
+    }
+
+    /// Records the answers of the burst, which ends it.
+    @inline(__always)
+    mutating func endBurst() {
+        if !burst.isEmpty { recordBurst() }
+        burst.client = -1
+    }
+
+    @inline(never)
+    private mutating func recordBurst() {
+        let (offset, latency) = (sinceStart(burst.received), burst.received &- burst.intended)
+        for kind in 0..<min(kinds.count, AnswerBurst.kinds) where burst.counts[kind] > 0 {
+            let (count, isUseful) = (UInt64(burst.counts[kind]), !kinds[kind].isFollowUp)
+            if isUseful { completedPerClient[burst.client] &+= count }
+            kinds[kind].completedInWindow &+= count
+            kinds[kind].completed &+= count
+            kinds[kind].timeline.record(
+                count, atNanoseconds: offset, latencyNanoseconds: latency, areCompletions: isUseful)
+            kinds[kind].latency.record(latency, count: count)
+            kinds[kind].service.record(burst.received &- burst.sent, count: count)
+        }
+        burst = AnswerBurst()
+    }
+
+    /// The recorder with every answer in `kinds`.
+    private var settled: LoadRecorder {
+        var own = self
+        own.endBurst()
+        return own
+    }
+
+    @inline(never)
+    private mutating func record(
+        kind: Int, client: Int, user: Int, ending: Ending, intended: UInt64, sent: UInt64, received: UInt64
+    ) {
+        endBurst()
         availability?.ended(kind: kind, client: client, ending: ending, sent: sent, received: received)
         let isInWindow = received >= windowStart && received < windowEnd
         let isCounted = isCounted(intended)
@@ -187,6 +238,12 @@ package struct LoadRecorder {
             kinds[kind].latency.record(received &- intended)
             if case .declined = ending { kinds[kind].declined.record(received &- intended) }
             kinds[kind].service.record(received &- sent)
+            // Only if nothing above depends on the user can other users' answers be counted alike.
+            if isInWindow, received &- intended < OutageRecord.noteworthyNanoseconds / 2, sent >= intended,
+                availability == nil, givenUp.isEmpty, !missing.isAnyWaiting
+            {
+                (burst.client, burst.intended, burst.sent, burst.received) = (client, intended, sent, received)
+            }
         case .failed(let error), .indeterminate(let error):
             noteSetback(failedKind: kind, user: user, sent: sent, received: received)
             if isInWindow { kinds[kind].timeline.recordError(atNanoseconds: sinceStart(received)) }
@@ -214,6 +271,7 @@ package struct LoadRecorder {
     /// Records an arrival that is never sent, because no user was free for it.
     mutating func dropped(kind: Int, intended: UInt64, at now: UInt64) {
         guard isCounted(intended) else { return }
+        endBurst()
         account.dropped &+= 1
         kinds[kind].dropped &+= 1
         // Any client could have got the arrival, so they are charged in turn.
@@ -224,6 +282,7 @@ package struct LoadRecorder {
 
     /// Records an operation that is still in flight when the drain ends.
     mutating func leftOver(kind: Int, client: Int = 0, user: Int = 0, intended: UInt64, at now: UInt64) {
+        endBurst()
         noteDemand(kind: kind, user: user, ending: .indeterminate(.timedOut), intended: intended, at: now)
         if let wait = measured(from: intended, to: now) { silences?.outlast(wait) }
         guard isCounted(intended) else { return waited(kind: kind, user: user, since: intended, until: now) }
@@ -255,8 +314,9 @@ package struct LoadRecorder {
 
     /// - Parameter firstClient: the number of its first client among those of all generators.
     package func figures(firstClient: Int = 0) -> LoadFigures {
-        LoadFigures(
-            names: names, kinds: Array(kinds), account: account, completedPerClient: completedPerClient,
+        let own = settled
+        return LoadFigures(
+            names: names, kinds: Array(own.kinds), account: account, completedPerClient: own.completedPerClient,
             firstClient: firstClient, wakeLateness: wakeLateness, backPressureWait: backPressureWait,
             continuation: .init(windowNanoseconds: windowNanoseconds, pace: missing.pace),
             furtherAttempts: furtherAttempts)

@@ -33,6 +33,7 @@ package struct ProgressFigures: Sendable, Codable {
 extension LoadSession {
     package func progress() -> ProgressFigures {
         loop.ask { [self] in
+            load.recorder.endBurst()
             switch phase {
             case .prologue: return ProgressFigures(stage: .preparing)
             case .rest where recorder.windowNanoseconds == 0: return ProgressFigures(stage: .preparing)

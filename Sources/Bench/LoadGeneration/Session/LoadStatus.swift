@@ -86,6 +86,7 @@ package struct LoadStatus: Sendable, Codable {
 
 extension LoadSession {
     package var status: LoadStatus {
+        load.recorder.endBurst()
         let recorder = load.recorder
         return LoadStatus(
             failure: failure, windowStart: recorder.windowStart, windowNanoseconds: recorder.windowNanoseconds,

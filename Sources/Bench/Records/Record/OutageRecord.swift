@@ -21,7 +21,7 @@ package struct OutageRecord: Sendable, Codable, Hashable {
     package var hasFailures: Bool
 
     /// The shortest outage worth reporting; shorter ones occur under any load.
-    package static let noteworthyNanoseconds: UInt64 = 50_000_000
+    @inlinable package static var noteworthyNanoseconds: UInt64 { 50_000_000 }
 
     package init(_ span: Range<UInt64>, end: End = .served, hasFailures: Bool = false) {
         (fromNanoseconds, toNanoseconds) = (span.lowerBound, span.upperBound)
