@@ -28,6 +28,12 @@ public struct RequestTable<Content: Sendable>: Sendable {
             if case .free = state { false } else { true }
         }
 
+        @inline(__always)
+        mutating func reuse(for operation: OperationID, _ content: consuming Content, deadline: UInt64) {
+            self.content = consume content
+            (self.operation, self.deadline, state, mayHaveHappened) = (operation, deadline, .waiting, false)
+        }
+
         mutating func send(to server: NodeID) -> UInt32 {
             state = .sent(to: server)
             sending &+= 1
@@ -78,21 +84,26 @@ public struct RequestTable<Content: Sendable>: Sendable {
     // MARK: Life cycle of an operation
 
     /// Adds a waiting operation and returns its slot.
+    @inline(__always)
     mutating func add<Client>(
         _ operation: OperationID, _ content: consuming Content, _ now: Now, _ effects: inout ClientEffects<Client>
     ) -> Int {
         if !isPatrolSet { setPatrol(now, &effects) }
         let slot = nextSlot
-        var entry = Entry(operation: operation, content: content, deadline: now.monotonic &+ timeout, sending: 0)
+        let deadline = now.monotonic &+ timeout
         if slot < entries.count, case .free(let next) = entries[slot].state {
             nextSlot = next
-            entry.sending = entries[slot].sending
-            entries[slot] = entry
+            entries[slot].reuse(for: operation, consume content, deadline: deadline)
         } else {
-            entries.append(entry)
-            nextSlot = entries.count
+            append(operation, consume content, deadline: deadline)
         }
         return slot
+    }
+
+    @inline(never)
+    private mutating func append(_ operation: OperationID, _ content: consuming Content, deadline: UInt64) {
+        entries.append(Entry(operation: operation, content: content, deadline: deadline, sending: 0))
+        nextSlot = entries.count
     }
 
     /// Marks an operation's request as sent and returns the identifier to send it with.
@@ -139,6 +150,7 @@ public struct RequestTable<Content: Sendable>: Sendable {
 
     // MARK: Time
 
+    @inline(never)
     private mutating func setPatrol<Client>(_ now: Now, _ effects: inout ClientEffects<Client>) {
         isPatrolSet = true
         effects.setTimer(.patrol, at: now.monotonic &+ max(timeout / 20, 1))

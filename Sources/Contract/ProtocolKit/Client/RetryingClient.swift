@@ -72,7 +72,11 @@ extension RetryingClient {
 
     @inline(__always)
     public mutating func step(_ input: consuming ClientInput<Self>, at now: Now, effects: inout ClientEffects<Self>) {
-        serve(input, at: now, effects: &effects)
+        switch consume input {
+        case .invoke(let id, let operation): invoke(id, operation, now, &effects)
+        case .response(let response, let request, let server): answered(request, response, server, now, &effects)
+        case let other: serve(other, at: now, effects: &effects)
+        }
     }
 
     /// The default handling of an input. A client that handles some inputs itself, such as notices, forwards the rest
@@ -83,18 +87,24 @@ extension RetryingClient {
         switch consume input {
         case .start, .connected, .notice: break
         case .invoke(let id, let operation): invoke(id, operation, now, &effects)
-        case .response(let response, let request, let server):
-            if let slot = requests.answered(request) {
-                receive(response, to: slot, from: server, now, &effects)
-            } else if request == .unlisted {
-                receiveUnlisted(response, from: server, now, &effects)
-            }
+        case .response(let response, let request, let server): answered(request, response, server, now, &effects)
         case .disconnected(let server): lost(server, .disconnected, now, &effects)
         case .unreachable(let server): lost(server, .unreachable, now, &effects)
         case .timer(.patrol): endOverdue(now, &effects)
         case .timer:
             requests.beginRetry()
             sendWaiting(now, &effects)
+        }
+    }
+
+    private mutating func answered(
+        _ request: RequestID, _ response: consuming Node.Response, _ server: NodeID, _ now: Now,
+        _ effects: inout ClientEffects<Self>
+    ) {
+        if let slot = requests.answered(request) {
+            receive(response, to: slot, from: server, now, &effects)
+        } else if request == .unlisted {
+            receiveUnlisted(response, from: server, now, &effects)
         }
     }
 

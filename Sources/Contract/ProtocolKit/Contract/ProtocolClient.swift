@@ -101,20 +101,43 @@ public enum ClientEffect<Client: ProtocolClient> {
 /// The buffer that a client's step appends its effects to.
 public struct ClientEffects<Client: ProtocolClient> {
     /// The step's effects, in order.
-    public var list: [ClientEffect<Client>] = []
+    @inlinable public var list: [ClientEffect<Client>] {
+        get { first.map { [$0] + rest } ?? rest }
+        _modify {
+            if let effect = first.take() { rest.insert(effect, at: 0) }
+            keepsNextApart = false
+            yield &rest
+        }
+    }
+    /// The first effect, if the runtime has asked to keep it apart. Most steps have one, and then need no array.
+    @usableFromInline package var first: ClientEffect<Client>?
+    @usableFromInline package var rest: [ClientEffect<Client>] = []
+    /// A runtime sets this before a step, when the buffer is empty.
+    @usableFromInline package var keepsNextApart = false
     /// The servers whose connections are closed before the effects in ``list`` are performed.
     public var disconnections: [NodeID] = []
 
     /// An empty buffer.
     @inlinable
     public init() {
-        list.reserveCapacity(16)
+        rest.reserveCapacity(16)
     }
+
+    @inlinable @inline(__always)
+    mutating func add(_ effect: consuming ClientEffect<Client>) {
+        guard keepsNextApart else { return append(effect) }
+        keepsNextApart = false
+        first = consume effect
+    }
+
+    @inlinable @inline(never)
+    mutating func append(_ effect: consuming ClientEffect<Client>) { rest.append(effect) }
 
     /// Removes all effects, keeping the capacity.
     @inlinable
     public mutating func removeAll() {
-        list.removeAll(keepingCapacity: true)
+        first = nil
+        rest.removeAll(keepingCapacity: true)
         if !disconnections.isEmpty { disconnections = [] }
     }
 
@@ -128,24 +151,24 @@ public struct ClientEffects<Client: ProtocolClient> {
     /// Sends a request to a server, connecting first if there is no connection.
     @inlinable
     public mutating func request(_ request: consuming Client.Node.Request, id: RequestID, to server: NodeID) {
-        list.append(.request(request, id: id, to: server))
+        add(.request(request, id: id, to: server))
     }
 
     /// Ends an operation.
     @inlinable
     public mutating func complete(_ operation: OperationID, _ completion: consuming Completion<Client.Result>) {
-        list.append(.complete(operation, completion))
+        add(.complete(operation, completion))
     }
 
     /// Sets a timer to come due at a monotonic time in nanoseconds, replacing one of the same name.
     @inlinable
     public mutating func setTimer(_ timer: TimerID, at deadline: UInt64) {
-        list.append(.setTimer(timer, at: deadline))
+        add(.setTimer(timer, at: deadline))
     }
 
     /// Cancels a timer.
     @inlinable
     public mutating func cancelTimer(_ timer: TimerID) {
-        list.append(.cancelTimer(timer))
+        add(.cancelTimer(timer))
     }
 }

@@ -16,18 +16,21 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
 
     /// Called when an operation ends, with the time at which its answer was received.
     public var onComplete: (_ client: Int, OperationID, Completion<Client.Result>, _ received: UInt64) -> Void {
-        get { listeners[listeners.count - 1].call }
-        set { listeners.append(Listener(newValue)) }
+        get { listener.call }
+        set {
+            // The old one may be running, and its call has counted no reference.
+            links.loop.perform { [listener] in withExtendedLifetime(listener) {} }
+            listener = Listener(newValue)
+        }
     }
 
-    private final class Listener {
+    private final class Listener: @unchecked Sendable {  // confined to the loop
         let call: (Int, OperationID, Completion<Client.Result>, UInt64) -> Void
 
         init(_ call: @escaping (Int, OperationID, Completion<Client.Result>, UInt64) -> Void) { self.call = call }
     }
 
-    /// The last one counts. None is released before the host, so a call needn't count a reference.
-    private var listeners = OwnedArray([Listener { _, _, _, _ in }])
+    private var listener = Listener { _, _, _, _ in }
 
     /// Whether an operation that ends with an unknown error may have had an effect.
     var distrustsErrors = false
@@ -88,7 +91,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
 
     /// Starts an operation.
     public func invoke(_ place: Int, _ id: OperationID, _ operation: consuming Client.Operation, at now: UInt64) {
-        step(place, .invoke(id, consume operation), now)
+        stepInline(place, .invoke(id, consume operation), now)
     }
 
     /// Cuts a client off from servers, replacing any earlier cut: its connections to them end, and new ones aren't
@@ -101,17 +104,29 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
     func setFactory(_ remake: @escaping (Int) -> Client) { self.remake = remake }
 
     private func step(_ place: Int, _ input: consuming ClientInput<Client>, _ now: UInt64) {
+        stepInline(place, consume input, now)
+    }
+
+    /// For the two inputs of every operation. They are then neither built nor taken apart.
+    @inline(__always)
+    private func stepInline(_ place: Int, _ input: consuming ClientInput<Client>, _ now: UInt64) {
         if now > wallSampled &+ Self.wallSamplingNanoseconds { sampleWall() }
-        clients[place].step(input, at: Now(monotonic: now, wall: now &+ wallAhead), effects: &effects)
+        effects.keepsNextApart = true
+        clients[place].step(consume input, at: Now(monotonic: now, wall: now &+ wallAhead), effects: &effects)
+        guard effects.rest.isEmpty, effects.disconnections.isEmpty else { return carryOutAll(place, now) }
+        if let effect = effects.first.take() { carryOut(effect, place, now) }
+    }
+
+    @inline(never)
+    private func carryOutAll(_ place: Int, _ now: UInt64) {
         while let server = effects.disconnections.popLast() { links.disconnect(place, from: server) }
-        // Effects are moved out rather than copied. There is almost always exactly one.
-        if effects.list.count == 1 { return carryOut(effects.list.removeLast(), place, now) }
-        guard !effects.list.isEmpty else { return }
+        // Effects are moved out rather than copied.
         var list: [ClientEffect<Client>] = []
-        swap(&list, &effects.list)
+        swap(&list, &effects.rest)
         list.reverseByMoving()
+        if let effect = effects.first.take() { carryOut(effect, place, now) }
         while let effect = list.popLast() { carryOut(effect, place, now) }
-        if effects.list.isEmpty { swap(&list, &effects.list) }
+        if effects.rest.isEmpty { swap(&list, &effects.rest) }
     }
 
     private func sampleWall() {
@@ -124,8 +139,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
         case .request(let request, let id, let server): links.withConnection(place, to: server) { $0.send(request, id) }
         case .complete(let operation, var completion):
             if isInDoubt, case .failed(.rejected) = completion { completion = .indeterminate(.rejected) }
-            Unmanaged.passUnretained(listeners[listeners.count &- 1])
-                ._withUnsafeGuaranteedRef { $0.call(place, operation, completion, now) }
+            Unmanaged.passUnretained(listener)._withUnsafeGuaranteedRef { $0.call(place, operation, completion, now) }
         case .setTimer(let timer, let deadline): links.setTimer(place, timer, at: deadline)
         case .cancelTimer(let timer): links.cancelTimer(place, timer)
         }
@@ -135,7 +149,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
         let now = MonotonicClock.now()
         while true {
             while let ok, let request = connection.nextOK() {
-                step(place, .response(ok, to: request, from: server), now)
+                stepInline(place, .response(ok, to: request, from: server), now)
             }
             guard let (value, request) = try connection.next(limits) else { return }
             let response: Client.Node.Response

@@ -43,7 +43,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
 
     private(set) var errors = ServerErrors()
 
-    private let loop: EventLoop
+    let loop: EventLoop
     private let addresses: [SocketAddress]
     private let takesNotices: Bool
     private var seats: ContiguousArray<Seat> = []
