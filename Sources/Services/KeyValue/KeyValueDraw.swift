@@ -1,14 +1,25 @@
 import Verification
 
 /// An operation as a user has drawn it. With a ``KeyValueLayout``, it determines the command's bytes.
-struct KeyValueDraw {
-    var kind: KeyValueLayout.Kind
-    var space: KeyValueNaming.Space
-    var key: Int
+@usableFromInline
+struct KeyValueDraw: Sendable {
+    /// Key, space and kind in one word. With that, a ``LeanCommand`` is passed in registers.
+    private let head: Int
     /// The identity of the value to write.
-    var identity: UInt64 = 0
+    let identity: UInt64
     /// The identity that a compare-and-set expects; 0 for an absent key.
-    var seen: UInt64 = 0
+    let seen: UInt64
+
+    @inline(__always)
+    init(_ kind: KeyValueLayout.Kind, _ space: KeyValueNaming.Space, _ key: Int, identity: UInt64 = 0, seen: UInt64 = 0)
+    {
+        head = key * 32 | (space == .register ? 0 : space == .counter ? 8 : 16) | kind.rawValue
+        (self.identity, self.seen) = (identity, seen)
+    }
+
+    var kind: KeyValueLayout.Kind { KeyValueLayout.Kind(rawValue: head & 7) ?? .get }
+    var space: KeyValueNaming.Space { head & 24 == 0 ? .register : head & 8 != 0 ? .counter : .list }
+    var key: Int { head >> 5 }
 
     @inline(__always)
     var note: KeyValueNote {

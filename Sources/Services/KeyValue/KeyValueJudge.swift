@@ -56,7 +56,7 @@ public struct KeyValueJudge: HistoryJudge {
     ) {
         record(
             client: client, user: user, note, Self.outcome(note.kind, completion),
-            result: Self.result(note, completion, sizes), sent: sent, received: received)
+            result: note.kind == .put ? 0 : Self.result(note, completion, sizes), sent: sent, received: received)
     }
 
     @inline(__always)
@@ -80,8 +80,14 @@ public struct KeyValueJudge: HistoryJudge {
     }
 
     /// The number of a session, from 0 in order of appearance; `nil` when there are too many to be told apart.
+    @inline(__always)
     private mutating func session(_ client: Int, _ user: Int) -> UInt16? {
         if user < latest.count, latest[user].client == client { return latest[user].number }
+        return otherSession(client, user)
+    }
+
+    @inline(never)
+    private mutating func otherSession(_ client: Int, _ user: Int) -> UInt16? {
         let session = Session(client: client, user: user)
         guard let number = sessions[session] ?? UInt16(exactly: sessions.count) else {
             return promise == .linearizable ? .max : nil

@@ -5,10 +5,23 @@ import Synchronization
 import Workload
 
 /// The kinds, keys and values of a load. All its users share one, which keeps each user's own state small.
+@usableFromInline
 final class KeyValueLayout: Sendable {
     /// In the order of ``KeyValueService/kinds``.
     enum Kind: Int {
         case get, put, delete, compareAndSet, increment, append
+
+        /// The tag of such a command. A compare-and-set of an absent key has another, but is answered alike.
+        var tag: UInt8 {
+            switch self {
+            case .get: CommandTag.get
+            case .put: CommandTag.put
+            case .delete: CommandTag.delete
+            case .compareAndSet: CommandTag.compareAndSet
+            case .increment: CommandTag.increment
+            case .append: CommandTag.append
+            }
+        }
     }
 
     private static let latest = Mutex<KeyValueLayout?>(nil)
@@ -16,6 +29,8 @@ final class KeyValueLayout: Sendable {
     let options: WorkloadOptions
     /// The kind at each place of the mix.
     let kinds: [Kind]
+    /// Nil if the mix has several.
+    let onlyKind: Kind?
     /// The key spaces that the mix writes to, for reads to choose from.
     let spaces: [KeyValueNaming.Space]
     let registers: KeyNames
@@ -42,6 +57,7 @@ final class KeyValueLayout: Sendable {
         precondition(kinds.count == options.mix.kinds.count, "the mix was checked against the service's kinds")
         let (spaces, prefix) = (Self.spaces(writtenBy: kinds), options.prefixBytes)
         (self.options, self.kinds, self.spaces) = (options, kinds, spaces)
+        onlyKind = kinds.count == 1 ? kinds[0] : nil
         registers = .of(.register, count: spaces.contains(.register) ? options.keyCount : 0, prefix: prefix)
         counters = .of(.counter, count: spaces.contains(.counter) ? options.keyCount : 0, prefix: prefix)
         lists = .of(.list, count: spaces.contains(.list) ? options.keyCount : 0, prefix: prefix)
@@ -91,10 +107,11 @@ final class KeyValueLayout: Sendable {
     }
 
     /// Writes the request of ``command(_:)``. A get of a register, or a put of a fixed size, allocates nothing.
+    @inline(__always)
     func encode(_ draw: KeyValueDraw, into writer: inout ByteWriter) {
         let isPut = draw.kind == .put
         guard isPut ? !blankValue.isEmpty : draw.kind == .get && draw.space == .register else {
-            return KeyValueRequest(command(draw)).encode(into: &writer)
+            return encodeThroughRequest(draw, into: &writer)
         }
         registers.withName(draw.key) { writer.writeGetOrPut(key: $0, isPut: isPut) }
         guard isPut, let size = template?.count else { return }
@@ -105,6 +122,11 @@ final class KeyValueLayout: Sendable {
             KeyValueNaming.write(draw.identity, into: UnsafeMutableBufferPointer(start: value, count: size))
             return count
         }
+    }
+
+    @inline(never)
+    private func encodeThroughRequest(_ draw: KeyValueDraw, into writer: inout ByteWriter) {
+        KeyValueRequest(command(draw)).encode(into: &writer)
     }
 
     /// A put to a register, in one allocation.

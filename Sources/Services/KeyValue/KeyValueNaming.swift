@@ -111,6 +111,7 @@ enum KeyValueNaming {
     }
 
     /// Writes an identity at the beginning of a value, and its seal at the end.
+    @inline(__always)
     static func write(_ identity: UInt64, into value: UnsafeMutableBufferPointer<UInt8>) {
         precondition(value.count >= identityBytes, "a value has room for its identity")
         let memory = UnsafeMutableRawBufferPointer(value)

@@ -142,12 +142,15 @@ extension KeyValueRequest: ServiceRequest {
     public typealias Operation = KeyValueCommand
     public typealias Response = KeyValueResponse
 
-    /// The response; nil if a get or a put has an answer of another type.
+    /// The response; nil if it isn't of the type that the command is answered with.
     @inlinable @inline(__always)
     public func result(of response: consuming KeyValueResponse) -> KeyValueResponse? {
-        // A call would retain the payload. The top bit of the first byte only announces a stamp.
-        let tag = payload.withUnsafeBytes { ($0.first ?? 0) & 0x7F }
-        return response.fits(get: tag == CommandTag.get, put: tag == CommandTag.put) ? response : nil
+        // A call would retain the payload, and a look at the whole response would retain its value.
+        let tag = payload.withUnsafeBytes { StampedCommand($0)?.operation ?? 0 }
+        switch consume response {
+        case .value(let value): return tag == CommandTag.get ? .value(value) : nil
+        case let other: return other.fits(tag) ? other : nil
+        }
     }
 
     /// Opens a session.
@@ -317,11 +320,5 @@ extension ByteWriter {
         writeBulk(region: view.key)
         if let value { writeBulk(region: value) }
         if let second { writeBulk(region: second) }
-    }
-
-    fileprivate mutating func writeBulk(region: UnsafeRawBufferPointer) {
-        writeBulkHeader(region.count)
-        write(raw: region)
-        writeLineEnd()
     }
 }

@@ -16,6 +16,8 @@ public struct KeyValueSource: OperationSource {
     private var lastSeen: [UInt64]
     /// Those that the epilogue doesn't read.
     private var written = WrittenKeys()
+    /// Whether it needs either of the two.
+    @usableFromInline let isObservant: Bool
 
     public init(user: Int, users: Int, options: WorkloadOptions) {
         layout = .of(options)
@@ -27,6 +29,7 @@ public struct KeyValueSource: OperationSource {
         generator = SeededGenerator(seed: options.seed).split(UInt64(user) + 1)
         nextIdentity = UInt64(user + 1) << 36 | 1
         lastSeen = layout.kinds.contains(.compareAndSet) ? Array(repeating: 0, count: options.keyCount) : []
+        isObservant = !lastSeen.isEmpty || options.keyCount > Self.visitedKeys
     }
 
     public mutating func next() -> KeyValueCommand { nextNoted().operation }
@@ -39,17 +42,19 @@ public struct KeyValueSource: OperationSource {
 
     @inline(__always)
     mutating func draw() -> KeyValueDraw {
-        let kind = Unmanaged.passUnretained(layout)._withUnsafeGuaranteedRef { $0.drawKind(&generator) }
-        var draw = KeyValueDraw(kind: kind, space: .register, key: keys.next(&generator))
+        let kind =
+            layout.onlyKind ?? Unmanaged.passUnretained(layout)._withUnsafeGuaranteedRef { $0.drawKind(&generator) }
+        let key = keys.next(&generator)
         switch kind {
-        case .get: draw.space = layout.spaces[layout.spaces.count == 1 ? 0 : generator.below(layout.spaces.count)]
-        case .put: draw.identity = freshIdentity()
-        case .delete: break
-        case .compareAndSet: (draw.seen, draw.identity) = (lastSeen[draw.key], freshIdentity())
-        case .increment: draw.space = .counter
-        case .append: (draw.space, draw.identity) = (.list, freshIdentity())
+        case .get:
+            let space = layout.spaces[layout.spaces.count == 1 ? 0 : generator.below(layout.spaces.count)]
+            return KeyValueDraw(kind, space, key)
+        case .put: return KeyValueDraw(kind, .register, key, identity: freshIdentity())
+        case .delete: return KeyValueDraw(kind, .register, key)
+        case .compareAndSet: return KeyValueDraw(kind, .register, key, identity: freshIdentity(), seen: lastSeen[key])
+        case .increment: return KeyValueDraw(kind, .counter, key)
+        case .append: return KeyValueDraw(kind, .list, key, identity: freshIdentity())
         }
-        return draw
     }
 
     /// Records the observed value for compare-and-set. There is never a follow-up.
@@ -60,8 +65,13 @@ public struct KeyValueSource: OperationSource {
         return nil
     }
 
-    @usableFromInline
+    @inlinable @inline(__always)
     mutating func observe(_ note: KeyValueNote, _ completion: Completion<KeyValueResponse>) {
+        if isObservant { learn(note, completion) }
+    }
+
+    @usableFromInline
+    mutating func learn(_ note: KeyValueNote, _ completion: Completion<KeyValueResponse>) {
         if keys.keyCount > Self.visitedKeys { remember(note, completion) }
         // A number beyond the registers belongs to another space.
         guard !lastSeen.isEmpty, let key = note.key.map(Int.init), key < lastSeen.count else { return }

@@ -55,11 +55,16 @@ struct LeanServiceTests {
 
     @Test("and neither takes an answer of the wrong type for a value or an acknowledgement")
     func wrongTypes() {
-        let answers: [KeyValueResponse] = [.done, .absent, .value("v"), .integer(1)]
+        let answers: [KeyValueResponse] = [.done, .absent, .value("v"), .integer(1), .integer(2)]
         let client = LeanClient(members: [NodeID(0)], preferred: NodeID(0), timeoutNanoseconds: 100)
         for (command, fitting) in [
-            (KeyValueCommand.get(key: "k"), [false, true, true, false]),
-            (.put(key: "k", value: "v"), [true, false, false, false]),
+            (KeyValueCommand.get(key: "k"), [false, true, true, false, false]),
+            (.put(key: "k", value: "v"), [true, false, false, false, false]),
+            (.delete(key: "k"), [false, false, false, true, true]),
+            (.compareAndSet(key: "k", expected: nil, value: "v"), [false, false, false, true, false]),
+            (.compareAndSet(key: "k", expected: "u", value: "v"), [false, false, false, true, false]),
+            (.increment(key: "k", by: 1), [false, false, false, true, true]),
+            (.append(key: "k", value: "v"), [false, false, false, true, true]),
         ] {
             #expect(
                 answers.map { completion(client, LeanCommand(command), $0) }

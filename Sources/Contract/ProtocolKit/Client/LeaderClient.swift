@@ -51,8 +51,10 @@ where
     ) {
         switch response.refusal {
         case nil:
-            let result = requests.entries[slot].content.request.result(of: response)
-            requests.end(slot, result.map { .answered($0) } ?? .indeterminate(.malformedAnswer), &effects)
+            guard let result = requests.entries[slot].content.request.result(of: consume response) else {
+                return requests.end(slot, .indeterminate(.malformedAnswer), &effects)
+            }
+            requests.end(slot, .answered(result), &effects)
         case .sessionExpired? where openSession != nil:
             if requests[slot].request.session == session { session = .none }
             send(slot, now, &effects)

@@ -5,14 +5,16 @@ import RESP
 /// A key-value command whose bytes exist only in the socket's buffer. Keeping or copying one counts no reference.
 @usableFromInline
 package struct LeanCommand: ClientRequest {
-    private enum Form: Sendable {
+    /// If it were private, other modules would copy and destroy a command through its type's metadata.
+    @usableFromInline
+    enum Form: Sendable {
         /// The source that drew it owns the layout, and a load keeps its sources until its clients have stopped.
         case drawn(KeyValueDraw, Unmanaged<KeyValueLayout>)
         /// One of the commands before and after a load.
         indirect case given(KeyValueCommand)
     }
 
-    private let form: Form
+    @usableFromInline let form: Form
 
     init(_ draw: KeyValueDraw, _ layout: KeyValueLayout) { form = .drawn(draw, .passUnretained(layout)) }
 
@@ -34,9 +36,10 @@ package struct LeanCommand: ClientRequest {
 
     var isRead: Bool { kind == KeyValueLayout.Kind.get.rawValue }
 
-    @usableFromInline
+    @usableFromInline @_effects(releasenone)
     func fits(_ response: KeyValueResponse) -> Bool {
-        response.fits(get: isRead, put: kind == KeyValueLayout.Kind.put.rawValue)
+        guard let kind = KeyValueLayout.Kind(rawValue: kind) else { return false }
+        return response.fits(kind.tag)
     }
 
     var note: KeyValueNote {
