@@ -39,6 +39,30 @@ public struct KeyValueStore: StateMachine {
         }
     }
 
+    /// Loads the table of the command's key into the cache, and returns the key's hash.
+    @inlinable @inline(__always)
+    public func prefetch(_ payload: Bytes) -> UInt64 { payload.withUnsafeBytes { prefetch(command: $0) } }
+
+    /// With the attribute, callers needn't retain the payload.
+    @usableFromInline @inline(never) @_effects(releasenone)
+    func prefetch(command: UnsafeRawBufferPointer) -> UInt64 {
+        guard let view = KeyValueView(command) else { return 0 }
+        let hash = stableHash(view.key)
+        shards[place(hash)].prefetch()
+        return hash
+    }
+
+    /// Loads the key of this hash and the beginning of its value.
+    public func prefetch(hint hash: UInt64) {
+        let shard = place(hash)
+        guard let position = shards[shard].firstPosition(of: hash) else { return }
+        shards[shard].items[position].key.prefetch()
+        // The value's length lies in its storage, so asking for it would wait.
+        shards[shard].items[position].content.value.withUnsafeBufferPointer {
+            if let base = $0.baseAddress { ByteCoding.prefetch(base, bytes: 256) }
+        }
+    }
+
     /// Moves replicated time forward; silent sessions expire.
     public mutating func advance(toReplicatedMilliseconds time: UInt64) {
         guard time > replicatedMilliseconds else { return }

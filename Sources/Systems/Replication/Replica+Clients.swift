@@ -103,8 +103,11 @@ extension Replica {
     public mutating func apply<Node: ProtocolNode>(
         through last: LogIndex, effects: inout Effects<Node>
     ) where Node.Response == Machine.Response {
+        var hints: (sooner: UInt64, later: UInt64) = (0, 0)
         while lastApplied < last {
             let index = LogIndex(lastApplied.rawValue &+ 1)
+            if hints.sooner != 0 { machine.prefetch(hint: hints.sooner) }
+            hints = (hints.later, last.rawValue &- index.rawValue >= 4 ? prefetch(after: index, through: last) : 0)
             let record = log[index]
             reads.willApply(index, to: machine)
             var client: RequestToken?
@@ -128,6 +131,14 @@ extension Replica {
             lastApplied = index
             appliedTag = record.tag
         }
+    }
+
+    /// Loads an entry into the cache, and announces an earlier one to the state machine. Returns its hint.
+    @inlinable @inline(never)
+    func prefetch(after index: LogIndex, through last: LogIndex) -> UInt64 {
+        log[min(last, LogIndex(index.rawValue &+ 6))].payload.prefetch()
+        let announced = LogIndex(index.rawValue &+ 4)
+        return log[announced].kind == EntryKind.command.rawValue ? machine.prefetch(log[announced].payload) : 0
     }
 
     /// Disconnects the clients that miss replies or notices because a snapshot is installed in place of log entries.

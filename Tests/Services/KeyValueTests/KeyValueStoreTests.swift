@@ -34,6 +34,21 @@ struct Replica {
 
 @Suite("Key-value store")
 struct KeyValueStoreTests {
+    @Test("announcing a command changes nothing, also if it is malformed or its key has gone since")
+    func prefetching() {
+        var store = KeyValueStore()
+        let put = KeyValueRequest(.put(key: "k", value: "v")).payload
+        #expect(store.prefetch(Bytes([2, 255, 255, 0, 0])) == 0)
+        let hint = store.prefetch(put)
+        store.prefetch(hint: hint)
+        _ = store.apply(put, at: LogIndex(1))
+        store.prefetch(hint: hint)
+        #expect(store.query(KeyValueRequest(.get(key: "k")).payload) == .value("v"))
+        _ = store.apply(KeyValueRequest(.delete(key: "k")).payload, at: LogIndex(2))
+        store.prefetch(hint: hint)
+        #expect(hint != 0 && store.count == 0)
+    }
+
     @Test("puts, gets and deletes")
     func basics() {
         var replica = Replica()

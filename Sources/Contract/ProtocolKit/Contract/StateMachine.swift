@@ -13,6 +13,15 @@ public protocol StateMachine: SnapshottableState {
     /// - Parameter payload: a request's ``ReplicatedRequest/payload``. One that can't be decoded gets a refusal.
     mutating func apply(_ payload: Bytes, at index: LogIndex) -> Response
 
+    /// Announces a command that will soon be applied, so that the state can load what it needs into the processor's
+    /// cache.
+    ///
+    /// - Returns: a hint for ``prefetch(hint:)``, such as a key's hash; 0 if there is nothing more to load.
+    func prefetch(_ payload: Bytes) -> UInt64
+
+    /// Goes on loading a few commands later, when the first part has arrived. The state may have changed meanwhile.
+    func prefetch(hint: UInt64)
+
     /// The time that the replicas agree on, in milliseconds: leaders advance it while they serve commands.
     var replicatedMilliseconds: UInt64 { get }
 
@@ -48,6 +57,12 @@ public protocol StateMachine: SnapshottableState {
 }
 
 extension StateMachine {
+    /// By default nothing is loaded ahead.
+    @inlinable
+    public func prefetch(_ payload: Bytes) -> UInt64 { 0 }
+    /// By default nothing is loaded ahead.
+    @inlinable
+    public func prefetch(hint: UInt64) {}
     /// By default only commands change the state.
     @inlinable
     public var nextChange: UInt64 { .max }
