@@ -33,15 +33,22 @@ public struct LeaderCompleteness<Node: ProtocolNode, Machine: StateMachine, Role
     public var name: String { "leader-completeness" }
 
     /// Checks the changed node's newly committed entries, and a new leader's log.
+    @inline(__always)
     public mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         if nodes[changed, replica].commitIndex.rawValue > UInt64(committed.count) {
             if let wrong = note(nodes, changed) { return wrong }
         }
         guard nodes[changed, role] == leading, lastLed[changed] != nodes[changed, term] else { return nil }
+        return elected(nodes, changed: changed)
+    }
+
+    @inline(never)
+    private mutating func elected(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         lastLed[changed] = nodes[changed, term]
         return missing(nodes, leader: changed, from: 0)
     }
 
+    @inline(never)
     private mutating func note(_ nodes: NodeStates<Node>, _ node: Int) -> String? {
         let (start, inTerm) = (committed.count, nodes[node, term])
         while UInt64(committed.count) < nodes[node, replica].commitIndex.rawValue {

@@ -37,21 +37,25 @@ extension Engine {
         let delay = drawClientDelay(place(of: number))
         let arrival = max(now &+ delay, connections[number].lastArrivalAtNode)
         connections[number].lastArrivalAtNode = arrival
-        let slot = requests.insert(ClientFlight(content: request, id: id, connection: number, cause: cause.hop))
+        let slot = requests.insert(
+            ClientFlight(content: contents.insert(consume request), id: id, connection: number, cause: cause.hop))
         queue.push(.request, at: arrival, target: 0, payload: slot)
     }
 
     func requestArrived(_ slot: UInt32) {
         let flight = requests.take(slot)
+        let content = contents.take(flight.content)
         let number = flight.connection
         guard connections[number].isOpenAtNode, !connections[number].isCut else { return }
         guard let id = flight.id else { return }
         let sequence = connections[number].admit(id)
         let token = RequestToken(connection: ConnectionID(UInt64(number) + 1), sequence: sequence)
         if measured.surroundings.capacity != nil {
-            return queueRequest(flight.content, token, at: connections[number].node)
+            return queueRequest(content, token, at: connections[number].node)
         }
-        deliver(.request(flight.content, token), to: connections[number].node, cause: flight.cause)
+        let event = NodeEvent.request(consume content, token)
+        deliver(event, to: connections[number].node, cause: flight.cause)
+        if case .request(let bytes, _) = consume event { buffers.keep(bytes) }
     }
 
     /// Records a node's response and sends all responses that are ready, in request order.
@@ -59,6 +63,9 @@ extension Engine {
         if token.connection == Self.operatorConnection { return noteAnswerToOrder(response, to: token, from: node) }
         let number = Int(truncatingIfNeeded: token.connection.rawValue) - 1
         guard isConnection(number, of: node), connections[number].isOpenAtNode else { return }
+        if let id = connections[number].settleAtOnce(token.sequence) {
+            return send(consume response, id: id, toClientOf: number, cause: cause)
+        }
         guard connections[number].settle(token.sequence, consume response, cause: cause) else {
             violate("contract", "node \(node) answers request \(token.sequence) of \(token.connection) twice")
             return
@@ -86,7 +93,8 @@ extension Engine {
         if options.countsCosts { meter.countClientMessage(content.count, cause) }
         let arrival = max(now &+ drawClientDelay(place(of: number)), connections[number].lastArrivalAtClient)
         connections[number].lastArrivalAtClient = arrival
-        let slot = responses.insert(ClientFlight(content: content, id: id, connection: number, cause: cause.hop))
+        let slot = responses.insert(
+            ClientFlight(content: contents.insert(consume content), id: id, connection: number, cause: cause.hop))
         queue.push(.response, at: arrival, target: 0, payload: slot)
     }
 
@@ -99,11 +107,14 @@ extension Engine {
 
     func responseArrived(_ slot: UInt32) {
         let flight = responses.take(slot)
+        let content = contents.take(flight.content)
         let number = flight.connection
         guard connections[number].isOpenAtClient, !connections[number].isCut else { return }
         let server = members[connections[number].node]
-        let event = flight.id.map { ClientEvent.response(flight.content, to: $0, from: server) }
-        stepClient(self, connections[number].client, event ?? .notice(flight.content, from: server), flight.cause)
+        guard let id = flight.id else {
+            return stepClient(self, connections[number].client, .notice(content, from: server), flight.cause)
+        }
+        stepClient(self, connections[number].client, .response(consume content, to: id, from: server), flight.cause)
     }
 
     func clientConnect(_ number: Int) {
@@ -125,10 +136,16 @@ extension Engine {
     }
 
     /// Breaks a client's connection. Both ends notice after a delay.
+    @inline(__always)
     func breakConnection(_ number: Int, cutsFlight: Bool, isSlow: Bool) {
         guard connections[number].isOpenAtNode || connections[number].isOpenAtClient, !connections[number].isCut else {
             return
         }
+        breakOpenConnection(number, cutsFlight: cutsFlight, isSlow: isSlow)
+    }
+
+    @inline(never)
+    private func breakOpenConnection(_ number: Int, cutsFlight: Bool, isSlow: Bool) {
         if cutsFlight { connections[number].isCut = true }
         coverage.clientsDisconnected += 1
         let place = place(of: number)

@@ -5,8 +5,8 @@ import Workload
 extension Engine {
     /// Sends a message, reply or notice once `ticket` is durable.
     @usableFromInline
-    func say(_ saying: Saying, after ticket: Ticket, _ index: Int, _ host: Host, cause: Cause) {
-        if ticket.rawValue <= host.ticketsDurable { return say(saying, from: index, cause: cause) }
+    func say(_ saying: consuming Saying, after ticket: Ticket, _ index: Int, _ host: Host, cause: Cause) {
+        if ticket.rawValue <= host.ticketsDurable { return say(consume saying, from: index, cause: cause) }
         guard ticket.rawValue <= host.ticketsIssued else {
             violate("contract", "node \(index) waits for ticket \(ticket), which was not given out")
             return
@@ -14,8 +14,8 @@ extension Engine {
         host.held.append(Held(saying: saying, ticket: ticket.rawValue, cause: cause))
     }
 
-    private func say(_ saying: Saying, from index: Int, cause: Cause) {
-        switch saying {
+    private func say(_ saying: consuming Saying, from index: Int, cause: Cause) {
+        switch consume saying {
         case .message(let message, let peer, let isOverhead):
             transmit(message, from: index, to: peer, isOverhead: isOverhead, cause: cause)
         case .reply(let response, let token): answer(response, from: index, to: token, cause: cause)

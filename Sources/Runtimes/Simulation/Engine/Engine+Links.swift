@@ -7,7 +7,7 @@ extension Engine {
     var isLossless: Bool { world.model.links == .reliable }
 
     /// Sends a message under the current network conditions.
-    func transmit(_ message: Bytes, from: Int, to peer: NodeID, isOverhead: Bool, cause: Cause) {
+    func transmit(_ message: consuming Bytes, from: Int, to peer: NodeID, isOverhead: Bool, cause: Cause) {
         let to = Int(peer.rawValue)
         guard to < members.count, to != from else {
             violate("contract", "node \(from) sends to \(peer)")
@@ -36,7 +36,7 @@ extension Engine {
         if network.duplication > 0, links.random[direction].chance(network.duplication) {
             coverage.messagesDuplicated &+= 1
             let again = now &+ delay &+ drawLinkDelay(direction) &* links.random[direction].below(50)
-            post(Flight(message: message, from: from, epoch: nil, cause: cause.hop, sent: now), at: again, to: to)
+            post(Flight(message: copy message, from: from, epoch: nil, cause: cause.hop, sent: now), at: again, to: to)
         }
         if network.reordering > 0, links.random[direction].chance(network.reordering) {
             coverage.messagesReordered &+= 1
@@ -49,8 +49,8 @@ extension Engine {
         post(Flight(message: message, from: from, epoch: epoch, cause: cause.hop, sent: now), at: arrival, to: to)
     }
 
-    func post(_ flight: Flight, at time: UInt64, to: Int) {
-        queue.push(.message, at: time, target: to, payload: messages.insert(flight))
+    func post(_ flight: consuming Flight, at time: UInt64, to: Int) {
+        queue.push(.message, at: time, target: to, payload: messages.insert(consume flight))
     }
 
     /// Breaks a connection whose send queue is full, as the real runtime does.
@@ -63,6 +63,7 @@ extension Engine {
 
     func arrive(_ slot: UInt32, at to: Int) {
         let flight = messages.take(slot)
+        defer { buffers.keep(flight.message) }
         if world.linksOnDemand { return arriveOnDemand(flight, at: to) }
         let direction = links.direction(flight.from, to)
         // A message that arrives while others wait queues behind them.

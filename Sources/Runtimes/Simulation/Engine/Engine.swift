@@ -51,6 +51,7 @@ final class Engine {
     @exclusivity(unchecked) var heldChurn: [(node: Int, nanoseconds: UInt64)] = []
     /// The network as it is at the moment, faults included.
     @exclusivity(unchecked) var network: NetworkOptions
+    @exclusivity(unchecked) @usableFromInline var buffers = SpareBuffers()
     @exclusivity(unchecked) var messages = Slab<Flight>()
     @exclusivity(unchecked) var reads = Slab<(part: SnapshotPart, incarnation: UInt64)>()
 
@@ -64,6 +65,7 @@ final class Engine {
     @exclusivity(unchecked) @usableFromInline var refusals = RefusalTexts()
     @exclusivity(unchecked) var requests = Slab<ClientFlight>()
     @exclusivity(unchecked) var responses = Slab<ClientFlight>()
+    @exclusivity(unchecked) var contents = Slab<Bytes>()
 
     @exclusivity(unchecked) @usableFromInline var users: [User]
     @exclusivity(unchecked) var operationCount = UInt64(0)
@@ -174,6 +176,7 @@ final class Engine {
         finish()
     }
 
+    @inline(__always)
     func handle(_ event: Event) {
         let target = Int(event.target)
         if pausedClients > 0, isSetAside(event) { return }

@@ -98,12 +98,14 @@ struct Slab<Element>: ~Copyable {
     private var elements = OwnedArray<Element?>()
     private var free = OwnedArray<UInt32>()
 
+    @inline(__always)
     mutating func insert(_ element: consuming Element) -> UInt32 {
         if let slot = free.popLast() {
-            elements[Int(slot)] = element
+            // The slot holds nil, which needn't be destroyed.
+            elements.address(of: Int(slot)).initialize(to: consume element)
             return slot
         }
-        elements.append(element)
+        elements.append(consume element)
         return UInt32(elements.count - 1)
     }
 
@@ -114,9 +116,10 @@ struct Slab<Element>: ~Copyable {
     }
 
     /// Removes and returns the element in an occupied slot.
+    @inline(__always)
     mutating func take(_ slot: UInt32) -> Element {
-        guard let element = elements[Int(slot)].take() else { preconditionFailure("slot \(slot) is empty") }
         free.append(slot)
+        guard let element = elements[Int(slot)].take() else { preconditionFailure("slot \(slot) is empty") }
         return element
     }
 }

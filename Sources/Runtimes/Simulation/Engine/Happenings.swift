@@ -1,10 +1,10 @@
 import ByteCoding
 import ProtocolKit
 
-/// An event at a node: an `Input` whose contents are still bytes.
+/// An event at a node: an `Input` whose contents are still bytes. The rare, large ones are boxed.
 @usableFromInline
 enum NodeEvent {
-    case start(Recovery)
+    indirect case start(Recovery)
     case message(Bytes, from: NodeID)
     case request(Bytes, RequestToken)
     case clientGone(ConnectionID)
@@ -12,7 +12,7 @@ enum NodeEvent {
     case linkUp(NodeID)
     case linkDown(NodeID)
     case persisted(through: Ticket)
-    case snapshotRead(SnapshotPart)
+    indirect case snapshotRead(SnapshotPart)
     case passEnded
 }
 
@@ -63,7 +63,8 @@ struct Flight {
 
 /// A request, response or notice on its way.
 struct ClientFlight {
-    var content: Bytes
+    /// Its slot in ``Engine/contents``. As a field, the bytes would be retained whenever a flight is moved.
+    var content: UInt32
     /// The ID of the request; nil for a notice.
     var id: RequestID?
     var connection: Int

@@ -15,6 +15,7 @@ struct SimulatedClock {
         drift == 0 ? offset &+ time : offset &+ UInt64(Int64(time) &+ Int64(time / 1_000) &* drift / 1_000)
     }
 
+    @inline(__always)
     func now(_ time: UInt64) -> Now {
         Now(monotonic: monotonic(time), wall: UInt64(max(0, Self.epoch &+ Int64(time) &+ wallError)))
     }

@@ -27,14 +27,16 @@ struct TimerTable {
 
     private subscript(id: UInt32) -> Timer {
         get { id < 64 ? (Int(id) < small.count ? small[Int(id)] : Timer()) : large[id] ?? Timer() }
-        set {
-            guard id < 64 else {
-                large[id] = newValue
-                return
-            }
-            while small.count <= Int(id) { small.append(Timer()) }
-            small[Int(id)] = newValue
+        @inline(__always) set {
+            if Int(id) < small.count { small[Int(id)] = newValue } else { add(id, newValue) }
         }
+    }
+
+    @inline(never)
+    private mutating func add(_ id: UInt32, _ timer: Timer) {
+        guard id < 64 else { return large[id] = timer }
+        while small.count <= Int(id) { small.append(Timer()) }
+        small[Int(id)] = timer
     }
 
     /// Sets a timer; true when its event has to be scheduled.

@@ -45,6 +45,13 @@ struct SimulatedConnection {
         return firstUnanswered + UInt64(unanswered.count - head - 1)
     }
 
+    /// Ends the only request and returns its ID, if nothing has to be sent before or after its response.
+    mutating func settleAtOnce(_ sequence: UInt64) -> RequestID? {
+        guard sequence == firstUnanswered, unanswered.count == 1, head == 0, notices.isEmpty else { return nil }
+        firstUnanswered += 1
+        return unanswered.popLast()?.id
+    }
+
     /// Stores a response. Returns false if the request is unknown or already answered.
     mutating func settle(_ sequence: UInt64, _ response: consuming Bytes, cause: Cause) -> Bool {
         guard sequence >= firstUnanswered else { return false }

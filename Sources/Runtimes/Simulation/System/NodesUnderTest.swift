@@ -120,7 +120,8 @@ final class NodesUnderTest<Node: ProtocolNode> {
                 message.encode(into: &writer)
                 let isOverhead = Node.isLinkOverhead(message)
                 engine.say(
-                    .message(writer.bytes(), to: peer, isOverhead: isOverhead), after: ticket, index, host, cause: cause
+                    .message(engine.buffers.copy(writer.readable), to: peer, isOverhead: isOverhead), after: ticket,
+                    index, host, cause: cause
                 )
             case .reply(let response, let token, let ticket):
                 engine.say(.reply(encoded(response, engine), to: token), after: ticket, index, host, cause: cause)

@@ -5,11 +5,11 @@ import RESP
 /// The wire form of refusals. Under faults nearly half of all answers are the same few, so each of those is written and
 /// read only once.
 @usableFromInline
-struct RefusalTexts {
+struct RefusalTexts: ~Copyable {
     /// For `noLeader`, and then for the redirects to the first nodes; empty until one is sent.
-    private var texts = ContiguousArray<Bytes>(repeating: Bytes(), count: 8)
+    private var texts = OwnedArray([Bytes](repeating: Bytes(), count: 8))
     /// What a client has read from each text.
-    private var readings = ContiguousArray<Refusal?>(repeating: nil, count: 8)
+    private var readings = OwnedArray([Refusal?](repeating: nil, count: 8))
 
     @usableFromInline
     mutating func text(of refusal: Refusal) -> Bytes {
@@ -33,7 +33,9 @@ struct RefusalTexts {
     @usableFromInline
     func refusal(in answer: UnsafeRawBufferPointer) -> Refusal? {
         guard answer.first == UInt8(ascii: "-") else { return nil }
-        return texts.withUnsafeBufferPointer { texts in texts.indices.first { texts[$0].equals(answer) } }
-            .flatMap { readings[$0] }
+        for place in texts.indices where texts[place].count == answer.count {
+            if texts[place].equals(answer) { return readings[place] }
+        }
+        return nil
     }
 }

@@ -11,29 +11,38 @@ extension SystemUnderTest {
             engine.steps &+= 1
             if engine.trace.isOn { engine.note(input, ofClient: index) }
             let now = engine.time(ofClient: index)
+            clientEffects.keepsNextApart = true
             clients[index].step(consume input, at: now, effects: &clientEffects)
         } catch {
             return engine.violate(unreadable: event, at: "client", index, error)
         }
         while let server = clientEffects.disconnections.popLast() { engine.disconnect(client: index, from: server) }
-        guard !clientEffects.list.isEmpty else { return }
-        var list: [ClientEffect<Client>] = []
-        swap(&list, &clientEffects.list)
-        list.reverseByMoving()
-        while !list.isEmpty {
-            switch list.removeLast() {
-            case .request(let request, let id, let server):
-                writer.removeAll()
-                request.encode(into: &writer)
-                engine.request(writer.bytes(), id: id, from: index, to: server, cause: cause)
-            case .complete(let operation, let completion):
-                guard let user = engine.user(ending: operation, at: index) else { break }
-                complete(user, completion, cause: cause, in: engine)
-            case .setTimer(let timer, let deadline): engine.setClientTimer(timer, deadline, index)
-            case .cancelTimer(let timer): engine.cancelClientTimer(timer, index)
-            }
+        guard !clientEffects.rest.isEmpty else {
+            if let effect = clientEffects.first.take() { carryOut(effect, of: index, cause: cause, in: engine) }
+            return
         }
-        swap(&list, &clientEffects.list)
+        // An effect may cause another step, which needs an empty buffer.
+        var list: [ClientEffect<Client>] = []
+        swap(&list, &clientEffects.rest)
+        list.reverseByMoving()
+        if let effect = clientEffects.first.take() { carryOut(effect, of: index, cause: cause, in: engine) }
+        while !list.isEmpty { carryOut(list.removeLast(), of: index, cause: cause, in: engine) }
+        swap(&list, &clientEffects.rest)
+    }
+
+    @inlinable @inline(never)
+    func carryOut(_ effect: consuming ClientEffect<Client>, of index: Int, cause: Cause, in engine: Engine) {
+        switch consume effect {
+        case .request(let request, let id, let server):
+            writer.removeAll()
+            request.encode(into: &writer)
+            engine.request(engine.buffers.copy(writer.readable), id: id, from: index, to: server, cause: cause)
+        case .complete(let operation, let completion):
+            guard let user = engine.user(ending: operation, at: index) else { break }
+            complete(user, completion, cause: cause, in: engine)
+        case .setTimer(let timer, let deadline): engine.setClientTimer(timer, deadline, index)
+        case .cancelTimer(let timer): engine.cancelClientTimer(timer, index)
+        }
     }
 
     @inlinable

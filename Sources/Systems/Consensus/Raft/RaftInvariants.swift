@@ -42,10 +42,17 @@ public struct ElectionSafety<Machine: StateMachine>: Invariant {
     public var name: String { "election-safety" }
 
     /// Checks the node that took a step.
+    @inline(__always)
     public mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         guard nodes[changed].role == .leader else { return nil }
         let term = nodes[changed].currentTerm
         guard lastLed[changed] != term || incarnations[changed] != nodes.incarnation(changed) else { return nil }
+        return elected(nodes, changed: changed)
+    }
+
+    @inline(never)
+    private mutating func elected(_ nodes: NodeStates<Node>, changed: Int) -> String? {
+        let term = nodes[changed].currentTerm
         lastLed[changed] = term
         incarnations[changed] = nodes.incarnation(changed)
         let leader = Leader(id: nodes[changed].replica.id, incarnation: nodes.incarnation(changed))
@@ -74,9 +81,15 @@ public struct ConfigurationSafety<Machine: StateMachine>: Invariant {
     public var name: String { "configuration-safety" }
 
     /// Checks the changed node's new configuration, if any.
+    @inline(__always)
     public mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
+        guard nodes[changed].configurations.latestIndex != looked[changed] else { return nil }
+        return reconfigured(nodes, changed: changed)
+    }
+
+    @inline(never)
+    private mutating func reconfigured(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         let index = nodes[changed].configurations.latestIndex
-        guard index != looked[changed] else { return nil }
         let isNew = index > looked[changed]
         looked[changed] = index
         guard isNew else { return nil }

@@ -14,7 +14,18 @@ struct VotesAreKept<Machine: StateMachine>: Invariant {
 
     var name: String { "votes-are-kept" }
 
+    @inline(__always)
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
+        if incarnations[changed] == nodes.incarnation(changed), terms[changed] == nodes[changed].currentTerm,
+            votes[changed] == nodes[changed].votedFor
+        {
+            return nil
+        }
+        return differs(nodes, changed: changed)
+    }
+
+    @inline(never)
+    private mutating func differs(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         let (term, vote) = (nodes[changed].currentTerm, nodes[changed].votedFor)
         if incarnations[changed] != nodes.incarnation(changed) {
             incarnations[changed] = nodes.incarnation(changed)
@@ -49,8 +60,14 @@ struct LeasesAreHonoured<Machine: StateMachine>: Invariant {
 
     var name: String { "leases-are-honoured" }
 
+    @inline(__always)
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         guard nodes[changed].options.reads == .lease, !hasHandedOver else { return nil }
+        return withLeases(nodes, changed: changed)
+    }
+
+    @inline(never)
+    private mutating func withLeases(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         hasHandedOver = nodes[changed].handover != nil || nodes[changed].configurations.latestIndex > .zero
         let before = seen[changed]
         let after = Seen(
@@ -84,7 +101,16 @@ struct JointAgreement<Machine: StateMachine>: Invariant {
 
     var name: String { "joint-agreement" }
 
+    @inline(__always)
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
+        guard nodes[changed].role == .leader || nodes[changed].replica.log.lastIndex > longest[changed] else {
+            return nil
+        }
+        return leadsOrHasGrown(nodes, changed: changed)
+    }
+
+    @inline(never)
+    private mutating func leadsOrHasGrown(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         let last = nodes[changed].replica.log.lastIndex
         if last > longest[changed] { longest[changed] = last }
         guard nodes[changed].role == .leader else { return nil }

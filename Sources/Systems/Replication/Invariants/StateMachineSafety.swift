@@ -21,7 +21,18 @@ public struct StateMachineSafety<Node: ProtocolNode, Machine: StateMachine, Log:
     public var name: String { "state-machine-safety" }
 
     /// Checks the entries that the changed node has newly applied.
+    @inline(__always)
     public mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
+        if changed < looked.count, incarnations[changed] == nodes.incarnation(changed),
+            nodes[changed, replica].lastApplied == looked[changed]
+        {
+            return nil
+        }
+        return checkNew(nodes, changed: changed)
+    }
+
+    @inline(never)
+    private mutating func checkNew(_ nodes: NodeStates<Node>, changed: Int) -> String? {
         while looked.count < nodes.count {
             looked.append(.zero)
             incarnations.append(0)
