@@ -365,7 +365,11 @@ let untimed: Set = [
     "Records", "Migration", "Harness", "Analysis", "Gates", "Reporting", "Torture", "CoordbenchCommand", "coordbench",
 ]
 // `Benchmarks/run` passes -Onone for the sake of other packages' code, and only a flag of the frontend overrides that.
-let speed = ["-Xfrontend", "-O", "-cross-module-optimization", "-enforce-exclusivity=unchecked"]
+// With type layouts, a large value is copied and destroyed through its type's metadata.
+let speed = [
+    "-Xfrontend", "-O", "-cross-module-optimization", "-enforce-exclusivity=unchecked", "-Xfrontend",
+    "-disable-type-layout",
+]
 // The drivers of real systems spend their time in the kernel, and inlining their many closures would double their build.
 let compact = ["RealSystems": ["-Xfrontend", "-Osize", "-enforce-exclusivity=unchecked"]]
 // One LLVM module for each target saves copies of shared functions. The verifiers check the compiler, not the program.
