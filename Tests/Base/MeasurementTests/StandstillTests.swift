@@ -48,8 +48,8 @@ struct StandstillTests {
         defer { isBlocking.withLock { $0 = false } }
         for await _ in beats { break }
         let before = watch.readings
+        // If the handler held up the readings, this would reach the test's time limit.
         while watch.readings < before + 3 { try await Task.sleep(for: .milliseconds(10)) }
-        #expect(watch.readings > before)
     }
 
     @Test("the watch calls its handler at every beat", .timeLimit(.minutes(20)))
