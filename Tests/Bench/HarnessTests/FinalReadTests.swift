@@ -71,6 +71,14 @@ struct FinalReadTests {
         #expect(cutOff.status.lacksFinalState && !whole.status.lacksFinalState)
     }
 
+    @Test("an answer that doesn't fit its request leaves a doubt, even if the next try is answered")
+    func malformed() async throws {
+        let result = try await run(keys: 10, insists: true, within: .seconds(600)) { ofKey, earlier in
+            ofKey == 0 && earlier == 0 ? .indeterminate(.malformedAnswer) : .answered(.absent)
+        }
+        #expect(result.status.malformedAnswers == 1 && !result.status.lacksFinalState)
+    }
+
     @Test("a user's own final read is tried again, even if the verdict doesn't depend on it")
     func retried() async throws {
         let result = try await run(keys: 100_000_000, insists: false, within: .seconds(600)) { ofKey, earlier in

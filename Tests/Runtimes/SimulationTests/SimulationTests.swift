@@ -17,6 +17,14 @@ struct SimulationTests {
         #expect(result.coverage[.snapshotTaken] > 0)
     }
 
+    @Test("an answer that doesn't fit its request leaves the verdict unknown")
+    func malformed() throws {
+        var options = SimulationOptions(for: TallySystem.self)
+        options.variant = VariantOptions([("misreads", "on")])
+        let result = try Simulation(TallySystem.self, options: options).run()
+        #expect(result.verdicts.first?.verdict.reason?.contains("didn't fit") == true, "\(result.verdicts)")
+    }
+
     @Test("a correct system passes under every fault, and the faults happen", arguments: [1, 2])
     func chaos(nodes: Int) throws {
         var options = SimulationOptions.chaos(for: TallySystem.self)

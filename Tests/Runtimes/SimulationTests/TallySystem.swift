@@ -8,7 +8,8 @@ struct TallySystem: ClusterSystem {
         name: "tally", family: .consensus, summary: "a counter on one disk behind a front", source: "this test",
         options: [
             OptionSpecification(
-                "streams", .toggle, default: "off", help: "nodes number what they send on each connection")
+                "streams", .toggle, default: "off", help: "nodes number what they send on each connection"),
+            OptionSpecification("misreads", .toggle, default: "off", help: "each client misreads one answer"),
         ],
         defaultNodes: 2, nodeRange: 1...2,
         mutations: [
@@ -23,10 +24,12 @@ struct TallySystem: ClusterSystem {
 
     let mutation: String?
     let streams: Bool
+    let misreads: Bool
 
     init(options: VariantOptions, mutation: String?) throws(OptionError) {
         try Self.descriptor.check(options, mutation: mutation)
         streams = options["streams"] == "on"
+        misreads = options["misreads"] == "on"
         self.mutation = mutation
     }
 
@@ -37,7 +40,9 @@ struct TallySystem: ClusterSystem {
     func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> MarkClient<TallyNode> {
-        MarkClient(members: [NodeID(0)], server: NodeID(0), timeout: timeoutNanoseconds)
+        var client = MarkClient<TallyNode>(members: [NodeID(0)], server: NodeID(0), timeout: timeoutNanoseconds)
+        client.misreads = misreads
+        return client
     }
 
     typealias ProvidedService = TallyService

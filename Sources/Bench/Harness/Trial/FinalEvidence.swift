@@ -1,4 +1,5 @@
 import LoadGeneration
+import ProtocolKit
 import Records
 
 /// What the end of a trial must show for the verdict `correct`.
@@ -23,6 +24,7 @@ struct FinalEvidence {
 
     /// Why a history without a violation proves nothing; nil if it does.
     func doubt(about record: TrialRecord, _ status: LoadStatus) -> String? {
+        if let doubt = ProtocolKit.doubt(aboutMalformedAnswers: status.malformedAnswers) { return doubt }
         guard needsReads, !record.isInterrupted || record.allOperations.servedShare < 1 else { return nil }
         if status.lacksFinalState {
             return "reads after the load stayed unanswered, so acknowledged writes may be lost"

@@ -34,6 +34,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
         send: { [unowned self] in service.sendScripted($0, $1, at: $2) })
     /// Whether some of the users' final reads stayed unanswered, or the time for the reads ran out.
     var lacksFinalReads = false
+    var malformedAnswers = 0
     var hasFinalReads = false
     /// Whether the verdict depends on the reads after the load, so that all are sent, and those that fail tried again.
     var insistsOnReads = false

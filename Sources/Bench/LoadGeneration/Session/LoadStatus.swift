@@ -33,6 +33,8 @@ package struct LoadStatus: Sendable, Codable {
     /// Whether one of the reads after the load stayed unanswered.
     package var lacksFinalState = false
     package var hasFinalReads = false
+    /// The answers that didn't fit their requests, also outside the window.
+    package var malformedAnswers = 0
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -44,6 +46,7 @@ package struct LoadStatus: Sendable, Codable {
         pausedHolder = pausedHolder ?? other.pausedHolder
         lacksFinalState = lacksFinalState || other.lacksFinalState
         hasFinalReads = hasFinalReads || other.hasFinalReads
+        malformedAnswers += other.malformedAnswers
         ended += other.ended
         issued += other.issued
         mayHaveWritten = mayHaveWritten || other.mayHaveWritten
@@ -96,6 +99,6 @@ extension LoadSession {
             issued: load.issued, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers),
-            hasFinalReads: hasFinalReads)
+            hasFinalReads: hasFinalReads, malformedAnswers: malformedAnswers)
     }
 }

@@ -155,6 +155,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private func ended(
         _ id: OperationID, _ completion: Completion<ProvidedService.Result>, at now: UInt64, in session: LoadSession
     ) {
+        if completion.isMalformed { session.malformedAnswers += 1 }
         let user = Int(truncatingIfNeeded: id.rawValue)
         guard user < work.count else { return otherEnded(id, completion, at: now, in: session) }
         let place = Int(places[user])

@@ -52,6 +52,25 @@ public enum Completion<Result: Sendable>: Sendable {
     case indeterminate(OperationError)
 }
 
+extension Completion {
+    /// Whether the server answered, but not in a way that fits the operation.
+    @inlinable @inline(__always)
+    package var isMalformed: Bool {
+        switch self {
+        case .answered: false
+        case .failed(let error), .indeterminate(let error): error == .malformedAnswer
+        }
+    }
+}
+
+/// Why a history with malformed answers proves nothing; nil if there are none.
+///
+/// A checker takes them for lost answers, but a server that mixes up its answers gives them too.
+package func doubt(aboutMalformedAnswers count: Int) -> String? {
+    guard count > 0 else { return nil }
+    return count == 1 ? "1 answer didn't fit its request" : "\(count) answers didn't fit their requests"
+}
+
 /// Why an operation wasn't answered; each kind is counted apart.
 public enum OperationError: UInt8, CaseIterable, Sendable, Error {
     /// No answer within the time allowed.

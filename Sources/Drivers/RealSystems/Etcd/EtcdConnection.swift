@@ -99,6 +99,8 @@ final class EtcdConnection: GRPCConnection {
         let text = status.message
         switch status.code {
         case nil where status.httpStatus.isEmpty: return .unknown(.disconnected, "the server reset the call")
+        case nil where status.httpStatus.hasPrefix("5"):
+            return .unknown(.disconnected, "HTTP status \(status.httpStatus), as from a proxy that has lost its server")
         case nil, 0:
             return .malformed("it doesn't speak etcd's gRPC: HTTP status \(status.httpStatus) without an answer")
         case 3 where text.contains("user name is empty"):

@@ -144,6 +144,8 @@ final class RedisClient {
             case (.put, .simple): call.answer(.done)
             case (.compareAndSet, .simple): call.answer(.integer(1))
             case (.compareAndSet, .null): call.answer(.integer(0))
+            case (.compareAndSet, .integer(let number)) where number != 0 && number != 1:
+                call.fail(.malformed("a number other than 0 and 1"))
             case (.get, _), (.put, _): call.fail(.malformed("an answer of the wrong type"))
             case (_, .integer(let number)): call.answer(.integer(number))
             default: call.fail(.malformed("an answer of the wrong type"))

@@ -94,6 +94,7 @@ extension SystemUnderTest {
     @inlinable
     func complete(_ user: Int, _ completion: Completion<Client.Result>, cause: Cause, in engine: Engine) {
         guard let operation = users[user].operation.take() else { return }
+        if completion.isMalformed { malformedAnswers += 1 }
         if engine.isMeasured, engine.repeats(user, after: ProvidedService.ending(of: completion)) {
             users[user].followUp = operation
             return

@@ -34,6 +34,7 @@ where ProvidedService.Operation == Client.Operation, ProvidedService.Result == C
     private var droppedSource: ProvidedService.Source?
     @exclusivity(unchecked) @usableFromInline var clients: OwnedArray<Client>
     @exclusivity(unchecked) @usableFromInline var clientEffects = ClientEffects<Client>()
+    @exclusivity(unchecked) @usableFromInline var malformedAnswers = 0
     @exclusivity(unchecked) @usableFromInline var users: [Activity]
     @exclusivity(unchecked) @usableFromInline var judge: ProvidedService.Judge
     @usableFromInline let prologue: [ProvidedService.Operation]
@@ -158,7 +159,12 @@ extension SystemUnderTest: AnySystemUnderTest {
 
     @usableFromInline
     func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
-        judge.verdicts(budgetNanoseconds: budgetNanoseconds)
+        var verdicts = judge.verdicts(budgetNanoseconds: budgetNanoseconds)
+        guard let doubt = doubt(aboutMalformedAnswers: malformedAnswers) else { return verdicts }
+        for place in verdicts.indices where verdicts[place].verdict.isCorrect {
+            verdicts[place].verdict = .unknown(reason: doubt)
+        }
+        return verdicts
     }
 
     private var goals: [InvariantCheck<Node>] {

@@ -108,6 +108,9 @@ public struct PlainCall: PartitionCall {
 
     /// The answer is the result.
     public func receive(_ response: DatabaseResponse) -> Completion<KeyValueResponse>? {
-        if case .plain(let result) = response.answer { .answered(result) } else { .indeterminate(.malformedAnswer) }
+        guard case .plain(let result) = response.answer, case .plain(let asked) = request.action,
+            result.refusal != nil || asked.result(of: result) != nil
+        else { return .indeterminate(.malformedAnswer) }
+        return .answered(result)
     }
 }

@@ -91,6 +91,9 @@ where Node.Request == MarkRequest, Node.Response == MarkResponse {
 
     static var takesNotices: Bool { true }
 
+    /// Whether it takes one answer for malformed.
+    var misreads = false
+
     init(members: [NodeID], server: NodeID, timeout: UInt64) {
         self.members = members
         self.server = server
@@ -114,7 +117,8 @@ where Node.Request == MarkRequest, Node.Response == MarkResponse {
             effects.setTimer(TimerID(UInt32(next)), at: now.monotonic + timeout)
         case .response(.count(let count), let id, let server):
             taken[Int(server.rawValue)] += 1
-            end(.answered(count), &effects) { $0.request == id }
+            let isMisread = misreads && id.rawValue == 20
+            end(isMisread ? .indeterminate(.malformedAnswer) : .answered(count), &effects) { $0.request == id }
         case .response(.refused, let id, _): end(.failed(.rejected), &effects) { $0.request == id }
         case .unreachable(let lost):
             leave(lost)

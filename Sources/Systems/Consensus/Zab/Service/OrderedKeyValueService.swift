@@ -137,6 +137,9 @@ where Node.Request == OrderedRequest<KeyValueRequest>, Node.Response == OrderedR
     ) {
         switch response {
         case .ordered(let content, let zxid):
+            guard content.refusal != nil || requests[slot].result(of: content) != nil else {
+                return requests.end(slot, .indeterminate(.malformedAnswer), &effects)
+            }
             refusals = 0
             if zxid > lastSeen { lastSeen = zxid }
             requests.end(slot, .answered(OrderedAnswer(content, at: zxid)), &effects)
