@@ -125,10 +125,10 @@ public struct KeyValueJudge: HistoryJudge {
         case (.delete, .integer(let count)): return count == 0 || count == 1 ? UInt64(count) : Self.impossibleCount
         case (.increment, .integer(let number)): return KeyValueNaming.identity(ofInteger: number)
         case (.append, .integer(let bytes)):
-            guard let pieceBytes = pieceBytes(sizes), bytes > 0, bytes % pieceBytes == 0 else {
-                return KeyValueOperation.unreported
-            }
-            return UInt64(bytes / pieceBytes)
+            // No append leaves a list of no pieces, so that stands for every impossible length.
+            guard bytes >= KeyValueNaming.identityBytes else { return 0 }
+            guard let pieceBytes = pieceBytes(sizes) else { return KeyValueOperation.unreported }
+            return bytes % pieceBytes == 0 ? UInt64(bytes / pieceBytes) : 0
         default: return 0
         }
     }

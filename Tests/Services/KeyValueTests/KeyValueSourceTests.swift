@@ -41,6 +41,18 @@ struct KeyValueSourceTests {
         return (0..<count).map { _ in source.next() }
     }
 
+    @Test("an append that returns an impossible length is a violation", arguments: [-1, 0, 1, 33, 32] as [Int64])
+    func appendedLength(length: Int64) throws {
+        let options = try options("append")
+        var source = KeyValueSource(user: 0, users: 1, options: options)
+        var judge = KeyValueJudge(options: options)
+        let append = source.next()
+        guard case .append(let key, let value) = append else { throw OperationError.rejected }
+        judge.add(append, .answered(.integer(length)), at: 0)
+        judge.add(.get(key: key), .answered(.value(value)), at: 20)
+        #expect(judge.verdicts(budgetNanoseconds: .seconds(60))[0].verdict.isViolated == (length != 32))
+    }
+
     @Test("a user's operations follow from the seed; another seed or user has others")
     func deterministic() throws {
         let mix = "get=30,put=30,delete=5,cas=15,increment=10,append=10"
