@@ -103,11 +103,13 @@ package struct KnownServers: Sendable {
     }
 
     /// The options with which the driver of Redis finds the primaries behind addresses; none if the first is the one.
-    func options(for addresses: [String], keyPrefix: String?) -> VariantOptions {
+    ///
+    /// - Parameter needsDriver: whether the load has an operation that only the driver can express.
+    func options(for addresses: [String], keyPrefix: String?, needsDriver: Bool) -> VariantOptions {
         let known = addresses.compactMap { states[$0] }
         let (state, lacksSome) = (known.first, (1..<max(1, addresses.count)).contains(known.count))
         let isReplica = lacksSome || (addresses.count > 1 && state?.facts["role"] == "slave")
-        guard let mode = state?.mode(keyPrefix: keyPrefix) ?? (isReplica ? "single" : nil) else {
+        guard let mode = state?.mode(keyPrefix: keyPrefix) ?? (isReplica || needsDriver ? "single" : nil) else {
             return VariantOptions()
         }
         return VariantOptions([("mode", mode)])

@@ -1,5 +1,6 @@
 import ProtocolKit
 import Records
+import Workload
 
 // Which systems a matrix stands for, given the servers under `connect`.
 extension MatrixExpansion {
@@ -41,8 +42,12 @@ extension MatrixExpansion {
                 name.value = Variant(system: identity.system)
             }
             if ServerIdentity.managed.contains(name.value.system), name.value.options.values.isEmpty {
+                // Redis has no command for a compare-and-set. Its driver sends a script.
+                let mixes =
+                    matrix.mix.compactMap { try? OperationMix(parsing: $0.value) } + matrix.population.map(\.value.mix)
                 name.value.options = servers.options(
-                    for: matrix.connect.map(\.value), keyPrefix: matrix.keyPrefix.first?.value)
+                    for: matrix.connect.map(\.value), keyPrefix: matrix.keyPrefix.first?.value,
+                    needsDriver: mixes.contains { $0.kinds.contains("cas") })
             }
             systems.append(name)
         }
