@@ -18,6 +18,11 @@ public struct KeyValueSource: OperationSource {
     private var written = WrittenKeys()
     /// Whether it needs either of the two.
     @usableFromInline let isObservant: Bool
+    /// The key of each write that it has drawn, on servers that others use too. It is given up at `mostListed`,
+    /// since deleting every key then costs about as much as the load did.
+    private var listed: [UInt32] = []
+    private let mostListed: Int
+    public private(set) var knowsWrites: Bool
 
     public init(user: Int, users: Int, options: WorkloadOptions) {
         layout = .of(options)
@@ -30,6 +35,8 @@ public struct KeyValueSource: OperationSource {
         nextIdentity = UInt64(user + 1) << 36 | 1
         lastSeen = layout.kinds.contains(.compareAndSet) ? Array(repeating: 0, count: options.keyCount) : []
         isObservant = !lastSeen.isEmpty || options.keyCount > Self.visitedKeys
+        knowsWrites = options.keyPrefix != nil && options.keyCount > Self.visitedKeys
+        mostListed = options.keyCount / users + Self.visitedKeys
     }
 
     public mutating func next() -> KeyValueCommand { nextNoted().operation }
@@ -42,6 +49,18 @@ public struct KeyValueSource: OperationSource {
 
     @inline(__always)
     mutating func draw() -> KeyValueDraw {
+        let draw = drawUnlisted()
+        if knowsWrites, draw.kind != .get, draw.kind != .delete { list(draw.note.key) }
+        return draw
+    }
+
+    @inline(never)
+    private mutating func list(_ key: UInt32?) {
+        if let key, listed.count < mostListed { listed.append(key) } else { (listed, knowsWrites) = ([], false) }
+    }
+
+    @inline(__always)
+    private mutating func drawUnlisted() -> KeyValueDraw {
         let kind =
             layout.onlyKind ?? Unmanaged.passUnretained(layout)._withUnsafeGuaranteedRef { $0.drawKind(&generator) }
         let key = keys.next(&generator)
@@ -119,6 +138,18 @@ public struct KeyValueSource: OperationSource {
             count: spaces.count * count,
             shellCommand: names.count == 1 ? names[0] : "(\(names.joined(separator: "; ")))"
         ) { .delete(key: KeyValueNaming.key(spaces[$0 / count], $0 % count, prefix: prefix)) }
+    }
+
+    /// The keys that were drawn for writes are deleted, and those of the prologue.
+    public static func removals(after users: [KeyValueSource]) -> Removals<KeyValueCommand>? {
+        guard let options = users.first?.layout.options, users.allSatisfy(\.knowsWrites) else { return nil }
+        var numbers = Set((0..<visitedKeys).compactMap { KeyValueNaming.number(.register, $0) })
+        for user in users { numbers.formUnion(user.listed) }
+        let (keys, prefix) = (numbers.sorted(), options.prefixBytes)
+        return Removals(count: keys.count, shellCommand: removals(options: options)?.shellCommand ?? "") {
+            let (space, number) = KeyValueNaming.place(of: keys[$0])
+            return .delete(key: KeyValueNaming.key(space, number, prefix: prefix))
+        }
     }
 
     /// Registers that will be read are loaded first (at most the first 1,000).

@@ -41,6 +41,20 @@ struct KeyValueSourceTests {
         return (0..<count).map { _ in source.next() }
     }
 
+    @Test("of many keys on a shared server, only those that were drawn for a write are deleted")
+    func sparseRemoval() throws {
+        var options = try options("get=30,put=30,delete=5,cas=15,increment=10,append=10", keys: 10_000)
+        options.keyPrefix = "test:"
+        var users = (0..<2).map { KeyValueSource(user: $0, users: 2, options: options) }
+        let written = (KeyValueSource.prologue(options: options) + (0..<400).map { users[$0 % 2].next() }).filter {
+            ![.get, .delete].contains(KeyValueNote($0).kind)
+        }
+        let removals = try #require(KeyValueSource.removals(after: users))
+        #expect(Set((0..<removals.count).map(removals.operation)) == Set(written.map { .delete(key: $0.key) }))
+        for _ in 0..<20_000 { _ = users[0].next() }
+        #expect(!users[0].knowsWrites && users[1].knowsWrites && KeyValueSource.removals(after: users) == nil)
+    }
+
     @Test("an append that returns an impossible length is a violation", arguments: [-1, 0, 1, 33, 32] as [Int64])
     func appendedLength(length: Int64) throws {
         let options = try options("append")

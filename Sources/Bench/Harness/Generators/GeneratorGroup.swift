@@ -78,8 +78,8 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
             let finished = history.map { history in history.exclusively { history.finished() } } ?? .none
             return LoadReply(judgement: HistoryJudgement(finished, of: plan, budgetNanoseconds: budget, interruption))
         case .stopClients: for session in sessions { session.loop.ask { session.stopClients() } }
-        case .removeWrites(let first):
-            return LoadReply(leftOver: sessions(first: first).flatMap { $0.removeWrites(removal) })
+        case .removeWrites(let first, let ownOnly):
+            return LoadReply(leftOver: sessions(first: first).flatMap { $0.removeWrites(ownOnly: ownOnly, removal) })
         case .sendHistory, .takeHistory: preconditionFailure("a rank's service carries histories")
         }
         return LoadReply()

@@ -36,7 +36,7 @@ enum LoadOrder: Sendable, Codable {
     case judge(budgetNanoseconds: UInt64)
     case stopClients
     /// Lets the first generator delete keys, or all others.
-    case removeWrites(first: Bool)
+    case removeWrites(first: Bool, ownOnly: Bool)
 }
 
 /// The answer to a ``LoadOrder``. An order sets one field at most.

@@ -151,8 +151,13 @@ final class ClusterTrial {
     /// Lets the load's clients delete key by key.
     private func deleteKeys() -> String? {
         guard plan.subject.sharesServers, (try? deployment.check(after: nil)) != nil else { return nil }
-        if plan.generators > 1 { load.ask(.removeWrites(first: false)) }
-        let left = load.ask(.removeWrites(first: true), parts: 1)[0].map { $0.leftOver ?? [] }
+        // A rank may be lost with its list.
+        let ownOnly = plan.ranks == nil && load.status().knowsWrites
+        let others = plan.generators > 1 ? load.ask(.removeWrites(first: false, ownOnly: ownOnly)) : []
+        let left = load.ask(.removeWrites(first: true, ownOnly: ownOnly), parts: 1)[0].map { first in
+            let lists = [first.leftOver] + (ownOnly ? others.map { $0?.leftOver } : [])
+            return lists.compactMap(\.self).first { !$0.isEmpty } ?? []
+        }
         let (keys, cleaning) = ("the keys that begin with '\(prefix)'", shared.map { "; run \($0.cleaningCommand)" })
         guard let left else { return "\(keys) were left on \(plan.connect[0])\(cleaning ?? "")" }
         let status = load.status()

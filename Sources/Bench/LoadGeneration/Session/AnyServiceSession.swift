@@ -15,7 +15,9 @@ protocol AnyServiceSession: AnyObject {
     /// Hands the operations that have ended to a judge that generators share.
     func flushHistory()
     /// Prepares the cleanup of running servers: the number of deletions, and shell commands that print them.
-    func prepareRemoval() -> (count: Int, shellCommands: [String])
+    func prepareRemoval(ofOwnWrites: Bool) -> (count: Int, shellCommands: [String])
+    /// Whether the users know all keys that they may have written.
+    var knowsWrites: Bool { get }
     func sendRemoval(_ place: Int, client: Int, _ id: OperationID, at now: UInt64)
 }
 

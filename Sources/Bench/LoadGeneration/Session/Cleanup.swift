@@ -77,20 +77,23 @@ final class Cleanup: @unchecked Sendable {  // everything mutable is confined to
 extension LoadSession {
     /// Ends the load, whatever state it is in, and removes what it has written. Waits on the calling thread.
     ///
-    /// Only the first generator removes all, after each client of the others has deleted one key.
-    ///
+    /// - Parameter ownOnly: whether each generator removes what its users have written. Otherwise the first removes all
+    ///   that the load may have written, after each client of the others has deleted one key.
     /// - Returns: shell commands that print the deletions left over; empty if none remain.
-    package func removeWrites(_ progress: RemovalProgress) -> [String] {
-        let (count, shellCommands) = loop.queue.sync { service.prepareRemoval() }
-        guard count > 0 else { return [] }
-        let cleanup = Cleanup(count: share.generator == 0 ? count : 0, clients: share.clients.count) { [unowned self] in
-            service.sendRemoval($0, client: $1, $2, at: MonotonicClock.now())
-        }
-        loop.perform { [self] in
+    package func removeWrites(ownOnly: Bool, _ progress: RemovalProgress) -> [String] {
+        let started: (cleanup: Cleanup, shellCommands: [String])? = loop.ask { [self] in
+            // No user may draw a write between the list and the end of the load.
+            let (count, shellCommands) = service.prepareRemoval(ofOwnWrites: ownOnly)
+            guard count > 0 else { return nil }
+            let cleanup = Cleanup(count: ownOnly || share.generator == 0 ? count : 0, clients: share.clients.count) {
+                [unowned self] in service.sendRemoval($0, client: $1, $2, at: MonotonicClock.now())
+            }
             abandon()
             self.cleanup = cleanup
             cleanup.advance()
+            return (cleanup, shellCommands)
         }
+        guard let (cleanup, shellCommands) = started else { return [] }
         let silence = min(max(plan.timeoutNanoseconds, .seconds(1)), .seconds(5))
         return cleanup.wait(on: loop, silence: silence, progress) ? [] : shellCommands
     }

@@ -35,6 +35,8 @@ package struct LoadStatus: Sendable, Codable {
     package var hasFinalReads = false
     /// The answers that didn't fit their requests, also outside the window.
     package var malformedAnswers = 0
+    /// Whether the users know all keys that they may have written.
+    package var knowsWrites = true
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -47,6 +49,7 @@ package struct LoadStatus: Sendable, Codable {
         lacksFinalState = lacksFinalState || other.lacksFinalState
         hasFinalReads = hasFinalReads || other.hasFinalReads
         malformedAnswers += other.malformedAnswers
+        knowsWrites = knowsWrites && other.knowsWrites
         ended += other.ended
         issued += other.issued
         mayHaveWritten = mayHaveWritten || other.mayHaveWritten
@@ -99,6 +102,6 @@ extension LoadSession {
             issued: load.issued, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers),
-            hasFinalReads: hasFinalReads, malformedAnswers: malformedAnswers)
+            hasFinalReads: hasFinalReads, malformedAnswers: malformedAnswers, knowsWrites: service.knowsWrites)
     }
 }

@@ -265,14 +265,20 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
 
     // MARK: Removal
 
-    func prepareRemoval() -> (count: Int, shellCommands: [String]) {
+    var knowsWrites: Bool { work.indices.allSatisfy { work[$0].source.knowsWrites } }
+
+    func prepareRemoval(ofOwnWrites: Bool) -> (count: Int, shellCommands: [String]) {
         let loads = [plan.workload] + (0..<plan.clients).map(plan.load(ofClient:))
         removals = []
         for load in Set(loads).sorted(by: { "\($0.mix)" < "\($1.mix)" }) {
             guard let list = ProvidedService.Source.removals(options: load) else { continue }
             if !removals.contains(where: { $0.shellCommand == list.shellCommand }) { removals.append(list) }
         }
-        return (removals.reduce(0) { $0 + $1.count }, removals.map(\.shellCommand))
+        let shellCommands = removals.map(\.shellCommand)
+        if ofOwnWrites, let own = ProvidedService.Source.removals(after: work.indices.map { work[$0].source }) {
+            removals = [own]
+        }
+        return (removals.reduce(0) { $0 + $1.count }, shellCommands)
     }
 
     func sendRemoval(_ place: Int, client: Int, _ id: OperationID, at now: UInt64) {

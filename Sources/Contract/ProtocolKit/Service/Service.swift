@@ -154,6 +154,12 @@ public protocol OperationSource: Sendable {
     /// data.
     static func removals(options: WorkloadOptions) -> Removals<Operation>?
 
+    /// Whether this user still knows everything that it may have written.
+    var knowsWrites: Bool { get }
+
+    /// Like ``removals(options:)``, but only for the prologue and these users, which all know their writes.
+    static func removals(after users: [Self]) -> Removals<Operation>?
+
     /// The set-up operations, run once and in order before a run, such as opening accounts or loading values.
     static func prologue(options: WorkloadOptions) -> [Operation]
 
@@ -188,6 +194,12 @@ extension OperationSource {
 
     /// By default the load leaves nothing that could be removed.
     public static func removals(options: WorkloadOptions) -> Removals<Operation>? { nil }
+
+    /// By default a user doesn't keep track of its writes.
+    public var knowsWrites: Bool { false }
+
+    /// By default there is no shorter list.
+    public static func removals(after users: [Self]) -> Removals<Operation>? { nil }
 
     /// By default the judge needs no reads to settle.
     public static func pins(options: WorkloadOptions) -> [Operation] { [] }

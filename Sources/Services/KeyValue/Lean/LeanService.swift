@@ -71,8 +71,17 @@ package struct LeanSource: OperationSource {
 
     @usableFromInline
     package static func removals(options: WorkloadOptions) -> Removals<LeanCommand>? {
-        KeyValueSource.removals(options: options).map { list in
-            Removals(count: list.count, shellCommand: list.shellCommand) { LeanCommand(list.operation($0)) }
-        }
+        KeyValueSource.removals(options: options).map(lean)
+    }
+
+    @usableFromInline package var knowsWrites: Bool { source.knowsWrites }
+
+    @usableFromInline
+    package static func removals(after users: [LeanSource]) -> Removals<LeanCommand>? {
+        KeyValueSource.removals(after: users.map(\.source)).map(lean)
+    }
+
+    private static func lean(_ list: Removals<KeyValueCommand>) -> Removals<LeanCommand> {
+        Removals(count: list.count, shellCommand: list.shellCommand) { LeanCommand(list.operation($0)) }
     }
 }

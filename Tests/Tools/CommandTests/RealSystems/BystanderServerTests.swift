@@ -110,6 +110,22 @@ struct BystanderServerTests {
         }
     }
 
+    @Test("a compare-and-set works on Redis, and of ten million keys only the written ones are deleted")
+    func redisWithManyKeys() async throws {
+        try await OwnServers.with { own in
+            let scene = try await redis(own)
+            let calls =
+                "redis-cli -p \(scene.port) info commandstats | sed -n 's/^cmdstat_del:calls=\\([0-9]*\\).*/\\1/p'"
+            for flags in [
+                "--mix get=50,cas=50 --key-count 20", "--mix put --key-count 10M --value-size 16 --threads 2",
+            ] {
+                let result = try await scene.beside("run \(flags) --clients 4 --requests 500 --duration 10m")
+                #expect(result.output.contains("Correct"), "\(result.output)")
+            }
+            try await scene.beside("[ $(\(calls)) -lt 100000 ]")
+        }
+    }
+
     @Test("a load stops when others fill Redis, and is refused if it would flood their notifications")
     func redisChanges() async throws {
         try await OwnServers.with { own in
