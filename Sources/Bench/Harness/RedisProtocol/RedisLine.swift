@@ -18,6 +18,12 @@ final class RedisLine {
         connection = open
         return answers
     }
+
+    /// Deletes a key if it can. The server may have closed the kept connection, so that gets a second try.
+    func delete(_ key: String) {
+        let wasOpen = connection != nil
+        if (try? ask([["DEL", key]])) == nil, wasOpen { _ = try? ask([["DEL", key]]) }
+    }
 }
 
 extension ControlConnection {

@@ -88,7 +88,7 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
 
     func finishRemoval() {}
 
-    func removeHeartbeat() { for line in lines { _ = try? line.ask([["DEL", heartbeat]]) } }
+    func removeHeartbeat() { for line in lines { line.delete(heartbeat) } }
 
     func usage() -> [MemberUsage?] {
         let usage = poll.facts().map { facts in
