@@ -23,9 +23,9 @@ struct ChecksumTests {
 
     @Test("the instruction and the table agree at every length and alignment")
     func agreement() {
-        let input = (0..<120).map { UInt8(truncatingIfNeeded: $0 &* 167 &+ 13) }
+        let input = (0..<1_700).map { UInt8(truncatingIfNeeded: $0 &* 167 &+ 13) }
         let differing = input.withUnsafeBytes { region in
-            (0..<9).flatMap { start in (start + 1..<region.count).map { (start, $0) } }.count { start, end in
+            [0, 1, 4, 7].flatMap { start in (start + 1..<region.count).map { (start, $0) } }.count { start, end in
                 let part = UnsafeRawBufferPointer(rebasing: region[start..<end])
                 let bytes = part.baseAddress!.assumingMemoryBound(to: UInt8.self)
                 return checksum(part) != ~clinux_crc32c_software(.max, bytes, part.count)

@@ -38,6 +38,9 @@ __attribute__((target("sse4.2"))) static inline uint32_t clinux_crc32c_hardware(
     }
     return crc;
 }
+
+// The same in three lanes at once, which is faster from about 256 bytes on. Needs PCLMULQDQ too.
+uint32_t clinux_crc32c_lanes(uint32_t crc, const uint8_t *bytes, size_t count);
 #elif defined(__aarch64__)
 // Whether the processor has the CRC instructions, which are optional before ARMv8.1.
 int clinux_has_crc32c(void);
@@ -64,7 +67,12 @@ __attribute__((target("crc"))) static inline uint32_t clinux_crc32c_hardware(
 static inline uint32_t clinux_crc32c(uint32_t crc, const void *bytes, size_t count) {
     crc = ~crc;
 #if defined(__x86_64__)
-    if (__builtin_cpu_supports("sse4.2")) return ~clinux_crc32c_hardware(crc, (const uint8_t *)bytes, count);
+    if (__builtin_cpu_supports("sse4.2")) {
+        if (count >= 256 && __builtin_cpu_supports("pclmul")) {
+            return ~clinux_crc32c_lanes(crc, (const uint8_t *)bytes, count);
+        }
+        return ~clinux_crc32c_hardware(crc, (const uint8_t *)bytes, count);
+    }
 #elif defined(__aarch64__)
     if (clinux_has_crc32c()) return ~clinux_crc32c_hardware(crc, (const uint8_t *)bytes, count);
 #endif
