@@ -1,3 +1,4 @@
+import Dispatch
 import LoopbackRuntime
 import Testing
 
@@ -9,14 +10,17 @@ struct HeartbeatTests {
         let addresses: [SocketAddress] = []
         var hasHeartbeat = false
         var isReachable = true
+        var refusesRemoval = false
+        let beaten = DispatchSemaphore(value: 0)
 
         func danger() -> String? { nil }
         func beat(_ number: Int) throws {
             guard isReachable else { throw DeploymentError("unreachable") }
             hasHeartbeat = true
+            beaten.signal()
         }
         func lacksHeartbeat() -> Bool { !hasHeartbeat }
-        func removeHeartbeat() {}
+        func removeHeartbeat() throws { if refusesRemoval { throw DeploymentError("refused") } }
         func finishRemoval() {}
     }
 
@@ -29,6 +33,19 @@ struct HeartbeatTests {
         servers.hasHeartbeat = !isGone
         heartbeat.beat(on: servers, at: 9 * second)
         #expect(heartbeat.wasRemoved == isGone)
+    }
+
+    @Test("one that can't be deleted is reported", arguments: [false, true])
+    func left(isRefused: Bool) async throws {
+        let isLeft = try await onThread {
+            let servers = Servers()
+            servers.refusesRemoval = isRefused
+            let watch = HarmWatch(servers) {}
+            servers.beaten.wait()
+            watch.stop()
+            return watch.leavesHeartbeat
+        }
+        #expect(isLeft == isRefused)
     }
 
     @Test("a trial that was suspended before its first beat may have been swept")

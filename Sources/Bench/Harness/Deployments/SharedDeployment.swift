@@ -9,7 +9,7 @@ package protocol SharedDeployment: Deployment {
     /// Whether the trial's heartbeat is gone from the servers.
     func lacksHeartbeat() throws -> Bool
     /// Deletes the heartbeat, unless ``Deployment/removeData()`` does.
-    func removeHeartbeat()
+    func removeHeartbeat() throws
     /// Removes what the load's clients have missed, after they have deleted key by key.
     func finishRemoval() throws
 }

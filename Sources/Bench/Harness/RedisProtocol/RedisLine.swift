@@ -19,10 +19,10 @@ final class RedisLine {
         return answers
     }
 
-    /// Deletes a key if it can. The server may have closed the kept connection, so that gets a second try.
-    func delete(_ key: String) {
-        let wasOpen = connection != nil
-        if (try? ask([["DEL", key]])) == nil, wasOpen { _ = try? ask([["DEL", key]]) }
+    /// Deletes a key. The server may have closed the kept connection, so that gets a second try.
+    func delete(_ key: String) throws {
+        if connection != nil, (try? ask([["DEL", key]])) != nil { return }
+        _ = try ask([["DEL", key]])
     }
 }
 

@@ -15,6 +15,8 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
     private var rooms: [RedisRoom] = []
     /// The connections to the servers that are Redis and have other users.
     private var lines: [RedisLine] = []
+    /// The places in `lines` of the servers that have taken a heartbeat.
+    private var beaten: Set<Int> = []
     private lazy var poll = InfoPoll(addresses, request.environment.interruption)
     private var lastUsage: [MemberUsage?] = []
     /// The servers that were found to have exited or restarted.
@@ -81,14 +83,19 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
 
     func beat(_ number: Int) throws {
         let answers = lines.map { try? $0.ask([["SET", heartbeat, "\(number)"]]) }
-        guard answers.contains([.simple("OK")]) else { throw DeploymentError("no server has taken the heartbeat") }
+        let takers = answers.indices.filter { answers[$0] == [.simple("OK")] }
+        guard !takers.isEmpty else { throw DeploymentError("no server has taken the heartbeat") }
+        beaten.formUnion(takers)
     }
 
     func lacksHeartbeat() throws -> Bool { try lines.allSatisfy { try $0.ask([["GET", heartbeat]]) == [.null] } }
 
     func finishRemoval() {}
 
-    func removeHeartbeat() { for line in lines { line.delete(heartbeat) } }
+    func removeHeartbeat() throws {
+        let outcomes = lines.map { line in Result { try line.delete(heartbeat) } }
+        for place in beaten { try outcomes[place].get() }
+    }
 
     func usage() -> [MemberUsage?] {
         let usage = poll.facts().map { facts in

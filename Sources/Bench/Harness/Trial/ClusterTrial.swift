@@ -142,7 +142,8 @@ final class ClusterTrial {
         guard let shared, let servers = deployment.abilities.shared else { return nil }
         do {
             try servers.finishRemoval()
-            return nil
+            return shared.watch.leavesHeartbeat
+                ? "this run's heartbeat key may be left; this removes it: \(shared.cleaningCommand)" : nil
         } catch {
             return "the load's data may be left (\(error)); this removes it: \(shared.cleaningCommand)"
         }

@@ -47,11 +47,15 @@ extension RedisNodes: SharedServers {
     private var heartbeat: Bytes { Bytes(ownPrefix + SignOfLife.heartbeatName) }
 
     func beat(_ number: Int, _ control: Control) throws {
-        let outcomes = perform(.put(key: heartbeat, value: Bytes("\(number)")), control)
-        if outcomes.allSatisfy({ (try? $0.get()) == nil }) { _ = try outcomes[0].get() }
+        try performSomewhere(.put(key: heartbeat, value: Bytes("\(number)")), control)
     }
 
-    func removeHeartbeat(_ control: Control) { _ = perform(.delete(key: heartbeat), control) }
+    func removeHeartbeat(_ control: Control) throws { try performSomewhere(.delete(key: heartbeat), control) }
+
+    private func performSomewhere(_ command: KeyValueCommand, _ control: Control) throws {
+        let outcomes = perform(command, control)
+        if outcomes.allSatisfy({ (try? $0.get()) == nil }) { _ = try outcomes[0].get() }
+    }
 
     private static func isOwn(_ shape: String) -> Bool {
         ["k#", "c#", "l#", "lock:#", "room#", SignOfLife.heartbeatName].contains(shape)

@@ -332,5 +332,5 @@ extension RealDeployment: SharedDeployment where Program.Servers: SharedServers 
 
     func finishRemoval() throws { try servers.finishRemoval(try patientControl()) }
 
-    func removeHeartbeat() { try? servers.removeHeartbeat(control) }
+    func removeHeartbeat() throws { try servers.removeHeartbeat(control) }
 }
