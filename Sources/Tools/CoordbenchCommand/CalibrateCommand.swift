@@ -76,7 +76,7 @@ struct CalibrateCommand: ParsableCommand {
         let trial = try trial()
         try DebugBuild.refuse(unless: allowDebug)
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
+        let watch = SignalWatch(interruption)
         var run = ErrorRateRun(
             plan: trial, options: options, catalogue: .offered, folder: output, executable: Terminal.executable,
             allocations: JemallocCounter.allocationCounter)

@@ -135,7 +135,7 @@ struct CompareCommand: ParsableCommand {
         }
         try DebugBuild.refuse(unless: allowDebug)
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
+        let watch = SignalWatch(interruption)
         let workshop = BuildWorkshop(
             repository: ".", executable: Terminal.executable, interruption: interruption, note: { Terminal.note($0) })
         try request.build(&design, in: workshop)

@@ -81,7 +81,7 @@ struct GateCommand: ParsableCommand {
         let place = try RunPlace.make(.gate, title: "gate \(name)", output: output)
         defer { Terminal.leave(place) }
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
+        let watch = SignalWatch(interruption)
         let quick = Terminal.wantsQuickLook ? QuickLimits() : nil
         let measurement = GateMeasurement(
             folder: place.path, results: results, quick: quick, interruption: interruption,

@@ -177,7 +177,7 @@ struct RunCommand: ParsableCommand {
         let place = try RunPlace.make(.run, title: plan.title, output: output)
         defer { Terminal.leave(place) }
         let interruption = Interruption()
-        let watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
+        let watch = SignalWatch(interruption)
         let progress = LiveRun(try live.views())
         var run = BenchmarkRun(
             plan: plan, catalogue: .offered, folder: place.path, commandLine: load.commandLine,

@@ -16,7 +16,9 @@ final class SignalWatch {
     private let signals: [Int32]
     private let source: any DispatchSourceRead
 
-    init(_ interruption: Interruption, says message: String) {
+    private static let stopping = "stopping; what was measured is saved"
+
+    init(_ interruption: Interruption, says message: String = "\n\(stopping) (Ctrl-C again to quit now)") {
         var ends: [Int32] = [-1, -1]
         precondition(pipe(&ends) == 0, "no pipe for signals")
         for end in ends {
@@ -33,7 +35,7 @@ final class SignalWatch {
         if let exchange = RankJob.current?.exchange {
             exchange.onStop {
                 guard interruption.request() else { return }
-                Terminal.note("\n" + (exchange.trouble.map { "\($0); " } ?? "") + "stopping; partial results are saved")
+                Terminal.note("\n" + (exchange.trouble.map { "\($0); " } ?? "") + Self.stopping)
             }
             interruption.onRequest { exchange.stop() }
         }

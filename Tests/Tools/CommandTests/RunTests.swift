@@ -119,7 +119,7 @@ struct RunTests {
                     "--repetitions", "200",
                 ], in: folder,
                 whileRunning: Self.signalling(signal, trials: first))
-            result.expect(status: 130, error: "partial results are saved")
+            result.expect(status: 130, error: "what was measured is saved")
             let saved = try FileManager.default.contentsOfDirectory(atPath: first.path)
             #expect(!saved.isEmpty && saved.count < 200)
             let report = folder.appendingPathComponent("results/latest/report.md").path

@@ -43,7 +43,7 @@ final class StudyBench {
             executable: Terminal.executable, interruption: interruption)
         environment.passwords = load.passwords
         environment.note = { Terminal.note("warning: \($0)") }
-        watch = SignalWatch(interruption, says: "\nstopping; partial results are saved (Ctrl-C again to quit now)")
+        watch = SignalWatch(interruption)
     }
 
     deinit {
