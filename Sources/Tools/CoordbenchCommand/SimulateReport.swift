@@ -66,9 +66,9 @@ struct SimulateReport {
 
     private var totals: String {
         let perCore = summary.stepsPerSecond / Double(max(1, summary.workers))
+        let cores = summary.workers == 1 ? "one core" : "\(summary.workers) cores, \(Int(perCore)) on each"
         return """
-            \(summary.steps) steps checked, \(Int(summary.stepsPerSecond)) a second on \(summary.workers) cores, \
-            \(Int(perCore)) on each
+            \(summary.steps) steps checked, \(Int(summary.stepsPerSecond)) a second on \(cores)
             \(summary.answered) operations answered, \(summary.failed) refused, \(summary.indeterminate) of unknown \
             effect\(answerTimes)
             \(Quantity.describe(nanoseconds: summary.virtualNanoseconds)) of virtual time in \

@@ -7,7 +7,7 @@ struct SimulateTests {
     func passes() async throws {
         let result = try await Command.run(["simulate", "raft", "--seeds", "1..4", "--operations", "100"])
         #expect(result.status == 0, "\(result.testDescription)")
-        for text in ["4 runs of raft: 4 passed", "steps checked", "on each", "messages sent", "leader elected"] {
+        for text in ["4 runs of raft: 4 passed", "steps checked", "a second on", "messages sent", "leader elected"] {
             #expect(result.output.contains(text), "\(text): \(result.testDescription)")
         }
         // Progress is shown only on terminals.

@@ -91,7 +91,8 @@ public enum SimulationCampaign {
     ) throws(OptionError) -> Summary {
         let simulation = try Simulation(system, options: options)
         let ledger = Ledger(seeds: seeds)
-        let count = max(1, workers ?? Processors.usable)
+        let available = UInt64(max(1, workers ?? Processors.usable))
+        let count = Int(min(available - 1, seeds.upperBound - seeds.lowerBound)) + 1
         let begin = DispatchTime.now().uptimeNanoseconds
         onThreads(count) {
             while !isCancelled(), let seed = ledger.nextSeed() {
