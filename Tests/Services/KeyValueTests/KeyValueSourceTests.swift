@@ -64,7 +64,9 @@ struct KeyValueSourceTests {
         guard case .append(let key, let value) = append else { throw OperationError.rejected }
         judge.add(append, .answered(.integer(length)), at: 0)
         judge.add(.get(key: key), .answered(.value(value)), at: 20)
-        #expect(judge.verdicts(budgetNanoseconds: .seconds(60))[0].verdict.isViolated == (length != 32))
+        let verdict = judge.verdicts(budgetNanoseconds: .seconds(60))[0].verdict
+        #expect(verdict.isViolated == (length != 32))
+        if case .violated(let example) = verdict { #expect("\(example.events)".contains("an impossible length")) }
     }
 
     @Test("a user's operations follow from the seed; another seed or user has others")

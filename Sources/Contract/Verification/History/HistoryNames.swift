@@ -73,6 +73,8 @@ public struct HistoryNames: Sendable, Hashable {
         return switch operation.kind {
         case .get: isAnswered ? "→ \(value(operation.result))" : "→ ?"
         case .put, .concatenate: value(operation.argument)
+        case .delete where isAnswered && operation.result > 1: "→ an impossible count"
+        case .append where isAnswered && operation.result == 0: "\(value(operation.argument)) → an impossible length"
         case .delete: isAnswered ? (operation.result == 0 ? "→ nothing there" : "→ removed") : "→ ?"
         case .compareAndSet: wording == .mutex ? "" : "\(value(operation.result))→\(value(operation.argument))"
         case .increment:
