@@ -1,3 +1,4 @@
+import ProtocolKit
 import Records
 
 /// The sentences on outages and changes of leader that no planned fault has caused.
@@ -35,6 +36,9 @@ enum Disruptions {
         guard record.plan.subject.sharesServers, record.plan.search == nil, let outage = record.partialOutage else {
             return nil
         }
+        // The servers did answer, and the verdict's reason says how.
+        let errors = record.allOperations.errors
+        if outage.hasFailures, errors.map(\.name) == [OperationError.malformedAnswer.name] { return nil }
         let text = "Some operations \(outage.hasFailures ? "kept failing" : "got no answer") for \(length(of: outage))."
         return Sentence(topic: "Longer outage", text: text, tone: .doubt)
     }
