@@ -53,6 +53,12 @@ struct AnswerTests {
         #expect(EtcdConnection.failure(.init(code: code, message: text)).isUnknown == isUnknown)
     }
 
+    @Test("a proxy that has lost etcd gives no malformed answer, but another service does")
+    func etcdBehindProxy() {
+        #expect(EtcdConnection.failure(.init(httpStatus: "503")).error == .disconnected)
+        #expect(EtcdConnection.failure(.init(httpStatus: "404")).error == .malformedAnswer)
+    }
+
     @Test(
         "an error of Consul is unknown unless no leader has had the request",
         arguments: [
