@@ -13,6 +13,7 @@ struct KeyValueDraw: Sendable {
     @inline(__always)
     init(_ kind: KeyValueLayout.Kind, _ space: KeyValueNaming.Space, _ key: Int, identity: UInt64 = 0, seen: UInt64 = 0)
     {
+        assert(kind.rawValue < 8, "a kind has three bits")
         head = key * 32 | (space == .register ? 0 : space == .counter ? 8 : 16) | kind.rawValue
         (self.identity, self.seen) = (identity, seen)
     }
