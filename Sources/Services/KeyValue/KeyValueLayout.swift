@@ -10,18 +10,6 @@ final class KeyValueLayout: Sendable {
     /// In the order of ``KeyValueService/kinds``.
     enum Kind: Int {
         case get, put, delete, compareAndSet, increment, append
-
-        /// The tag of such a command. A compare-and-set of an absent key has another, but is answered alike.
-        var tag: UInt8 {
-            switch self {
-            case .get: CommandTag.get
-            case .put: CommandTag.put
-            case .delete: CommandTag.delete
-            case .compareAndSet: CommandTag.compareAndSet
-            case .increment: CommandTag.increment
-            case .append: CommandTag.append
-            }
-        }
     }
 
     private static let latest = Mutex<KeyValueLayout?>(nil)

@@ -142,17 +142,6 @@ extension KeyValueRequest: ServiceRequest {
     public typealias Operation = KeyValueCommand
     public typealias Response = KeyValueResponse
 
-    /// The response; nil if it isn't of the type that the command is answered with.
-    @inlinable @inline(__always)
-    public func result(of response: consuming KeyValueResponse) -> KeyValueResponse? {
-        // A call would retain the payload, and a look at the whole response would retain its value.
-        let tag = payload.withUnsafeBytes { StampedCommand($0)?.operation ?? 0 }
-        switch consume response {
-        case .value(let value): return tag == CommandTag.get ? .value(value) : nil
-        case let other: return other.fits(tag) ? other : nil
-        }
-    }
-
     /// Opens a session.
     public static var openSession: KeyValueRequest? { KeyValueRequest(CommandTag.openSession, Bytes()) }
 

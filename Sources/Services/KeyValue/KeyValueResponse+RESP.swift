@@ -39,18 +39,3 @@ extension KeyValueResponse: ClientResponse {
         }
     }
 }
-
-extension KeyValueResponse {
-    /// Whether it can be the answer to a command with this tag. Otherwise it says nothing about the command's effect.
-    @inlinable @inline(__always)
-    func fits(_ tag: UInt8) -> Bool {
-        switch self {
-        case .done: tag == CommandTag.put
-        case .value, .absent: tag == CommandTag.get
-        case .integer(let number) where tag == CommandTag.compareAndSet || tag == CommandTag.putIfAbsent:
-            number == 0 || number == 1
-        case .integer: tag != CommandTag.get && tag != CommandTag.put
-        case .refused: false
-        }
-    }
-}

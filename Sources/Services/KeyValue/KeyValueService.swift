@@ -26,6 +26,18 @@ public enum KeyValueService: Service {
     /// Returns the data to retain while an operation is in flight.
     public static func note(of operation: KeyValueCommand) -> KeyValueNote { KeyValueNote(operation) }
 
+    /// Whether the response has the type that the command is answered with.
+    @inline(__always)
+    public static func fits(_ response: KeyValueResponse, _ note: KeyValueNote) -> Bool {
+        switch response {
+        case .done: note.kind == .put
+        case .value, .absent: note.kind == .get
+        case .integer(let number) where note.kind == .compareAndSet: number == 0 || number == 1
+        case .integer: note.kind != .get && note.kind != .put
+        case .refused: false
+        }
+    }
+
     public static func kind(of operation: KeyValueCommand) -> Int {
         switch operation {
         case .get: 0

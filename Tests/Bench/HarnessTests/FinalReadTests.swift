@@ -71,10 +71,12 @@ struct FinalReadTests {
         #expect(cutOff.status.lacksFinalState && !whole.status.lacksFinalState)
     }
 
-    @Test("an answer that doesn't fit its request leaves a doubt, even if the next try is answered")
-    func malformed() async throws {
+    @Test(
+        "an answer that doesn't fit its request leaves a doubt, even if the next try is answered",
+        arguments: [Completion<KeyValueResponse>.indeterminate(.malformedAnswer), .answered(.done)])
+    func malformed(answer: Completion<KeyValueResponse>) async throws {
         let result = try await run(keys: 10, insists: true, within: .seconds(600)) { ofKey, earlier in
-            ofKey == 0 && earlier == 0 ? .indeterminate(.malformedAnswer) : .answered(.absent)
+            ofKey == 0 && earlier == 0 ? answer : .answered(.absent)
         }
         #expect(result.status.malformedAnswers == 1 && !result.status.lacksFinalState)
     }

@@ -59,18 +59,51 @@ private struct Stranger: OutsideSystem {
     func deploy(_ request: DeploymentRequest) throws -> any Deployment { try Server(request) }
 }
 
+/// The same server, with a driver that answers a deletion as if it were a put.
+private struct Muddler: OutsideSystem {
+    typealias ProvidedService = KeyValueService
+
+    struct Format: RequestFormat {
+        func write(_ operation: KeyValueCommand, to output: inout ByteWriter) {
+            Stranger.Format().write(operation, to: &output)
+        }
+
+        func read(_ input: UnsafeRawBufferPointer) throws -> (completion: Completion<KeyValueResponse>, bytes: Int)? {
+            guard let (completion, bytes) = try Stranger.Format().read(input) else { return nil }
+            if case .answered(.integer) = completion { return (.answered(.done), bytes) }
+            return (completion, bytes)
+        }
+    }
+
+    static let descriptor = SystemDescriptor(
+        name: "muddler", family: .consensus, summary: "a test", source: "none", defaultNodes: 1, nodeRange: 1...1)
+    static let durabilities = [Durability.memory]
+
+    func hasLeader(among members: Int) -> Bool { true }
+    let promise = ConsistencyModel.linearizable
+
+    init(options: VariantOptions) {}
+
+    func makeDriver(_ settings: DriverSettings) -> PipelineDriver<Format> { PipelineDriver(Format(), settings) }
+
+    func deploy(_ request: DeploymentRequest) throws -> any Deployment { try Stranger.Server(request) }
+}
+
 @Suite("A system with a driver and a deployment of its own")
 struct OutsideSystemTests {
     private static var catalogue: SystemCatalogue {
         var catalogue = SystemCatalogue()
         catalogue.add(Stranger.self)
+        catalogue.add(Muddler.self)
         return catalogue
     }
 
-    private func run(durability: String, faults: [String]) async throws -> TrialRecord {
+    private func run(_ system: String = "stranger", mix: String = "get=50,put=50", durability: String, faults: [String])
+        async throws -> TrialRecord
+    {
         let scenario = try Scenario(flags: [
-            (.systems, ["stranger"]), (.durability, [durability]), (.faults, faults), (.duration, ["2s"]),
-            (.warmUp, ["0"]), (.clients, ["2"]), (.inFlight, ["2"]), (.think, ["1ms"]),
+            (.systems, [system]), (.durability, [durability]), (.faults, faults), (.duration, ["2s"]),
+            (.warmUp, ["0"]), (.clients, ["2"]), (.inFlight, ["2"]), (.think, ["1ms"]), (.mix, [mix]),
         ])
         let trial = try Plan([scenario], catalogue: Self.catalogue).trials[0]
         return try await inTrialEnvironment { try #require(try Self.catalogue.perform(trial, in: $0)) }
@@ -89,6 +122,13 @@ struct OutsideSystemTests {
         let record = try await run(durability: "memory", faults: ["300ms partition c0|rest", "900ms heal"])
         #expect(record.allOperations.errors.contains { $0.name == OperationError.unreachable.name })
         #expect(record.verdict.isCorrect, "\(record.verdicts)")
+    }
+
+    @Test("an answer of the wrong type isn't believed, though its driver passes it on")
+    func misfit() async throws {
+        let record = try await run("muddler", mix: "get=45,put=45,delete=10", durability: "memory", faults: [])
+        #expect(record.allOperations.errors.contains { $0.name == OperationError.malformedAnswer.name })
+        #expect(record.verdict.reason?.contains("didn't fit") == true, "\(record.verdicts)")
     }
 
     @Test("it has only the durabilities that it declares")

@@ -15,6 +15,7 @@ enum TallyService: Service {
     static let kinds = ["add", "read"]
     static let defaultMix = "add=80,read=20"
     static func kind(of operation: Operation) -> Int { operation == .add ? 0 : 1 }
+    static func fits(_ count: UInt64, _ operation: Operation) -> Bool { count != .max }
     static func outcome(of count: UInt64) -> String? { count % 2 == 0 ? "even" : "odd" }
 }
 

@@ -41,22 +41,9 @@ struct LeanServiceTests {
         if keys > KeyValueSource.visitedKeys { expectEqual(lean.finalReads, plain.finalReads) }
     }
 
-    private func completion<Client: RetryingClient>(
-        _ client: Client, _ operation: Client.Operation, _ answer: KeyValueResponse
-    ) -> String where Client.Node.Response == KeyValueResponse {
-        var (client, effects) = (client, ClientEffects<Client>())
-        client.step(.invoke(OperationID(1), operation), at: Now(monotonic: 1, wall: 1), effects: &effects)
-        guard case .request(_, let id, let server)? = effects.list.last else { return "nothing sent" }
-        client.step(.response(answer, to: id, from: server), at: Now(monotonic: 2, wall: 2), effects: &effects)
-        guard case .complete(_, let completion)? = effects.list.last else { return "not ended" }
-        if case .indeterminate(.malformedAnswer) = completion { return "malformed" }
-        return "taken"
-    }
-
     @Test("and neither takes an answer of the wrong type for a value or an acknowledgement")
     func wrongTypes() {
         let answers: [KeyValueResponse] = [.done, .absent, .value("v"), .integer(1), .integer(2)]
-        let client = LeanClient(members: [NodeID(0)], preferred: NodeID(0), timeoutNanoseconds: 100)
         for (command, fitting) in [
             (KeyValueCommand.get(key: "k"), [false, true, true, false, false]),
             (.put(key: "k", value: "v"), [true, false, false, false, false]),
@@ -66,13 +53,8 @@ struct LeanServiceTests {
             (.increment(key: "k", by: 1), [false, false, false, true, true]),
             (.append(key: "k", value: "v"), [false, false, false, true, true]),
         ] {
-            #expect(
-                answers.map { completion(client, LeanCommand(command), $0) }
-                    == fitting.map { $0 ? "taken" : "malformed" })
-            let stamp = SessionStamp(session: SessionID(1), sequence: 1, acknowledgedBelow: 1)
-            for request in [KeyValueRequest(command), KeyValueRequest(command).stamped(stamp)] {
-                #expect(answers.map { request.result(of: $0) != nil } == fitting)
-            }
+            #expect(answers.map { LeanService.fits($0, LeanCommand(command).note) } == fitting)
+            #expect(answers.map { KeyValueService.fits($0, KeyValueNote(command)) } == fitting)
         }
     }
 

@@ -8,6 +8,18 @@ import Workload
 /// A lock service's history gets the same verdicts whether its judge settles periodically or not.
 @Suite("Judging locks in pieces")
 struct LockJudgeTests {
+    @Test("each operation takes only its own kind of answer")
+    func fitting() {
+        let results: [LockResult] = [.withdrawn, .released(true), .written(true, decision: 1), .renewed(true)]
+        let operations: [LockOperation] = [
+            .acquire(lock: 0, owner: 0, leaseMilliseconds: 1), .release(lock: 0, owner: 0, token: 1),
+            .fencedWrite(lock: 0, owner: 0, token: 1), .renew(lock: 0, owner: 0, token: 1, leaseMilliseconds: 1),
+        ]
+        for (operation, own) in zip(operations, results) {
+            #expect(results.filter { LockService.fits($0, operation) } == [own])
+        }
+    }
+
     /// A fault in a history, in a later piece than the records that it contradicts.
     enum Fault: CaseIterable { case none, token, arrival, overlap, staleWrite }
 

@@ -31,6 +31,11 @@ struct TransactionJudgeTests {
                 result.answers.append(values[step.key] ?? StoredValue())
             }
             result.isCommitted = true
+            #expect(TransactionService.fits(result, plan))
+            var (short, long) = (result, result)
+            short.answers = []
+            long.answers = Array(repeating: StoredValue(), count: plan.steps.count + 1)
+            #expect(!TransactionService.fits(short, plan) && !TransactionService.fits(long, plan))
             time += 10
             // Every record takes the way of one from another host.
             var writer = ByteWriter()

@@ -54,6 +54,9 @@ final class Cleanup: @unchecked Sendable {  // everything mutable is confined to
         advance()
     }
 
+    /// The place in the list of a deletion in flight.
+    func place(of id: OperationID) -> Int? { underWay[id.rawValue] }
+
     /// Waits on the calling thread, and returns whether everything was deleted.
     ///
     /// It goes on for as long as the servers answer, also after a request to stop.

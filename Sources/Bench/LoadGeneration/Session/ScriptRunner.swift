@@ -147,4 +147,7 @@ final class ScriptRunner {
         }
         advance()
     }
+
+    /// The place in the script of an operation in flight.
+    func place(of id: OperationID) -> Int? { underWay[id.rawValue]?.0 }
 }

@@ -160,7 +160,11 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         guard user < work.count else { return otherEnded(id, completion, at: now, in: session) }
         let place = Int(places[user])
         work.prefetch(place &+ 2)
-        guard let note = work[place].note.take() else { return }
+        guard let note = work[place].note else { return }
+        if case .answered(let result) = completion, !ProvidedService.fits(result, note) {
+            return ended(id, .indeterminate(.malformedAnswer), at: now, in: session)
+        }
+        work[place].note = nil
         let ending = ProvidedService.ending(of: completion)
         if keepsOperations, session.load.retries(user, after: ending, at: now) { return }
         let own = session.load.users[user]
@@ -180,8 +184,17 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private func otherEnded(
         _ id: OperationID, _ completion: Completion<ProvidedService.Result>, at now: UInt64, in session: LoadSession
     ) {
+        let isRemoval = id.rawValue >= Cleanup.firstID
+        let asked =
+            isRemoval
+            ? session.cleanup?.place(of: id).flatMap(removal(at:)) : session.scripts.place(of: id).map { scripted[$0] }
+        if case .answered(let result) = completion, let asked,
+            !ProvidedService.fits(result, ProvidedService.note(of: asked))
+        {
+            return ended(id, .indeterminate(.malformedAnswer), at: now, in: session)
+        }
         var ending = ProvidedService.ending(of: completion)
-        if id.rawValue >= Cleanup.firstID { return session.cleanup?.ended(id, ending) ?? () }
+        if isRemoval { return session.cleanup?.ended(id, ending) ?? () }
         if session.phase == .epilogue, case .answered(let result) = completion, ProvidedService.isAborted(result) {
             ending = .failed(.overloaded)
         }
@@ -282,11 +295,16 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     }
 
     func sendRemoval(_ place: Int, client: Int, _ id: OperationID, at now: UInt64) {
+        if let operation = removal(at: place) { invoke(client, id, operation, now) }
+    }
+
+    private func removal(at place: Int) -> Operation? {
         var place = place
         for list in removals {
-            if place < list.count { return invoke(client, id, list.operation(place), now) }
+            if place < list.count { return list.operation(place) }
             place -= list.count
         }
+        return nil
     }
 }
 

@@ -33,6 +33,9 @@ public protocol Service: Sendable {
     static func kind(of operation: Operation) -> Int
     /// Returns the data to retain while an operation is in flight.
     static func note(of operation: Operation) -> Note
+    /// Whether a result can be the answer to an operation. One that can't is a malformed answer, and the verdict is
+    /// then at best `unknown`.
+    static func fits(_ result: Result, _ note: Note) -> Bool
     /// The outcome of an answered operation, if outcomes differ in cost: `committed`, `aborted`.
     static func outcome(of result: Result) -> String?
     /// Whether the answer says that nothing was done, as when a transaction aborts. Such operations don't count as
@@ -65,6 +68,10 @@ extension Service {
     public static var writesValues: Bool { true }
     /// By default every setting is taken.
     public static var holdsLocks: Bool { true }
+
+    /// By default every result fits.
+    @inlinable
+    public static func fits(_ result: Result, _ note: Note) -> Bool { true }
 
     /// By default all outcomes cost the same.
     @inlinable

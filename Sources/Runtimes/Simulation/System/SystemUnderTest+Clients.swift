@@ -94,12 +94,16 @@ extension SystemUnderTest {
     @inlinable
     func complete(_ user: Int, _ completion: Completion<Client.Result>, cause: Cause, in engine: Engine) {
         guard let operation = users[user].operation.take() else { return }
+        let note = ProvidedService.note(of: operation)
+        if case .answered(let result) = completion, !ProvidedService.fits(result, note) {
+            users[user].operation = operation
+            return complete(user, .indeterminate(.malformedAnswer), cause: cause, in: engine)
+        }
         if completion.isMalformed { malformedAnswers += 1 }
         if engine.isMeasured, engine.repeats(user, after: ProvidedService.ending(of: completion)) {
             users[user].followUp = operation
             return
         }
-        let note = ProvidedService.note(of: operation)
         let client = user / options.usersPerClient
         judge.record(
             client: client, user: user, note: note, completion: completion, sent: engine.users[user].sent,

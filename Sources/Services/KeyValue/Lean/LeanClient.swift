@@ -41,9 +41,6 @@ package struct LeanClient: RetryingClient {
         _ effects: inout ClientEffects<Self>
     ) {
         if let refusal = response.refusal { return refused(refusal, slot, by: server, now, &effects) }
-        guard requests[slot].fits(response) else {
-            return requests.end(slot, .indeterminate(.malformedAnswer), &effects)
-        }
         requests.end(slot, .answered(consume response), &effects)
     }
 }

@@ -36,12 +36,6 @@ package struct LeanCommand: ClientRequest {
 
     var isRead: Bool { kind == KeyValueLayout.Kind.get.rawValue }
 
-    @usableFromInline @_effects(releasenone)
-    func fits(_ response: KeyValueResponse) -> Bool {
-        guard let kind = KeyValueLayout.Kind(rawValue: kind) else { return false }
-        return response.fits(kind.tag)
-    }
-
     var note: KeyValueNote {
         switch form {
         case .drawn(let draw, _): draw.note

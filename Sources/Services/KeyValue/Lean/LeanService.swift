@@ -19,6 +19,11 @@ package enum LeanService: Service {
 
     @usableFromInline package static func note(of operation: LeanCommand) -> KeyValueNote { operation.note }
     @usableFromInline package static func kind(of operation: LeanCommand) -> Int { operation.kind }
+
+    @usableFromInline @inline(__always)
+    package static func fits(_ response: KeyValueResponse, _ note: KeyValueNote) -> Bool {
+        KeyValueService.fits(response, note)
+    }
 }
 
 /// A ``KeyValueSource`` whose operations are lean commands.

@@ -108,9 +108,7 @@ public struct PlainCall: PartitionCall {
 
     /// The answer is the result.
     public func receive(_ response: DatabaseResponse) -> Completion<KeyValueResponse>? {
-        guard case .plain(let result) = response.answer, case .plain(let asked) = request.action,
-            result.refusal != nil || asked.result(of: result) != nil
-        else { return .indeterminate(.malformedAnswer) }
+        guard case .plain(let result) = response.answer else { return .indeterminate(.malformedAnswer) }
         return .answered(result)
     }
 }

@@ -73,6 +73,11 @@ public enum ScanService: Service {
     /// Twice as many keys as are loaded, so that puts insert too.
     public static var loadDefaults: LoadDefaults { LoadDefaults(keyCount: 2_000) }
 
+    public static func fits(_ result: ScanResult, _ operation: Operation) -> Bool {
+        guard case .single(let command) = operation.action else { return true }
+        return KeyValueService.fits(result.single, KeyValueNote(command))
+    }
+
     public static func kind(of operation: ScanOperation) -> Int {
         if case .single(let command) = operation.action { KeyValueService.kind(of: command) } else { 3 }
     }

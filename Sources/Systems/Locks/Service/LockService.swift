@@ -20,6 +20,15 @@ public enum LockService: Service {
     /// Every grant is released; every second hold writes once.
     public static let defaultMix = "acquire=2,release=2,fenced-write=1"
 
+    public static func fits(_ result: LockResult, _ operation: LockOperation) -> Bool {
+        switch (operation, result) {
+        case (.acquire, .granted), (.acquireShared, .granted), (.tryAcquire, .granted): true
+        case (.acquire, .withdrawn), (.acquireShared, .withdrawn), (.tryAcquire, .withdrawn): true
+        case (.release, .released), (.fencedWrite, .written), (.renew, .renewed): true
+        default: false
+        }
+    }
+
     public static func kind(of operation: LockOperation) -> Int {
         switch operation {
         case .acquire: 0

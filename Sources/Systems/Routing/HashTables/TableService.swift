@@ -25,6 +25,10 @@ public enum TableService: Service {
     /// Returns the data to retain while an operation is in flight.
     public static func note(of operation: KeyValueCommand) -> KeyValueNote { KeyValueNote(operation) }
     public static func kind(of operation: KeyValueCommand) -> Int { KeyValueService.kind(of: operation) }
+
+    public static func fits(_ response: KeyValueResponse, _ note: KeyValueNote) -> Bool {
+        KeyValueService.fits(response, note)
+    }
 }
 
 /// A `KeyValueJudge` with the share of right answers as a figure.

@@ -32,6 +32,12 @@ public enum TransactionService: Service {
 
     public static func kind(of operation: TransactionPlan) -> Int { order.firstIndex(of: operation.kind) ?? 0 }
 
+    /// Whether a commit has an answer for each step. A transfer ends after its reads if the money isn't there.
+    public static func fits(_ result: TransactionResult, _ plan: TransactionPlan) -> Bool {
+        guard result.isCommitted, result.answers.count != plan.steps.count else { return true }
+        return result.answers.count < plan.steps.count && plan.next(after: result.answers, attempt: 0) == nil
+    }
+
     /// `committed`, or `aborted` if the last retry aborted too.
     public static func outcome(of result: TransactionResult) -> String? { result.isCommitted ? "committed" : "aborted" }
 

@@ -91,7 +91,7 @@ where Node.Request == MarkRequest, Node.Response == MarkResponse {
 
     static var takesNotices: Bool { true }
 
-    /// Whether it takes one answer for malformed.
+    /// Whether it passes on one count that no counter can have.
     var misreads = false
 
     init(members: [NodeID], server: NodeID, timeout: UInt64) {
@@ -118,7 +118,7 @@ where Node.Request == MarkRequest, Node.Response == MarkResponse {
         case .response(.count(let count), let id, let server):
             taken[Int(server.rawValue)] += 1
             let isMisread = misreads && id.rawValue == 20
-            end(isMisread ? .indeterminate(.malformedAnswer) : .answered(count), &effects) { $0.request == id }
+            end(.answered(isMisread ? .max : count), &effects) { $0.request == id }
         case .response(.refused, let id, _): end(.failed(.rejected), &effects) { $0.request == id }
         case .unreachable(let lost):
             leave(lost)

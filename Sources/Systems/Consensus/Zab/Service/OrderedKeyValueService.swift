@@ -40,6 +40,10 @@ public enum OrderedKeyValueService: Service {
     public static func note(of operation: KeyValueCommand) -> KeyValueNote { KeyValueNote(operation) }
 
     public static func kind(of operation: KeyValueCommand) -> Int { KeyValueService.kind(of: operation) }
+
+    public static func fits(_ answer: OrderedAnswer, _ note: KeyValueNote) -> Bool {
+        KeyValueService.fits(answer.response, note)
+    }
 }
 
 extension Completion<OrderedAnswer> {
@@ -137,9 +141,6 @@ where Node.Request == OrderedRequest<KeyValueRequest>, Node.Response == OrderedR
     ) {
         switch response {
         case .ordered(let content, let zxid):
-            guard content.refusal != nil || requests[slot].result(of: content) != nil else {
-                return requests.end(slot, .indeterminate(.malformedAnswer), &effects)
-            }
             refusals = 0
             if zxid > lastSeen { lastSeen = zxid }
             requests.end(slot, .answered(OrderedAnswer(content, at: zxid)), &effects)
