@@ -59,7 +59,7 @@ private struct Stranger: OutsideSystem {
     func deploy(_ request: DeploymentRequest) throws -> any Deployment { try Server(request) }
 }
 
-/// The same server, with a driver that answers a deletion as if it were a put.
+/// The same server, with a driver that answers a deletion as if it were a put, and can't read an append's answer.
 private struct Muddler: OutsideSystem {
     typealias ProvidedService = KeyValueService
 
@@ -70,8 +70,9 @@ private struct Muddler: OutsideSystem {
 
         func read(_ input: UnsafeRawBufferPointer) throws -> (completion: Completion<KeyValueResponse>, bytes: Int)? {
             guard let (completion, bytes) = try Stranger.Format().read(input) else { return nil }
-            if case .answered(.integer) = completion { return (.answered(.done), bytes) }
-            return (completion, bytes)
+            guard case .answered(.integer(let number)) = completion else { return (completion, bytes) }
+            guard number <= 1 else { throw OperationError.rejected }
+            return (.answered(.done), bytes)
         }
     }
 
@@ -128,6 +129,13 @@ struct OutsideSystemTests {
     func misfit() async throws {
         let record = try await run("muddler", mix: "get=45,put=45,delete=10", durability: "memory", faults: [])
         #expect(record.allOperations.errors.contains { $0.name == OperationError.malformedAnswer.name })
+        #expect(record.verdict.reason?.contains("didn't fit") == true, "\(record.verdicts)")
+    }
+
+    @Test("an answer that can't be read costs the verdict, though its operation only loses the connection")
+    func unread() async throws {
+        let record = try await run("muddler", mix: "get=49,put=49,append=2", durability: "memory", faults: [])
+        #expect(record.allOperations.errors.map(\.name) == [OperationError.disconnected.name])
         #expect(record.verdict.reason?.contains("didn't fit") == true, "\(record.verdicts)")
     }
 

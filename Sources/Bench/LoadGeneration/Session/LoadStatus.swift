@@ -68,7 +68,7 @@ package struct LoadStatus: Sendable, Codable {
         if !unused.isEmpty {
             warnings.append(
                 "\(unused.joined(separator: ", ")) got no load: the addresses of --connect are the nodes of one "
-                    + "system, and its clients needed only the others")
+                    + "system, and its clients turned only to the others")
         }
         if plan.generators > 1, plan.requests != nil, plan.population != nil {
             warnings.append(
@@ -102,6 +102,7 @@ extension LoadSession {
             issued: load.issued, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers),
-            hasFinalReads: hasFinalReads, malformedAnswers: malformedAnswers, knowsWrites: service.knowsWrites)
+            hasFinalReads: hasFinalReads, malformedAnswers: malformedAnswers + driver.errors.unreadAnswers,
+            knowsWrites: service.knowsWrites)
     }
 }

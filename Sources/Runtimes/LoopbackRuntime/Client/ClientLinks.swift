@@ -197,7 +197,10 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
         do {
             try onAnswers(place, connection, NodeID(UInt32(server)))
         } catch {
-            note("(an answer that fits no request; the connection was given up)", of: server)
+            if !connection.isDismissed {
+                errors.unreadAnswers += 1
+                note("(an answer that fits no request; the connection was given up)", of: server)
+            }
             lose(connection, place, server)
         }
     }

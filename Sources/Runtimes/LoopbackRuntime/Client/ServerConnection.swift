@@ -8,6 +8,8 @@ final class ServerConnection {
     private var awaiting = Fifo<RequestID>()
     var isDirty = false
     var isUp = false
+    /// Whether the server has sent an error in place of serving the connection.
+    private(set) var isDismissed = false
     /// The number of handshake responses still expected.
     private var greetings = 0
     /// Called with an error that answers no request of a client, as when a server takes no more connections.
@@ -61,6 +63,7 @@ final class ServerConnection {
                 return (value, request)
             } else {
                 noteIfError(value)
+                if case .error = value { isDismissed = true }
                 throw .invalidNumber
             }
         }

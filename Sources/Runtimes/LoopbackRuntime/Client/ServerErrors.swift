@@ -14,6 +14,9 @@ public struct ServerErrors: Sendable {
     /// The kinds, in the order in which they first came.
     package private(set) var entries: [Entry] = []
 
+    /// The answers that couldn't be read or had no request. Each has ended its connection.
+    package internal(set) var unreadAnswers = 0
+
     /// No errors.
     public init() {}
 
