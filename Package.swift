@@ -255,8 +255,8 @@ let package = Package(
         .testTarget(
             name: "LockServicesTests",
             dependencies: [
-                "ByteCoding", "Harness", "LoadGeneration", "LockServices", "Locks", "LoopbackRuntime", "Measurement",
-                "ProtocolKit", "RESP", "Records", "Simulation", "Workload",
+                "ByteCoding", "Harness", "KeyValue", "LoadGeneration", "LockServices", "Locks", "LoopbackRuntime",
+                "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Workload",
             ]),
         .testTarget(
             name: "CommitTests",

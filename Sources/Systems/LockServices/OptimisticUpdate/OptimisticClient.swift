@@ -101,28 +101,26 @@ public struct OptimisticClient: ProtocolClient, Sendable {
         _ place: Int, _ completion: Completion<KeyValueResponse>, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {
         switch (updates[place].stage, completion) {
-        case (.reading, .answered(let response)): write(place, over: response, now, &effects)
+        case (.reading, .answered(.value(let value))): write(place, over: value, now, &effects)
+        case (.reading, .answered(.absent)): write(place, over: nil, now, &effects)
+        case (.reading, .answered): end(place, .failed(.malformedAnswer), &effects)
         // A read has no effect.
         case (.reading, .failed(let error)), (.reading, .indeterminate(let error)):
             end(place, .failed(error), &effects)
-        case (.writing(let number), .answered(.integer(1))), (.writing(let number), .answered(.done)):
+        case (.writing(let number), .answered(let response)) where response == (comparesValues ? .integer(1) : .done):
             end(place, .answered(.integer(number)), &effects)
-        case (.writing, .answered): beginAgain(place, now, &effects)
+        case (.writing, .answered(.integer(0))) where comparesValues: beginAgain(place, now, &effects)
+        case (.writing, .answered): end(place, .indeterminate(.malformedAnswer), &effects)
         default: end(place, completion, &effects)
         }
     }
 
     /// Writes the sum if the value is still the one that was read.
     private mutating func write(
-        _ place: Int, over read: KeyValueResponse, _ now: Now, _ effects: inout ClientEffects<Self>
+        _ place: Int, over expected: Bytes?, _ now: Now, _ effects: inout ClientEffects<Self>
     ) {
         guard case .increment(let key, let amount) = updates[place].command else { return }
-        var expected: Bytes?
-        var number = Int64(0)
-        if case .value(let value) = read {
-            guard let held = Int64(value.text) else { return end(place, .failed(.rejected), &effects) }
-            (expected, number) = (value, held)
-        }
+        guard let number = Int64(expected?.text ?? "0") else { return end(place, .failed(.rejected), &effects) }
         let (sum, overflows) = number.addingReportingOverflow(amount)
         guard !overflows else { return end(place, .failed(.rejected), &effects) }
         updates[place].stage = .writing(sum)
