@@ -21,8 +21,10 @@ final class RedisLine {
 
     /// Deletes a key. The server may have closed the kept connection, so that gets a second try.
     func delete(_ key: String) throws {
-        if connection != nil, (try? ask([["DEL", key]])) != nil { return }
-        _ = try ask([["DEL", key]])
+        let first = connection == nil ? nil : try? ask([["DEL", key]])
+        guard case .integer? = try (first ?? ask([["DEL", key]])).first else {
+            throw DeploymentError("the server has refused to delete \(key)")
+        }
     }
 }
 

@@ -47,14 +47,15 @@ extension RedisNodes: SharedServers {
     private var heartbeat: Bytes { Bytes(ownPrefix + SignOfLife.heartbeatName) }
 
     func beat(_ number: Int, _ control: Control) throws {
-        try performSomewhere(.put(key: heartbeat, value: Bytes("\(number)")), control)
+        let outcomes = perform(.put(key: heartbeat, value: Bytes("\(number)")), control)
+        let takers = outcomes.indices.filter { (try? outcomes[$0].get()) != nil }
+        if takers.isEmpty { _ = try outcomes[0].get() }
+        beaten.value.formUnion(takers)
     }
 
-    func removeHeartbeat(_ control: Control) throws { try performSomewhere(.delete(key: heartbeat), control) }
-
-    private func performSomewhere(_ command: KeyValueCommand, _ control: Control) throws {
-        let outcomes = perform(command, control)
-        if outcomes.allSatisfy({ (try? $0.get()) == nil }) { _ = try outcomes[0].get() }
+    func removeHeartbeat(_ control: Control) throws {
+        let outcomes = perform(.delete(key: heartbeat), control)
+        for server in beaten.value { _ = try outcomes[server].get() }
     }
 
     private static func isOwn(_ shape: String) -> Bool {

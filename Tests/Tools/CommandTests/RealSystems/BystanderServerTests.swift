@@ -223,6 +223,23 @@ struct BystanderServerTests {
         }
     }
 
+    @Test("a heartbeat that may not be deleted is reported", arguments: ["redis-lock", "redis-server-lock"])
+    func keptHeartbeat(system: String) async throws {
+        try await OwnServers.with { own in
+            let port = try await own.redis()
+            let client = "redis-cli -p \(port)"
+            let result = try await Command.run(
+                ["run", system, "--connect", "127.0.0.1:\(port)", "--allow-debug", "--duration", "10m"], in: own.folder,
+                shell: """
+                    "$0" "$@" --rate 100 --warm-up 0s & load=$!
+                    until [ "$(\(client) get "$(\(client) keys '*:alive')")" -ge 2 ]; do kill -0 $load || exit; sleep 0.1; done
+                    \(client) acl setuser default -del; kill -INT $load; wait $load
+                    """)
+            result.expect(status: 130, error: "coordbench clean")
+            #expect(try await own.shell("\(client) keys '*:alive'").contains(":alive"))
+        }
+    }
+
     @Test("a suspended run whose data clean has removed has no verdict", arguments: Tier.sample(1, of: redisClients))
     func suspended(client: String) async throws {
         try await OwnServers.with { own in
