@@ -65,7 +65,7 @@ enum ComparisonPrinting {
         case .json: try Terminal.write(String(decoding: try result.encoded(), as: UTF8.self))
         case nil: try Terminal.write(ComparisonReport.text(of: result, in: Terminal.style), isStyled: true)
         }
-        Terminal.note(report.map { "report: \($0)" } ?? "nothing was measured, and nothing was written")
+        Terminal.note(report.map { "report: \($0)" } ?? "nothing was measured, so no results were saved")
         if let failure { throw failure }
         let status = isInterrupted && result.verdict != .violated ? .interrupted : ExitStatus(result.verdict)
         if status != .done { throw EndedWith(status: status) }

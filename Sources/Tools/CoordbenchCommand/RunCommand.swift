@@ -203,7 +203,7 @@ struct RunCommand: ParsableCommand {
         let report = outcome.results.records.isEmpty ? nil : try Report.write(outcome.results, to: folder)
         if let format {
             try Terminal.write(outcome.results, format: format)
-        } else if report != nil || outcome.failure == nil {
+        } else if report != nil || (outcome.failure == nil && !outcome.isInterrupted) {
             try Terminal.write(summaryOf: outcome.results, in: folder, withDetails: details)
         }
         Terminal.warn(outcome.results.records.flatMap(\.warnings))
@@ -218,7 +218,7 @@ struct RunCommand: ParsableCommand {
                 Terminal.remark("trial \(record.plan.number) is not valid: \(note)")
             }
         }
-        Terminal.note(report.map { "report: \($0)" } ?? "nothing was measured, and nothing was written")
+        Terminal.note(report.map { "report: \($0)" } ?? "nothing was measured, so no results were saved")
         if outcome.isInterrupted || outcome.failure != nil, report != nil,
             !outcome.results.records.contains(where: \.plan.isDrill)
         {

@@ -130,6 +130,13 @@ struct ReadingTests {
         #expect(Doubts.sentences(for: Self.results([record])).first?.text.hasSuffix("relied upon: errors.") == true)
     }
 
+    @Test("an interrupted trial says how long it measured")
+    func stoppedEarly() {
+        var record = Fixtures.raft
+        (record.isInterrupted, record.windowNanoseconds) = (true, 354_000_000)
+        #expect(Doubts.sentences(for: Self.results([record])).contains { $0.text.hasSuffix("for only 354 ms.") })
+    }
+
     @Test("the report begins with the violations")
     func violations() {
         let sentences = Answers(Fixtures.results).summary

@@ -47,7 +47,7 @@ public enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
         case .cannotWrite(let path, let reason):
             "can't write \(path): \(reason); free some space or choose another folder"
         case .cutOff(let path, let trials, let planned):
-            "the run in \(path) was cut off \(trials < planned ? "after \(trials) of \(planned) trials" : "in its last trials"); "
+            "the run in \(path) was cut off \(trials < planned ? "after \(trials) of \(planned) trials" : "before its end"); "
                 + "resume it, or run it again into another folder to keep these"
         case .trialMissing(let path): "the trial \(path) is listed in run.json but is missing"
         }

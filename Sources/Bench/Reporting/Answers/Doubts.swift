@@ -71,6 +71,16 @@ enum Doubts {
                 return Sentence(
                     topic: "Incomplete", text: "The drill was cut off, so see to your servers.", tone: .doubt)
             }
+            + shortWindows(results.records)
+    }
+
+    /// A heading states the planned length, which an interrupted trial didn't reach.
+    private static func shortWindows(_ records: [TrialRecord]) -> [Sentence] {
+        records.filter { $0.isInterrupted && $0.windowNanoseconds < $0.plan.windowNanoseconds }.prefix(3).map {
+            let trial = records.count == 1 ? "The trial" : "Trial \($0.plan.number)"
+            let length = HumanUnits.duration(Double($0.windowNanoseconds))
+            return Sentence(topic: "Stopped early", text: "\(trial) measured for only \(length).", tone: .doubt)
+        }
     }
 
     private static func doubt(_ text: String) -> Sentence { Sentence(topic: "In doubt", text: text, tone: .doubt) }
