@@ -134,7 +134,8 @@ struct ReadingTests {
     func stoppedEarly() {
         var record = Fixtures.raft
         (record.isInterrupted, record.windowNanoseconds) = (true, 354_000_000)
-        #expect(Doubts.sentences(for: Self.results([record])).contains { $0.text.hasSuffix("for only 354 ms.") })
+        let results = Self.results([record], problems: [.cutOff(path: "example", trials: 1, planned: 1)])
+        #expect(Doubts.incomplete(results).map { $0.text.hasSuffix("for only 354 ms.") } == [true])
     }
 
     @Test("a few failures among many answers aren't called an outage", arguments: [false, true])

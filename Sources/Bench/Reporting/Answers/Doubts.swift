@@ -65,22 +65,22 @@ enum Doubts {
             return Sentence(topic: "Missing", text: "\(trials) of \(variant) could not be run: \(cause).", tone: .doubt)
         }
             + problems.map { problem in
-                guard case .cutOff = problem, results.records.contains(where: \.plan.isDrill) else {
+                guard case .cutOff = problem else {
                     return Sentence(topic: "Incomplete", text: "\(problem).", tone: .doubt)
                 }
-                return Sentence(
-                    topic: "Incomplete", text: "The drill was cut off, so see to your servers.", tone: .doubt)
+                let isDrill = results.records.contains(where: \.plan.isDrill)
+                let text = isDrill ? "The drill was cut off, so see to your servers." : "\(problem)."
+                return Sentence(topic: "Incomplete", text: text + shortWindow(in: results.records), tone: .doubt)
             }
-            + shortWindows(results.records)
     }
 
     /// A heading states the planned length, which an interrupted trial didn't reach.
-    private static func shortWindows(_ records: [TrialRecord]) -> [Sentence] {
-        records.filter { $0.isInterrupted && $0.windowNanoseconds < $0.plan.windowNanoseconds }.prefix(3).map {
-            let trial = records.count == 1 ? "The trial" : "Trial \($0.plan.number)"
-            let length = HumanUnits.duration(Double($0.windowNanoseconds))
-            return Sentence(topic: "Stopped early", text: "\(trial) measured for only \(length).", tone: .doubt)
-        }
+    private static func shortWindow(in records: [TrialRecord]) -> String {
+        let short = records.filter { $0.isInterrupted && $0.windowNanoseconds < $0.plan.windowNanoseconds }
+        guard let longest = short.map(\.windowNanoseconds).max() else { return "" }
+        let length = HumanUnits.duration(Double(longest))
+        guard short.count == 1 else { return " \(short.count) trials measured for at most \(length)." }
+        return " \(records.count == 1 ? "The trial" : "Trial \(short[0].plan.number)") measured for only \(length)."
     }
 
     private static func doubt(_ text: String) -> Sentence { Sentence(topic: "In doubt", text: text, tone: .doubt) }
