@@ -37,15 +37,31 @@ struct HeartbeatTests {
 
     @Test("one that can't be deleted is reported", arguments: [false, true])
     func left(isRefused: Bool) async throws {
-        let isLeft = try await onThread {
+        let cause = try await onThread {
             let servers = Servers()
             servers.refusesRemoval = isRefused
             let watch = HarmWatch(servers) {}
             servers.beaten.wait()
             watch.stop()
-            return watch.leavesHeartbeat
+            return watch.whyHeartbeatIsLeft
         }
-        #expect(isLeft == isRefused)
+        #expect(cause == (isRefused ? "refused" : nil))
+    }
+
+    @Test("a failed deletion counts on a server that may have taken a beat, and on no other")
+    func holders() throws {
+        typealias Write = Result<Void, RedisLine.WriteFailure>
+        var holders = HeartbeatHolders()
+        let beats: [Write] = [.failure(.unsent), .success(()), .failure(.refused), .failure(.unanswered)]
+        try holders.note(beats) { $0 == .unanswered }
+        let keepers = beats.indices.compactMap { failing in
+            holders.keeper(after: beats.indices.map { $0 == failing ? Write.failure(.refused) : .success(()) })?.place
+        }
+        #expect(keepers == [1, 3])
+        #expect(throws: RedisLine.WriteFailure.unanswered) {
+            try holders.note([Write.failure(.unanswered)]) { $0 == .unanswered }
+        }
+        #expect(holders.keeper(after: [Write](repeating: .failure(.refused), count: 4))?.place == 0)
     }
 
     @Test("a trial that was suspended before its first beat may have been swept")

@@ -5,6 +5,8 @@ import RESP
 
 /// A blocking connection to a server of the Redis protocol that is made when needed, and again after a failure.
 final class RedisLine {
+    enum WriteFailure: Error { case unsent, refused, unanswered }
+
     private let socket: SocketAddress
     private var connection: ControlConnection?
 
@@ -19,11 +21,18 @@ final class RedisLine {
         return answers
     }
 
+    func set(_ key: String, to value: String) -> Result<Void, WriteFailure> {
+        if connection == nil { connection = try? ControlConnection(to: socket) }
+        guard connection != nil else { return .failure(.unsent) }
+        guard let answers = try? ask([["SET", key, value]]) else { return .failure(.unanswered) }
+        return answers == [.simple("OK")] ? .success(()) : .failure(.refused)
+    }
+
     /// Deletes a key. The server may have closed the kept connection, so that gets a second try.
     func delete(_ key: String) throws {
         let first = connection == nil ? nil : try? ask([["DEL", key]])
         guard case .integer? = try (first ?? ask([["DEL", key]])).first else {
-            throw DeploymentError("the server has refused to delete \(key)")
+            throw DeploymentError("\(socket) has refused to delete it")
         }
     }
 }

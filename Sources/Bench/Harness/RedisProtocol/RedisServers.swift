@@ -15,8 +15,8 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
     private var rooms: [RedisRoom] = []
     /// The connections to the servers that are Redis and have other users.
     private var lines: [RedisLine] = []
-    /// The places in `lines` of the servers that have taken a heartbeat.
-    private var beaten: Set<Int> = []
+    /// Its places are those in `lines`.
+    private var holders = HeartbeatHolders()
     private lazy var poll = InfoPoll(addresses, request.environment.interruption)
     private var lastUsage: [MemberUsage?] = []
     /// The servers that were found to have exited or restarted.
@@ -82,10 +82,7 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
     private var heartbeat: String { (request.plan.workload.keyPrefix ?? "") + SignOfLife.heartbeatName }
 
     func beat(_ number: Int) throws {
-        let answers = lines.map { try? $0.ask([["SET", heartbeat, "\(number)"]]) }
-        let takers = answers.indices.filter { answers[$0] == [.simple("OK")] }
-        guard !takers.isEmpty else { throw DeploymentError("no server has taken the heartbeat") }
-        beaten.formUnion(takers)
+        try holders.note(lines.map { $0.set(heartbeat, to: "\(number)") }) { $0 == .unanswered }
     }
 
     func lacksHeartbeat() throws -> Bool { try lines.allSatisfy { try $0.ask([["GET", heartbeat]]) == [.null] } }
@@ -94,7 +91,7 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
 
     func removeHeartbeat() throws {
         let outcomes = lines.map { line in Result { try line.delete(heartbeat) } }
-        for place in beaten { try outcomes[place].get() }
+        if let (_, failure) = holders.keeper(after: outcomes) { throw failure }
     }
 
     func usage() -> [MemberUsage?] {

@@ -142,8 +142,9 @@ final class ClusterTrial {
         guard let shared, let servers = deployment.abilities.shared else { return nil }
         do {
             try servers.finishRemoval()
-            return shared.watch.leavesHeartbeat
-                ? "this run's heartbeat key may be left; this removes it: \(shared.cleaningCommand)" : nil
+            return shared.watch.whyHeartbeatIsLeft.map {
+                "this run's heartbeat key may be left (\($0)); this removes it: \(shared.cleaningCommand)"
+            }
         } catch {
             return "the load's data may be left (\(error)); this removes it: \(shared.cleaningCommand)"
         }

@@ -12,7 +12,7 @@ final class HarmWatch: Sendable {
     private let isStopped = DispatchSemaphore(value: 0)
     private let state = Mutex<(danger: String?, mayStop: Bool)>((nil, true))
     private let isSwept = Atomic(false)
-    private let isLeft = Atomic(false)
+    private let failedRemoval = Mutex<String?>(nil)
 
     /// - Parameter stopLoad: runs once, on the watch's thread.
     init(_ servers: any SharedDeployment, stopLoad: @escaping @Sendable () -> Void) {
@@ -26,7 +26,11 @@ final class HarmWatch: Sendable {
             }
             heartbeat.look(at: servers, at: MonotonicClock.wall())
             isSwept.store(heartbeat.wasRemoved, ordering: .releasing)
-            if heartbeat.count > 0, (try? servers.removeHeartbeat()) == nil { isLeft.store(true, ordering: .releasing) }
+            do {
+                if heartbeat.count > 0 { try servers.removeHeartbeat() }
+            } catch {
+                failedRemoval.withLock { $0 = "\(error)" }
+            }
         }
     }
 
@@ -42,8 +46,8 @@ final class HarmWatch: Sendable {
     /// Why the load was stopped; nil if it wasn't.
     var danger: String? { state.withLock { $0.danger } }
 
-    /// Whether the heartbeat couldn't be deleted. The watch must have stopped.
-    var leavesHeartbeat: Bool { isLeft.load(ordering: .acquiring) }
+    /// Why the heartbeat couldn't be deleted; nil if it is gone. The watch must have stopped.
+    var whyHeartbeatIsLeft: String? { failedRemoval.withLock { $0 } }
 
     /// Goes on with the heartbeat alone, since the load writes no more.
     func endLooking() { state.withLock { $0.mayStop = false } }

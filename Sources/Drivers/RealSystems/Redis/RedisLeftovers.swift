@@ -48,14 +48,14 @@ extension RedisNodes: SharedServers {
 
     func beat(_ number: Int, _ control: Control) throws {
         let outcomes = perform(.put(key: heartbeat, value: Bytes("\(number)")), control)
-        let takers = outcomes.indices.filter { (try? outcomes[$0].get()) != nil }
-        if takers.isEmpty { _ = try outcomes[0].get() }
-        beaten.value.formUnion(takers)
+        try heartbeatHolders.value.note(outcomes) { $0.isUnknown }
     }
 
     func removeHeartbeat(_ control: Control) throws {
         let outcomes = perform(.delete(key: heartbeat), control)
-        for server in beaten.value { _ = try outcomes[server].get() }
+        guard let (server, failure) = heartbeatHolders.value.keeper(after: outcomes) else { return }
+        let name = topology.value.mode == .independent ? "\(endpoints[server].address): " : ""
+        throw DeploymentError(name + Printable.line(String(failure.text.prefix(200))))
     }
 
     private static func isOwn(_ shape: String) -> Bool {

@@ -35,8 +35,8 @@ final class RedisNodes: ServerGroup {
     private let allowsEviction: Bool
     /// The watches over the memory of running primaries.
     let rooms = Guarded<[WatchedRoom]>([])
-    /// The independent servers that have taken a heartbeat, or 0 for the primary.
-    let beaten = Guarded<Set<Int>>([])
+    /// Its places are those of independent servers, or 0 for the primary.
+    let heartbeatHolders = Guarded(HeartbeatHolders())
     /// Whether a primary was replaced during the trial.
     let hasFailedOver = Guarded(false)
     /// The primary that the Sentinels named for the final reads; nil if they didn't agree on one.

@@ -223,19 +223,24 @@ struct BystanderServerTests {
         }
     }
 
-    @Test("a heartbeat that may not be deleted is reported", arguments: ["redis-lock", "redis-server-lock"])
-    func keptHeartbeat(system: String) async throws {
+    @Test(
+        "a heartbeat that one server keeps is reported",
+        arguments: [("redis-lock", 1), ("redis-server-lock", 1), ("redis-server-redlock", 3)])
+    func keptHeartbeat(system: String, servers: Int) async throws {
         try await OwnServers.with { own in
-            let port = try await own.redis()
-            let client = "redis-cli -p \(port)"
+            var ports: [UInt16] = []
+            for _ in 0..<servers { ports.append(try await own.redis()) }
+            let client = "redis-cli -p \(ports[servers - 1])"
+            let addresses = ports.flatMap { ["--connect", "127.0.0.1:\($0)"] }
+            // The names of locks end in a digit.
             let result = try await Command.run(
-                ["run", system, "--connect", "127.0.0.1:\(port)", "--allow-debug", "--duration", "10m"], in: own.folder,
+                ["run", system, "--allow-debug", "--duration", "10m"] + addresses, in: own.folder,
                 shell: """
                     "$0" "$@" --rate 100 --warm-up 0s & load=$!
                     until [ "$(\(client) get "$(\(client) keys '*:alive')")" -ge 2 ]; do kill -0 $load || exit; sleep 0.1; done
-                    \(client) acl setuser default -del; kill -INT $load; wait $load
+                    \(client) acl setuser default -del '(+del ~*[0-9])'; kill -INT $load; wait $load
                     """)
-            result.expect(status: 130, error: "coordbench clean")
+            result.expect(status: 130, error: "heartbeat key may be left")
             #expect(try await own.shell("\(client) keys '*:alive'").contains(":alive"))
         }
     }
