@@ -11,6 +11,8 @@ package struct ResolvedSystem: Sendable {
     /// One of our systems, or the one whose clients load servers of the Redis protocol; nil for all others.
     let own: (any ClusterSystem)?
     let outside: (any OutsideSystem)?
+    /// The system that can search a trial's running servers; nil without one, or without such a trial.
+    fileprivate(set) var sweepable: (any SweepableSystem)?
 
     /// - Throws: `OptionError` if the system refuses the options.
     package init(_ entry: CatalogueEntry, _ variant: Variant) throws(OptionError) {
@@ -92,7 +94,9 @@ extension SystemCatalogue {
     /// - Throws: ``CatalogueError``, or `OptionError`.
     package func resolve(_ trial: PlannedTrial) throws -> ResolvedSystem {
         let variant = try trial.pacedVariant()
-        return try ResolvedSystem(entry(named: trial.systemFile ?? variant.system), variant)
+        var system = try ResolvedSystem(entry(named: trial.systemFile ?? variant.system), variant)
+        if !trial.connect.isEmpty { system.sweepable = try sweepable(for: system) }
+        return system
     }
 
     /// Runs one trial; nil if it was stopped before it had measured anything.

@@ -27,7 +27,7 @@ package struct HealthCheck {
     package init(
         _ trial: PlannedTrial, catalogue: SystemCatalogue, passwords: ServerPasswords, interruption: Interruption
     ) throws {
-        guard trial.systemFile == nil, let own = try catalogue.sweepableSystem(for: trial),
+        guard trial.systemFile == nil, let own = try catalogue.resolve(trial).sweepable,
             let system = own as? any InspectableSystem
         else {
             throw ScenarioError("the servers of \(trial.variant) can't be examined", at: .commandLine("--connect"))

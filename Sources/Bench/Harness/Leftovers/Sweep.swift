@@ -33,7 +33,7 @@ package struct Sweep {
     package init(
         _ trial: PlannedTrial, catalogue: SystemCatalogue, passwords: ServerPasswords, interruption: Interruption
     ) throws {
-        guard let system = try catalogue.sweepableSystem(for: trial) else {
+        guard let system = try catalogue.resolve(trial).sweepable else {
             throw ScenarioError("clean can't search the servers of \(trial.variant)", at: .commandLine("--connect"))
         }
         let environment = try TrialEnvironment(ofRunningServers: passwords, interruption: interruption)
@@ -75,10 +75,21 @@ package struct Sweep {
     }
 }
 
+extension SweepableSystem {
+    /// Removes the data of a trial that has ended, wherever among its servers that is now.
+    func removeData(of request: DeploymentRequest, prefix: String) throws {
+        let sweeper = try sweeper(request)
+        var survey = LeftoverSurvey(start: prefix)
+        try sweeper.search(&survey)
+        try sweeper.remove(prefix)
+        if let omission = sweeper.omission { throw DeploymentError(omission) }
+    }
+}
+
 extension SystemCatalogue {
-    /// The system that can search a trial's servers: its own, or for the Redis protocol the one that is Redis itself.
-    func sweepableSystem(for trial: PlannedTrial) throws -> (any SweepableSystem)? {
-        if let own = try resolve(trial).outside { return own.sweepable }
+    /// The system that can search a system's servers: its own, or for the Redis protocol the one that is Redis itself.
+    func sweepable(for system: ResolvedSystem) throws -> (any SweepableSystem)? {
+        if let own = system.outside { return own.sweepable }
         let redis = entries.compactMap(\.client).first { $0.plainRedis != nil }
         return try redis?.outside?.make(VariantOptions()) as? any SweepableSystem
     }

@@ -89,6 +89,10 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
 
     func finishRemoval() {}
 
+    func hasLostPrimary(after errors: [String]) -> Bool {
+        addresses.count > 1 && errors.contains { $0.hasPrefix("READONLY") }
+    }
+
     func removeHeartbeat() throws {
         let outcomes = lines.map { line in Result { try line.delete(heartbeat) } }
         if let (_, failure) = holders.keeper(after: outcomes) { throw failure }

@@ -26,6 +26,7 @@ final class ClusterTrial {
     private let handle: LoadHandle
     /// The watch over servers that others use too, and the command that cleans them; nil for other servers.
     private var shared: (watch: HarmWatch, cleaningCommand: String)?
+    private let sweepable: (any SweepableSystem)?
     private var leaders: (watch: LeaderWatch, changes: [DisruptionRecord.LeaderChange])?
     /// The length of the window before the current stretch, in nanoseconds.
     private var measuredNanoseconds: UInt64
@@ -60,6 +61,7 @@ final class ClusterTrial {
         if isForeign { plan.workload.keyPrefix = RunPrefix.drawn(behind: planned.workload.keyPrefix) }
         self.plan = plan
         self.environment = environment
+        sweepable = system.sweepable
         folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
         let trace = try TraceFile.trace(of: plan)
         figures = earlier
@@ -133,9 +135,21 @@ final class ClusterTrial {
         shared?.watch.stop()
         leaders?.watch.stop()
         defer { environment.interruption.setLastWords(nil, about: prefix) }
-        guard deployment.removesData else { return deleteKeys() ?? finishRemoval() }
+        guard deployment.removesData else {
+            let left = deleteKeys() ?? finishRemoval()
+            return left == nil || sweepAfterFailover() ? nil : left
+        }
         load.ask(.stopClients)
         return deployment.removeData().map { $0 + (shared.map { "; this removes it: \($0.cleaningCommand)" } ?? "") }
+    }
+
+    /// Removes the data as `coordbench clean` would, if the clients have missed a failover. Returns whether it is gone.
+    private func sweepAfterFailover() -> Bool {
+        guard let servers = deployment.abilities.shared, let sweepable,
+            servers.hasLostPrimary(after: load.status().serverErrors.map(\.text))
+        else { return false }
+        let request = DeploymentRequest(plan: plan, folder: folder, environment: environment)
+        return (try? sweepable.removeData(of: request, prefix: prefix)) != nil
     }
 
     private func finishRemoval() -> String? {

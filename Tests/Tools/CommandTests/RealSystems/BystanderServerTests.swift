@@ -273,6 +273,32 @@ struct BystanderServerTests {
         }
     }
 
+    @Test("the keys are removed after a failover that the plain client doesn't follow")
+    func plainFailover() async throws {
+        try await OwnServers.with { own in
+            let old = try await redis(own, "--repl-diskless-sync-delay 0").port
+            let new = try await redis(own, "--replicaof 127.0.0.1 \(old)").port
+            try await own.shell("until redis-cli -p \(old) info | grep -q state=online; do sleep 0.1; done")
+            try await own.shell("redis-cli -e -p \(old) set customer:1 Ann")
+            let result = try await Command.run(
+                [], in: own.folder,
+                shell: """
+                    "$0" run --connect 127.0.0.1:\(old) --connect 127.0.0.1:\(new) --rate 100 --key-count 20 \
+                    --duration 10m --warm-up 0s --allow-debug & load=$!
+                    await() { until eval "$1"; do kill -0 $load || exit; sleep 0.1; done; }
+                    await "redis-cli -p \(new) keys '*:alive' | grep -q ."
+                    redis-cli -p \(old) failover
+                    await 'redis-cli -p \(new) role | grep -qx master'
+                    await 'redis-cli -p \(old) info errorstats | grep -q READONLY'
+                    kill -INT $load; wait $load
+                    """)
+            #expect(
+                result.status == 130 && !result.errors.contains("could not all be removed"), "\(result.testDescription)"
+            )
+            #expect(try await own.shell("redis-cli -p \(new) keys '*'") == "customer:1", "\(result.testDescription)")
+        }
+    }
+
     private func interruptInFailover(_ own: OwnServers, at sentinel: UInt16, ledBy leading: UInt16, to new: UInt16)
         async throws
     {
