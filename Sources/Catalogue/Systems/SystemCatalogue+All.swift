@@ -81,6 +81,7 @@ extension SystemNotes {
             time are unknown.
             """,
             "Several addresses are the nodes of one system. To compare two servers, run each.",
+            "A replica among them gets no load, also after it has become the primary.",
         ],
         verdict: [
             """

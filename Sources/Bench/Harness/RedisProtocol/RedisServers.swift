@@ -8,16 +8,20 @@ import UserText
 final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` and `lines` belong to the harm watch
     /// Where the load goes. If a single server redirects writes, that is the redirection's target.
     private(set) var addresses: [SocketAddress] = []
+    /// All servers, also the replicas that get no load.
+    private var watched: [SocketAddress] = []
+    /// The plan's names of `addresses`.
+    private var names: [String] = []
     private let request: DeploymentRequest
     private let started: StartedServer?
     private var warnings: [String] = []
     private var evictions: [EvictionWatch] = []
     private var rooms: [RedisRoom] = []
-    /// The connections to the servers that are Redis and have other users.
+    /// The connections to the servers that get load, are Redis and have other users.
     private var lines: [RedisLine] = []
     /// Its places are those in `lines`.
     private var holders = HeartbeatHolders()
-    private lazy var poll = InfoPoll(addresses, request.environment.interruption)
+    private lazy var poll = InfoPoll(watched, request.environment.interruption)
     private var lastUsage: [MemberUsage?] = []
     /// The servers that were found to have exited or restarted.
     private let lost = Mutex<[NodeIncident]>([])
@@ -31,8 +35,12 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
         }
         let texts = started.map { ["\($0.address)"] } ?? request.plan.connect
         var addressOfRun: [String: String] = [:]
-        for text in texts {
-            let probe = try ServerProbe(text, environment.passwords)
+        let probes = try texts.map { try ServerProbe($0, environment.passwords) }
+        // A client that loses its connection turns to the next server. On a replica it would read old values, which would
+        // pass for a violation. A lock's clients need each of their servers.
+        let skipsReplicas = request.plan.family != .locks && probes.contains { !$0.state.isReplica }
+        for (text, probe) in zip(texts, probes) {
+            let getsLoad = !(skipsReplicas && probe.state.isReplica)
             try probe.state.checkFit(request.plan, leavesSpare: false)
             if let run = probe.state.run, let other = addressOfRun.updateValue(text, forKey: run) {
                 throw TrialError.sameServer(first: other, second: text)
@@ -45,15 +53,18 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
                 warnings.append("\(probe.socket) sends writers to \(elsewhere), which was measured instead")
             }
             // A server that was started for this trial has no other users.
-            if started == nil { try protect(loaded) }
+            if started == nil { try protect(loaded, getsLoad: getsLoad) }
             if let watch = EvictionWatch(loaded, environment.interruption) { evictions.append(watch) }
+            watched.append(elsewhere ?? probe.socket)
+            guard getsLoad else { continue }
             addresses.append(elsewhere ?? probe.socket)
+            names.append(text)
         }
         // A restart before the first window loses data too.
         _ = usage()
     }
 
-    private func protect(_ probe: ServerProbe) throws {
+    private func protect(_ probe: ServerProbe, getsLoad: Bool) throws {
         let (state, plan) = (probe.state, request.plan)
         try state.check(plan, allowsEviction: request.allowsEviction)
         guard state.hidesFacts || ServerIdentity.names.contains(ServerIdentity(facts: state.facts)?.system ?? "") else {
@@ -62,16 +73,19 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
         let line = RedisLine(probe.socket)
         let keys = (0..<RedisRoom.keysNeeded).map { "\(plan.workload.keyPrefix ?? "")room\($0)" }
         rooms.append(try RedisRoom(state, plan, allowsEviction: request.allowsEviction, keys: keys, ask: line.ask))
-        lines.append(line)
+        if getsLoad { lines.append(line) }
     }
+
+    private var skipsReplicas: Bool { addresses.count < watched.count }
 
     /// Servers that `coordbench clean` can't search aren't looked after either.
     private var isSweepable: Bool { !lines.isEmpty }
 
     var abilities: DeploymentAbilities {
         var abilities = DeploymentAbilities(shared: isSweepable ? self : nil)
+        if skipsReplicas { abilities.presentAddresses = names }
         // Among several servers of any kind, the first needn't lead.
-        if addresses.count == 1, case let only = addresses[0], only.port != 0 {
+        if watched.count == 1, case let only = addresses[0], only.port != 0 {
             abilities.findLeaders = { [SeenLeader(identity: "", address: (only.host, only.port))] }
         }
         return abilities

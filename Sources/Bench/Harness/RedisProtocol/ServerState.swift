@@ -20,6 +20,8 @@ package struct ServerState: Sendable {
     var notifiedEvents: Set<String> = []
     /// Whether it is a node of a Redis Cluster that spreads keys over several nodes.
     var isSharded = false
+    /// Whether it copies a primary, and so may answer reads with old values.
+    var isReplica = false
 
     package init(address: String, facts: [String: String] = [:]) { (self.address, self.facts) = (address, facts) }
 

@@ -20,6 +20,7 @@ extension SystemNotes {
             With `--connect`, a load creates keys under its prefix. The scripts of `cas` and of locks stay in the \
             script cache.
             """,
+            "Without Sentinel or a cluster, the load stays with the primary that it found, also after a failover.",
             "Give the addresses of all Sentinels. Otherwise each block waits 2.5 s for news of a failover.",
             """
             A restricted login on Sentinels needs `+sentinel|get-master-addr-by-name +sentinel|master \

@@ -273,28 +273,59 @@ struct BystanderServerTests {
         }
     }
 
-    @Test("the keys are removed after a failover that the plain client doesn't follow")
-    func plainFailover() async throws {
+    /// Runs a load on a primary and its replica, and interrupts it after a script.
+    private func onPair(
+        _ own: OwnServers, _ system: String = "", flags: String = "", script: (_ old: UInt16, _ new: UInt16) -> String
+    ) async throws -> (result: Command.Result, new: UInt16) {
+        let old = try await redis(own, "--repl-diskless-sync-delay 0 \(flags)").port
+        let new = try await redis(own, "--replicaof 127.0.0.1 \(old) \(flags)").port
+        try await own.shell("until redis-cli -p \(old) role | grep -qx \(new); do sleep 0.1; done")
+        try await own.shell("redis-cli -e -p \(old) set customer:1 Ann")
+        let result = try await Command.run(
+            [], in: own.folder,
+            shell: """
+                "$0" run \(system) --connect 127.0.0.1:\(old) --connect 127.0.0.1:\(new) --rate 100 --key-count 20 \
+                --duration 10m --warm-up 0s --allow-debug & load=$!
+                await() { until eval "$1"; do kill -0 $load || exit; sleep 0.1; done; }
+                beats() { redis-cli -p \(new) get "$(redis-cli -p \(new) keys '*:alive')"; }
+                await '[ "0$(beats)" -ge 2 ]'
+                \(script(old, new))
+                kill -INT $load; wait $load
+                """)
+        #expect(result.status == 130, "\(result.testDescription)")
+        return (result, new)
+    }
+
+    @Test("a client that loses its connection doesn't read from a replica", arguments: [false, true])
+    func replicaGetsNoLoad(hidesFacts: Bool) async throws {
         try await OwnServers.with { own in
-            let old = try await redis(own, "--repl-diskless-sync-delay 0").port
-            let new = try await redis(own, "--replicaof 127.0.0.1 \(old)").port
-            try await own.shell("until redis-cli -p \(old) info | grep -q state=online; do sleep 0.1; done")
-            try await own.shell("redis-cli -e -p \(old) set customer:1 Ann")
-            let result = try await Command.run(
-                [], in: own.folder,
-                shell: """
-                    "$0" run --connect 127.0.0.1:\(old) --connect 127.0.0.1:\(new) --rate 100 --key-count 20 \
-                    --duration 10m --warm-up 0s --allow-debug & load=$!
-                    await() { until eval "$1"; do kill -0 $load || exit; sleep 0.1; done; }
-                    await "redis-cli -p \(new) keys '*:alive' | grep -q ."
-                    redis-cli -p \(old) failover
-                    await 'redis-cli -p \(new) role | grep -qx master'
-                    await 'redis-cli -p \(old) info errorstats | grep -q READONLY'
-                    kill -INT $load; wait $load
-                    """)
+            let user = hidesFacts ? "--user default on nopass allkeys allcommands -info" : ""
+            let (result, _) = try await onPair(own, flags: user) { old, new in
+                """
+                redis-cli -p \(old) client kill type normal; next=$(($(beats) + 2))
+                await '[ "0$(beats)" -ge $next ]'
+                echo "on the replica: $(redis-cli -p \(new) client list type normal | grep -c 'cmd=[gs]et ')."
+                """
+            }
             #expect(
-                result.status == 130 && !result.errors.contains("could not all be removed"), "\(result.testDescription)"
-            )
+                result.output.contains("on the replica: 0.") && !result.output.contains("READONLY"),
+                "\(result.testDescription)")
+        }
+    }
+
+    @Test(
+        "the keys are removed after a failover that the clients don't follow",
+        arguments: Tier.sample(2, of: ["", "'redis[mode=single]'", "redis-server-lock"]))
+    func plainFailover(system: String) async throws {
+        try await OwnServers.with { own in
+            let (result, new) = try await onPair(own, system) { old, new in
+                """
+                redis-cli -p \(old) failover
+                await 'redis-cli -p \(new) role | grep -qx master'
+                await 'redis-cli -p \(old) info errorstats | grep -q READONLY'
+                """
+            }
+            #expect(!result.errors.contains("warning: the keys"), "\(result.testDescription)")
             #expect(try await own.shell("redis-cli -p \(new) keys '*'") == "customer:1", "\(result.testDescription)")
         }
     }
