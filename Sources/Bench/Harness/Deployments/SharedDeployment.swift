@@ -12,10 +12,10 @@ package protocol SharedDeployment: Deployment {
     func removeHeartbeat() throws
     /// Removes what the load's clients have missed, after they have deleted key by key.
     func finishRemoval() throws
-    /// Whether the servers' errors show that the load's clients stay with a server which another has replaced.
-    func hasLostPrimary(after errors: [String]) -> Bool
+    /// Whether another of the servers may take the primary's place without the load's clients following it.
+    var mayFailOverUnfollowed: Bool { get }
 }
 
 extension SharedDeployment {
-    package func hasLostPrimary(after errors: [String]) -> Bool { false }
+    package var mayFailOverUnfollowed: Bool { false }
 }

@@ -77,12 +77,20 @@ package struct Sweep {
 
 extension SweepableSystem {
     /// Removes the data of a trial that has ended, wherever among its servers that is now.
-    func removeData(of request: DeploymentRequest, prefix: String) throws {
-        let sweeper = try sweeper(request)
-        var survey = LeftoverSurvey(start: prefix)
-        try sweeper.search(&survey)
-        try sweeper.remove(prefix)
-        if let omission = sweeper.omission { throw DeploymentError(omission) }
+    ///
+    /// - Returns: whether none of them can still have any.
+    func removeData(of request: DeploymentRequest, prefix: String) -> Bool {
+        func remove(from addresses: [String]) throws {
+            let sweeper = try sweeper(request.connecting(to: addresses))
+            var survey = LeftoverSurvey(start: prefix)
+            try sweeper.search(&survey)
+            try sweeper.remove(prefix)
+            if let omission = sweeper.omission { throw DeploymentError(omission) }
+        }
+        if (try? remove(from: request.plan.connect)) != nil { return true }
+        // The former primary may be down.
+        for address in request.plan.connect { try? remove(from: [address]) }
+        return false
     }
 }
 

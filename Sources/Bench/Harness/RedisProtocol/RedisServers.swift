@@ -103,9 +103,7 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
 
     func finishRemoval() {}
 
-    func hasLostPrimary(after errors: [String]) -> Bool {
-        addresses.count > 1 && errors.contains { $0.hasPrefix("READONLY") }
-    }
+    var mayFailOverUnfollowed: Bool { skipsReplicas }
 
     func removeHeartbeat() throws {
         let outcomes = lines.map { line in Result { try line.delete(heartbeat) } }
@@ -149,6 +147,9 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
         guard started == nil, let address = try? ServerAddress(parsing: request.plan.connect[0]) else { return nil }
         if errors.contains(where: { $0.hasSuffix("serves only GET and SET") }) {
             return "it has no command that deletes"
+        }
+        if errors.contains(where: { $0.hasPrefix("READONLY") }) {
+            return "it is a replica now, so use its primary's address"
         }
         let client = ShellText.text(of: ["redis-cli", "-c"] + address.clientArguments)
         let denial = errors.last { $0.hasPrefix("NOPERM") }

@@ -26,7 +26,8 @@ final class ClusterTrial {
     private let handle: LoadHandle
     /// The watch over servers that others use too, and the command that cleans them; nil for other servers.
     private var shared: (watch: HarmWatch, cleaningCommand: String)?
-    private let sweepable: (any SweepableSystem)?
+    /// Removes the trial's data as `coordbench clean` would, and returns whether it is gone.
+    private let sweep: () -> Bool
     private var leaders: (watch: LeaderWatch, changes: [DisruptionRecord.LeaderChange])?
     /// The length of the window before the current stretch, in nanoseconds.
     private var measuredNanoseconds: UInt64
@@ -61,7 +62,6 @@ final class ClusterTrial {
         if isForeign { plan.workload.keyPrefix = RunPrefix.drawn(behind: planned.workload.keyPrefix) }
         self.plan = plan
         self.environment = environment
-        sweepable = system.sweepable
         folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
         let trace = try TraceFile.trace(of: plan)
         figures = earlier
@@ -70,9 +70,11 @@ final class ClusterTrial {
         let roles = (plan.faults.isEmpty ? nil : system.roles(nodes: plan.nodes)) ?? .init(fixed: [], hasLeader: false)
         record = environment.record(of: planned)
         record.promise = promise.name
+        let request = DeploymentRequest(plan: plan, folder: folder, environment: environment)
+        sweep = { system.sweepable?.removeData(of: request, prefix: request.plan.workload.keyPrefix ?? "") == true }
         var started: (any Deployment)?
         do {
-            deployment = try system.deploy(DeploymentRequest(plan: plan, folder: folder, environment: environment))
+            deployment = try system.deploy(request)
             started = deployment
             if environment.server != nil { plan.connect = deployment.addresses.map(\.description) }
             if let present = deployment.abilities.presentAddresses {
@@ -136,20 +138,11 @@ final class ClusterTrial {
         leaders?.watch.stop()
         defer { environment.interruption.setLastWords(nil, about: prefix) }
         guard deployment.removesData else {
-            let left = deleteKeys() ?? finishRemoval()
-            return left == nil || sweepAfterFailover() ? nil : left
+            guard let left = deleteKeys() ?? finishRemoval() else { return nil }
+            return deployment.abilities.shared?.mayFailOverUnfollowed == true && sweep() ? nil : left
         }
         load.ask(.stopClients)
         return deployment.removeData().map { $0 + (shared.map { "; this removes it: \($0.cleaningCommand)" } ?? "") }
-    }
-
-    /// Removes the data as `coordbench clean` would, if the clients have missed a failover. Returns whether it is gone.
-    private func sweepAfterFailover() -> Bool {
-        guard let servers = deployment.abilities.shared, let sweepable,
-            servers.hasLostPrimary(after: load.status().serverErrors.map(\.text))
-        else { return false }
-        let request = DeploymentRequest(plan: plan, folder: folder, environment: environment)
-        return (try? sweepable.removeData(of: request, prefix: prefix)) != nil
     }
 
     private func finishRemoval() -> String? {

@@ -42,6 +42,8 @@ extension RedisNodes: SharedServers {
 
     func leave() { rooms.value = [] }
 
+    var mayFailOverUnfollowed: Bool { topology.value.mode == .single && endpoints.count > 1 }
+
     var ownPrefix: String { plan.workload.keyPrefix ?? "" }
 
     private var heartbeat: Bytes { Bytes(ownPrefix + SignOfLife.heartbeatName) }

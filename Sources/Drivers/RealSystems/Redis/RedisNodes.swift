@@ -246,8 +246,10 @@ final class RedisNodes: ServerGroup {
             found.name = try found.name ?? onlyPrimary(control)
         } else if found.mode == .single {
             guard primaries.count == 1 else {
+                let named = all[0]["master_host"].map { "; their primary is \($0):\(all[0]["master_port"] ?? "")" }
                 throw DeploymentError(
-                    "\(primaries.count) of the \(all.count) servers take writes, and the load needs exactly one")
+                    "\(primaries.count) of the \(all.count) servers take writes, and the load needs exactly one"
+                        + Printable.line(String((primaries.isEmpty ? named ?? "" : "").prefix(300))))
             }
             found.map = RedisMap(primary: node(primaries[0]))
         }

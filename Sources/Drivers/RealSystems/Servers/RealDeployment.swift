@@ -332,5 +332,7 @@ extension RealDeployment: SharedDeployment where Program.Servers: SharedServers 
 
     func finishRemoval() throws { try servers.finishRemoval(try patientControl()) }
 
+    var mayFailOverUnfollowed: Bool { servers.mayFailOverUnfollowed }
+
     func removeHeartbeat() throws { try servers.removeHeartbeat(control) }
 }

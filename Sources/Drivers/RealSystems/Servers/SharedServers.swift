@@ -17,6 +17,8 @@ protocol SharedServers: ServerGroup {
     func removeHeartbeat(_ control: Control) throws
     /// Removes what the load's clients have missed, after they have deleted key by key.
     func finishRemoval(_ control: Control) throws
+    /// See ``SharedDeployment/mayFailOverUnfollowed``.
+    var mayFailOverUnfollowed: Bool { get }
 
     /// Hands the survey all names that begin with its start. The servers haven't been prepared.
     func search(_ survey: inout LeftoverSurvey, _ control: Control) throws
@@ -31,6 +33,7 @@ extension SharedServers {
     func danger(_ control: Control) -> String? { nil }
     func removeHeartbeat(_ control: Control) throws {}
     func finishRemoval(_ control: Control) throws {}
+    var mayFailOverUnfollowed: Bool { false }
     var omission: String? { nil }
 }
 

@@ -330,6 +330,16 @@ struct BystanderServerTests {
         }
     }
 
+    @Test("the keys are removed from a replica that has replaced a dead primary")
+    func promotedReplica() async throws {
+        try await OwnServers.with { own in
+            let (result, new) = try await onPair(own) { old, new in
+                "redis-cli -p \(old) shutdown nosave; redis-cli -p \(new) replicaof no one"
+            }
+            #expect(try await own.shell("redis-cli -p \(new) keys '*'") == "customer:1", "\(result.testDescription)")
+        }
+    }
+
     private func interruptInFailover(_ own: OwnServers, at sentinel: UInt16, ledBy leading: UInt16, to new: UInt16)
         async throws
     {
