@@ -52,6 +52,14 @@ struct PartialOutageTests {
         #expect(seen.outages { _, _ in 1 }.contains { $0.end == .idle && $0.nanoseconds == .seconds(15) })
     }
 
+    @Test("rare failures are an outage only if they keep hitting one user", arguments: [false, true])
+    mutating func scattered(isOneUser: Bool) {
+        for time in stride(from: UInt64(1_000), through: 3_000, by: 200) {
+            fail(user: isOneUser ? 0 : Int(time), from: time, to: time + 1)
+        }
+        #expect(longest(writes: Array(0..<5_000))?.milliseconds == (isOneUser ? 2_000 : nil))
+    }
+
     @Test("a user that times out again and again has one outage")
     mutating func stuck() throws {
         for start in stride(from: UInt64(1_000), through: 16_000, by: 5_000) { fail(from: start, to: start + 4_990) }

@@ -138,17 +138,6 @@ struct ReadingTests {
         #expect(Doubts.incomplete(results).map { $0.text.hasSuffix("for only 354 ms.") } == [true])
     }
 
-    @Test("a few failures among many answers aren't called an outage", arguments: [false, true])
-    func rareFailures(isRare: Bool) {
-        var record = Fixtures.raft
-        record.plan.subject = .external
-        let errors = record.operations[0].completed / (isRare ? 1_000 : 10)
-        record.operations[0].errors = [.init(name: "disconnected", count: errors)]
-        let stretch = OutageRecord(0..<record.windowNanoseconds / 2, hasFailures: true)
-        record.disruptions = DisruptionRecord(outages: [], partialOutages: [stretch], leaders: [], inDoubt: 0)
-        #expect(Disruptions.sentences(for: [record]).map(\.topic) == [isRare ? "Rare failures" : "Longer outage"])
-    }
-
     @Test("the report begins with the violations")
     func violations() {
         let sentences = Answers(Fixtures.results).summary

@@ -12,11 +12,13 @@ struct PartialOutages {
         /// The last of those starts, or the late answer to an operation that began among them.
         var end: UInt64
         var count: UInt64 = 1
+        /// The failures that closely followed one of the same user.
+        var repeats: UInt64
         var longestWait: Range<UInt64>
 
         mutating func join(_ other: Burst) {
             starts = min(starts.lowerBound, other.starts.lowerBound)...max(starts.upperBound, other.starts.upperBound)
-            (end, count) = (max(end, other.end), count + other.count)
+            (end, count, repeats) = (max(end, other.end), count + other.count, repeats + other.repeats)
             if other.longestWait.count > longestWait.count { longestWait = other.longestWait }
         }
     }
@@ -38,7 +40,8 @@ struct PartialOutages {
             $0.upperBound + Self.gap >= wait.lowerBound ? $0 : nil
         }
         let starts = min(former?.lowerBound ?? .max, wait.lowerBound)...wait.lowerBound
-        let own = Burst(kind: kind, starts: starts, end: wait.lowerBound, longestWait: wait)
+        let own = Burst(
+            kind: kind, starts: starts, end: wait.lowerBound, repeats: former == nil ? 0 : 1, longestWait: wait)
         let near = bursts.lastIndex {
             $0.kind == kind && $0.starts.lowerBound <= starts.upperBound + Self.gap
                 && starts.lowerBound <= $0.starts.upperBound + Self.gap
@@ -92,9 +95,19 @@ struct PartialOutages {
                 joined.append(burst)
             }
         }
+        // Rare failures of various users are no outage, however long they go on. Only a wait after the last one is left.
+        func isScattered(_ stretch: Burst) -> Bool {
+            let (first, last) = (stretch.starts.lowerBound, stretch.starts.upperBound)
+            return 2 * stretch.repeats < stretch.count
+                && served(first - min(first, gap)..<last + gap) > Self.mostAnswers * stretch.count
+        }
         return joined.map {
-            OutageRecord(
-                $0.starts.lowerBound..<$0.end, end: hasEnded($0, before: .max) ? .served : .window, hasFailures: true)
+            let end: OutageRecord.End = hasEnded($0, before: .max) ? .served : .window
+            guard isScattered($0) else {
+                return OutageRecord($0.starts.lowerBound..<$0.end, end: end, hasFailures: true)
+            }
+            // A failure at the window's end may be the first of many.
+            return OutageRecord($0.starts.upperBound..<$0.end, end: end, hasFailures: end == .window)
         }
     }
 }

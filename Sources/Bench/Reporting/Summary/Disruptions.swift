@@ -36,15 +36,6 @@ enum Disruptions {
         guard record.plan.subject.sharesServers, record.plan.search == nil, let outage = record.partialOutage else {
             return nil
         }
-        let all = record.allOperations
-        // Even if all errors lay in this time, they would be less than a hundredth of each kind's operations in it.
-        let share = Double(outage.nanoseconds) / Double(max(1, record.windowNanoseconds))
-        let areRare = record.operations.allSatisfy { 100 * Double($0.errorCount) <= share * Double($0.completed) }
-        if outage.hasFailures, all.errorCount > 0, areRare {
-            let counts = "\(HumanUnits.count(all.errorCount)) of \(HumanUnits.count(all.completed &+ all.errorCount))"
-            let text = "\(counts) operations failed. Failures recurred for \(length(of: outage))."
-            return Sentence(topic: "Rare failures", text: text, tone: .doubt)
-        }
         let text = "Some operations \(outage.hasFailures ? "kept failing" : "got no answer") for \(length(of: outage))."
         return Sentence(topic: "Longer outage", text: text, tone: .doubt)
     }
