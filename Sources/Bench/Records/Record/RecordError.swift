@@ -48,7 +48,7 @@ public enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
             "can't write \(path): \(reason); free some space or choose another folder"
         case .cutOff(let path, let trials, let planned):
             "the run in \(path) was cut off \(trials < planned ? "after \(trials) of \(planned) trials" : "before its end"); "
-                + "resume it, or run it again into another folder to keep these"
+                + "resume it, or run it again into another folder"
         case .trialMissing(let path): "the trial \(path) is listed in run.json but is missing"
         }
     }

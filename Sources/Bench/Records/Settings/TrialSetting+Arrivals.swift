@@ -30,7 +30,7 @@ extension TrialSetting {
 
     package static let inFlight = TrialSetting(
         name: "in-flight", appliesTo: \.hasConnections, reading: .init(into: \.inFlight) { $0.count(1...4096) },
-        help: "Operations in flight per client.", usual: "1", example: "1, 16", isLoad: true,
+        help: "Operations in flight per client: the depth of its pipeline.", usual: "1", example: "1, 16", isLoad: true,
         values: { ["\($0.inFlight)"] },
         column: .number(
             "in_flight", .number, .neither, .setting, "Maximum operations in flight per client."
