@@ -6,6 +6,9 @@ import ProtocolKit
 
 /// Runs the client of `redis-lock` and `redlock` on clients of real servers, which may follow a failover.
 final class HostedRedlock {
+    /// Stands for an answer that can't be read. It fits no request of a lock.
+    private static let misfit = RedisLockResponse.value(Bytes())
+
     private let hub: ClientHub
     private let servers: [RedisClient]
     private var client: RedlockClient
@@ -56,14 +59,13 @@ final class HostedRedlock {
         default: preconditionFailure("the client sends nothing else")
         }
         let work = hub.background { [self] failure in
+            guard failure.error != .malformedAnswer else { return step(.response(Self.misfit, to: id, from: server)) }
             guard !failure.isUnknown else { return step(.disconnected(server)) }
             step(.response(.refused(failure.isPassing ? .noLeader : .rejected(failure.text)), to: id, from: server))
         }
         servers[Int(server.rawValue)].send(key, work, { request.encode(into: &$0) }) { [self] answer in
             work.finish()
-            step(
-                .response(
-                    RedisLockResponse(answer) ?? .failure("ERR an answer of the wrong type"), to: id, from: server))
+            step(.response(RedisLockResponse(answer) ?? Self.misfit, to: id, from: server))
         }
     }
 }

@@ -42,6 +42,8 @@ struct RedlockClaim: Sendable {
     var due = UInt64.max
     var attempts = 0
     var extensionsLeft = 0
+    /// Whether a server has given an answer that didn't fit its request.
+    var isMuddled = false
     /// Until when the lock is guaranteed to be held.
     var validUntil: UInt64 = 0
 

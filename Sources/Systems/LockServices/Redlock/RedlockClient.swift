@@ -175,10 +175,25 @@ public struct RedlockClient: ProtocolClient, Sendable {
         guard place < claims.count, claims[place].isAsking, UInt64(claims[place].round) == request.rawValue >> 32
         else { return }
         claims[place].heard.insert(server)
-        if response.agrees { claims[place].agreed.insert(server) }
+        let fits = response.fits(claims[place].stage)
+        if !fits { claims[place].isMuddled = true }
+        // No operation waits for an extension, so the release reports its answer.
+        if claims[place].isMuddled, claims[place].stage != .extending { return abandon(place, &effects) }
+        if fits, response.agrees { claims[place].agreed.insert(server) }
         if response.isError { claims[place].erred.insert(server) }
         if response.refusesForGood { claims[place].refused.insert(server) }
         settle(place, now, &effects)
+    }
+
+    /// Ends an operation whose answers can't be believed.
+    private mutating func abandon(_ place: Int, _ effects: inout ClientEffects<Self>) {
+        if claims[place].stage == .acquiring { giveBackEverywhere(place, &effects) }
+        end(place, .indeterminate(.malformedAnswer), &effects)
+    }
+
+    private mutating func giveBackEverywhere(_ place: Int, _ effects: inout ClientEffects<Self>) {
+        let request = giveBack(place)
+        for server in servers.indices { _ = send(request, .unlisted, to: server, &effects) }
     }
 
     /// Handles a lost connection, whose outstanding answers will never arrive.
@@ -286,8 +301,7 @@ public struct RedlockClient: ProtocolClient, Sendable {
     private mutating func retreat(_ place: Int, _ now: UInt64, _ effects: inout ClientEffects<Self>) {
         // A lone server that has refused has no key of this client.
         if rules.releasesAfterFailure, servers.count > 1 || claims[place].heard.isEmpty {
-            let request = giveBack(place)
-            for server in servers.indices { _ = send(request, .unlisted, to: server, &effects) }
+            giveBackEverywhere(place, &effects)
         }
         guard claims[place].refused.count < quorum else { return end(place, .failed(.rejected), &effects) }
         guard now < claims[place].deadline else { return end(place, .failed(.timedOut), &effects) }
@@ -316,6 +330,16 @@ public struct RedlockClient: ProtocolClient, Sendable {
 }
 
 extension RedisLockResponse {
+    /// Whether Redis can give this answer to the request of a stage.
+    fileprivate func fits(_ stage: RedlockClaim.Stage) -> Bool {
+        switch self {
+        case .done, .absent: stage == .acquiring
+        case .number(let count): stage != .acquiring && (0...1).contains(count)
+        case .value: false
+        case .failure, .refused: true
+        }
+    }
+
     /// Whether a server has carried the request out.
     fileprivate var agrees: Bool {
         switch self {

@@ -30,6 +30,8 @@ final class RedlockBench {
     var silent: Set<Int> = []
     /// Servers that refuse every request.
     var forbidding: Set<Int> = []
+    /// What the clients get in place of each answer.
+    var forged: RedisLockResponse?
     /// The delay of an answer, in nanoseconds.
     var latency = UInt64(0)
 
@@ -137,7 +139,7 @@ final class RedlockBench {
                 let read: RedisLockResponse =
                     if case .failure(let line) = answer { .refused(Refusal(errorLine: Bytes(line))) } else { answer }
                 events.append(
-                    Event(time: now + latency, client: client, input: .response(read, to: id, from: node)))
+                    Event(time: now + latency, client: client, input: .response(forged ?? read, to: id, from: node)))
             case .complete(let operation, let completion): completions[operation] = completion
             case .setTimer(_, let due): timers[client] = due
             case .cancelTimer: timers[client] = nil

@@ -38,6 +38,25 @@ struct RedlockClientTests {
         #expect(bench.keyCount == 0)
     }
 
+    @Test(
+        "an answer that doesn't fit a request for the lock is malformed, and no key stays",
+        arguments: [RedisLockResponse.number(0), .number(1), .value("OK")])
+    func misfitGrant(answer: RedisLockResponse) {
+        bench.forged = answer
+        let operation = bench.acquire(0, leaseMilliseconds: 10_000)
+        #expect(bench.completions[operation]?.indefiniteError == .malformedAnswer && bench.keyCount == 0)
+    }
+
+    @Test(
+        "an answer that doesn't fit a release shows neither a loss nor a success",
+        arguments: [RedisLockResponse.absent, .done, .number(7), .value("1")])
+    func misfitRelease(answer: RedisLockResponse) {
+        #expect(bench.grant(bench.acquire(0, leaseMilliseconds: 10_000)) != nil)
+        bench.forged = answer
+        let release = bench.release(0)
+        #expect(bench.completions[release]?.indefiniteError == .malformedAnswer)
+    }
+
     @Test("a lock isn't reported as lost if a server of its bare majority falls silent")
     func bareMajority() throws {
         bench.silent = [3, 4]
