@@ -21,6 +21,10 @@ public enum RESPValue: Hashable, Sendable {
 
     /// The status `OK`; doesn't allocate.
     public static let ok = RESPValue.simple(okBytes)
+    /// Whether it is the status `OK`. This is faster than `==`.
+    @inlinable package var isOK: Bool {
+        if case .simple(let word) = self { word.count == 2 && word[0] == 0x4F && word[1] == 0x4B } else { false }
+    }
     @usableFromInline static var okBytes: Bytes { Bytes(okLetters) }
     /// A literal array is static, so threads don't count references to it.
     @usableFromInline static let okLetters: [UInt8] = [0x4F, 0x4B]

@@ -20,7 +20,7 @@ extension KeyValueResponse: ClientResponse {
     @inlinable
     public init?(_ value: RESPValue) {
         switch value {
-        case .simple: self = .done
+        case .simple where value.isOK: self = .done
         case .bulk(let bytes): self = .value(bytes)
         case .null: self = .absent
         case .integer(let number): self = .integer(number)

@@ -24,6 +24,11 @@ private func request(parsing region: UnsafeRawBufferPointer) throws -> KeyValueR
 
 @Suite("Key-value requests")
 struct KeyValueRequestTests {
+    @Test("only the status OK acknowledges a write", arguments: ["OK", "FAILED", "QUEUED", "OX", "O", "OKAY", ""])
+    func status(word: String) {
+        #expect(KeyValueResponse(.simple(Bytes(word))) == (word == "OK" ? .done : nil))
+    }
+
     static let commands: [KeyValueCommand] = [
         .get(key: "k"), .get(key: Bytes()), .put(key: "k", value: "v"), .put(key: "k", value: Bytes()),
         .put(key: Bytes([0, 13, 10, 255]), value: Bytes([UInt8](0...255))), .delete(key: "key"),

@@ -141,8 +141,8 @@ final class RedisClient {
             switch (command, answer) {
             case (.get, .bulk(let value)): call.answer(.value(value))
             case (.get, .null): call.answer(.absent)
-            case (.put, .simple): call.answer(.done)
-            case (.compareAndSet, .simple): call.answer(.integer(1))
+            case (.put, .ok): call.answer(.done)
+            case (.compareAndSet, .ok): call.answer(.integer(1))
             case (.compareAndSet, .null): call.answer(.integer(0))
             case (.compareAndSet, .integer(let number)) where number != 0 && number != 1:
                 call.fail(.malformed("a number other than 0 and 1"))

@@ -307,7 +307,7 @@ extension DynamoResponse: ClientResponse {
 
     public init?(_ value: RESPValue) {
         switch value {
-        case .simple: self = .done
+        case .simple where value.isOK: self = .done
         case .bulk(let bytes): self = .value(bytes)
         case .null: self = .absent
         case .integer(let number): self = .integer(number)

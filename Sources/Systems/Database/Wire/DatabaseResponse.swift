@@ -64,7 +64,7 @@ extension DatabaseResponse: ClientResponse {
     /// Reads an answer; nil for anything else.
     public init?(_ value: RESPValue) {
         switch value {
-        case .simple(let word) where word.count == 2 && word[0] == UInt8(ascii: "O"): self = .done
+        case .simple where value.isOK: self = .done
         case .simple("SCATTERED"): self = .scattered
         case .array(let parts) where parts.first == .simple("PAGE"):
             guard let page = Page(parts.dropFirst()) else { return nil }
