@@ -8,8 +8,8 @@ import Testing
 struct PartialOutageTests {
     private var seen = PartialOutages()
 
-    private mutating func fail(user: Int = 0, from: UInt64, to: UInt64) {
-        seen.fail(kind: 1, user: user, after: UInt64.milliseconds(from)..<UInt64.milliseconds(to))
+    private mutating func fail(user: Int = 0, with error: OperationError = .rejected, from: UInt64, to: UInt64) {
+        seen.fail(kind: 1, user: user, with: error, after: UInt64.milliseconds(from)..<UInt64.milliseconds(to))
     }
 
     /// The longest stretch of failures, if writes are served at the given times.
@@ -52,12 +52,14 @@ struct PartialOutageTests {
         #expect(seen.outages { _, _ in 1 }.contains { $0.end == .idle && $0.nanoseconds == .seconds(15) })
     }
 
-    @Test("rare failures are an outage only if they keep hitting one user", arguments: [false, true])
-    mutating func scattered(isOneUser: Bool) {
+    @Test(
+        "rare failures are an outage, unless various users have lost their connections",
+        arguments: [false, true], [OperationError.disconnected, .rejected])
+    mutating func scattered(isOneUser: Bool, error: OperationError) {
         for time in stride(from: UInt64(1_000), through: 3_000, by: 200) {
-            fail(user: isOneUser ? 0 : Int(time), from: time, to: time + 1)
+            fail(user: isOneUser ? 0 : Int(time), with: error, from: time, to: time + 1)
         }
-        #expect(longest(writes: Array(0..<5_000))?.milliseconds == (isOneUser ? 2_000 : nil))
+        #expect(longest(writes: Array(0..<3_000))?.milliseconds == (isOneUser || error == .rejected ? 2_000 : nil))
     }
 
     @Test("a user that times out again and again has one outage")

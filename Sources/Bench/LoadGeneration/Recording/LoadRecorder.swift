@@ -121,11 +121,11 @@ package struct LoadRecorder {
 
     /// Records an operation that has failed, or that was served late, even if that was after the window.
     @inline(never)
-    private mutating func noteSetback(failedKind: Int?, user: Int, sent: UInt64, received: UInt64) {
+    private mutating func noteSetback(kind: Int, error: OperationError?, user: Int, sent: UInt64, received: UInt64) {
         guard let start = measured(from: sent, to: received)?.lowerBound else { return }
         let wait = start..<sinceStart(received)
-        if let failedKind {
-            setbacks?.fail(kind: failedKind, user: user, after: wait)
+        if let error {
+            setbacks?.fail(kind: kind, user: user, with: error, after: wait)
         } else {
             setbacks?.serve(after: wait)
         }
@@ -212,7 +212,7 @@ package struct LoadRecorder {
         case .answered, .declined:
             if !givenUp.isEmpty || missing.isAnyWaiting { served(party(client: client, user: user), at: received) }
             if received &- sent >= OutageRecord.noteworthyNanoseconds {
-                noteSetback(failedKind: nil, user: user, sent: sent, received: received)
+                noteSetback(kind: kind, error: nil, user: user, sent: sent, received: received)
             }
             if isInWindow {
                 let (offset, latency) = (sinceStart(received), received &- intended)
@@ -245,7 +245,7 @@ package struct LoadRecorder {
                 (burst.client, burst.intended, burst.sent, burst.received) = (client, intended, sent, received)
             }
         case .failed(let error), .indeterminate(let error):
-            noteSetback(failedKind: kind, user: user, sent: sent, received: received)
+            noteSetback(kind: kind, error: error, user: user, sent: sent, received: received)
             if isInWindow { kinds[kind].timeline.recordError(atNanoseconds: sinceStart(received)) }
             if let wait = measured(from: intended, to: received) { silences?.fail(after: wait) }
             guard isCounted else { return waited(kind: kind, user: user, since: intended, until: received) }

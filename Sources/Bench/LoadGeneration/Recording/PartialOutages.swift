@@ -1,3 +1,4 @@
+import ProtocolKit
 import Records
 
 /// The times in which some operations weren't served, even if others were: the writes of a server that only reads, or the
@@ -14,11 +15,14 @@ struct PartialOutages {
         var count: UInt64 = 1
         /// The failures that closely followed one of the same user.
         var repeats: UInt64
+        /// Whether every failure was a lost connection.
+        var hasOnlyLosses: Bool
         var longestWait: Range<UInt64>
 
         mutating func join(_ other: Burst) {
             starts = min(starts.lowerBound, other.starts.lowerBound)...max(starts.upperBound, other.starts.upperBound)
             (end, count, repeats) = (max(end, other.end), count + other.count, repeats + other.repeats)
+            hasOnlyLosses = hasOnlyLosses && other.hasOnlyLosses
             if other.longestWait.count > longestWait.count { longestWait = other.longestWait }
         }
     }
@@ -34,14 +38,15 @@ struct PartialOutages {
     /// Each user's latest failure.
     private var failures: [Int: Range<UInt64>] = [:]
 
-    mutating func fail(kind: Int, user: Int, after wait: Range<UInt64>) {
+    mutating func fail(kind: Int, user: Int, with error: OperationError, after wait: Range<UInt64>) {
         // A user that waits for its timeout again and again starts nothing in between.
         let former = failures.updateValue(wait, forKey: user).flatMap {
             $0.upperBound + Self.gap >= wait.lowerBound ? $0 : nil
         }
         let starts = min(former?.lowerBound ?? .max, wait.lowerBound)...wait.lowerBound
         let own = Burst(
-            kind: kind, starts: starts, end: wait.lowerBound, repeats: former == nil ? 0 : 1, longestWait: wait)
+            kind: kind, starts: starts, end: wait.lowerBound, repeats: former == nil ? 0 : 1,
+            hasOnlyLosses: error == .disconnected, longestWait: wait)
         let near = bursts.lastIndex {
             $0.kind == kind && $0.starts.lowerBound <= starts.upperBound + Self.gap
                 && starts.lowerBound <= $0.starts.upperBound + Self.gap
@@ -95,19 +100,15 @@ struct PartialOutages {
                 joined.append(burst)
             }
         }
-        // Rare failures of various users are no outage, however long they go on. Only a wait after the last one is left.
+        // Connections that are lost now and then are no outage. Equally rare refusals may all be those of one key.
         func isScattered(_ stretch: Burst) -> Bool {
             let (first, last) = (stretch.starts.lowerBound, stretch.starts.upperBound)
-            return 2 * stretch.repeats < stretch.count
+            return stretch.hasOnlyLosses && 2 * stretch.repeats < stretch.count
                 && served(first - min(first, gap)..<last + gap) > Self.mostAnswers * stretch.count
         }
-        return joined.map {
-            let end: OutageRecord.End = hasEnded($0, before: .max) ? .served : .window
-            guard isScattered($0) else {
-                return OutageRecord($0.starts.lowerBound..<$0.end, end: end, hasFailures: true)
-            }
-            // A failure at the window's end may be the first of many.
-            return OutageRecord($0.starts.upperBound..<$0.end, end: end, hasFailures: end == .window)
+        return joined.filter { !isScattered($0) }.map {
+            OutageRecord(
+                $0.starts.lowerBound..<$0.end, end: hasEnded($0, before: .max) ? .served : .window, hasFailures: true)
         }
     }
 }
