@@ -78,8 +78,8 @@ package struct Sweep {
 extension SweepableSystem {
     /// Removes the data of a trial that has ended, wherever among its servers that is now.
     ///
-    /// - Returns: whether none of them can still have any.
-    func removeData(of request: DeploymentRequest, prefix: String) -> Bool {
+    /// - Returns: the addresses of the servers that no longer have any.
+    func removeData(of request: DeploymentRequest, prefix: String) -> [String] {
         func remove(from addresses: [String]) throws {
             let sweeper = try sweeper(request.connecting(to: addresses))
             var survey = LeftoverSurvey(start: prefix)
@@ -87,10 +87,10 @@ extension SweepableSystem {
             try sweeper.remove(prefix)
             if let omission = sweeper.omission { throw DeploymentError(omission) }
         }
-        if (try? remove(from: request.plan.connect)) != nil { return true }
+        let all = request.plan.connect
+        if (try? remove(from: all)) != nil { return all }
         // The former primary may be down.
-        for address in request.plan.connect { try? remove(from: [address]) }
-        return false
+        return all.filter { (try? remove(from: [$0])) != nil }
     }
 }
 

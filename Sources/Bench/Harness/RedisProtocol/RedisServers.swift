@@ -149,7 +149,7 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
             return "it has no command that deletes"
         }
         if errors.contains(where: { $0.hasPrefix("READONLY") }) {
-            return "it is a replica now, so use its primary's address"
+            return "clean its primary, since it is a replica now"
         }
         let client = ShellText.text(of: ["redis-cli", "-c"] + address.clientArguments)
         let denial = errors.last { $0.hasPrefix("NOPERM") }

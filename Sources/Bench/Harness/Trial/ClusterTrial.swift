@@ -26,8 +26,8 @@ final class ClusterTrial {
     private let handle: LoadHandle
     /// The watch over servers that others use too, and the command that cleans them; nil for other servers.
     private var shared: (watch: HarmWatch, cleaningCommand: String)?
-    /// Removes the trial's data as `coordbench clean` would, and returns whether it is gone.
-    private let sweep: () -> Bool
+    /// Removes the trial's data as `coordbench clean` would, and returns the servers that are clean.
+    private let sweep: () -> [String]
     private var leaders: (watch: LeaderWatch, changes: [DisruptionRecord.LeaderChange])?
     /// The length of the window before the current stretch, in nanoseconds.
     private var measuredNanoseconds: UInt64
@@ -71,7 +71,7 @@ final class ClusterTrial {
         record = environment.record(of: planned)
         record.promise = promise.name
         let request = DeploymentRequest(plan: plan, folder: folder, environment: environment)
-        sweep = { system.sweepable?.removeData(of: request, prefix: request.plan.workload.keyPrefix ?? "") == true }
+        sweep = { system.sweepable?.removeData(of: request, prefix: request.plan.workload.keyPrefix ?? "") ?? [] }
         var started: (any Deployment)?
         do {
             deployment = try system.deploy(request)
@@ -139,7 +139,12 @@ final class ClusterTrial {
         defer { environment.interruption.setLastWords(nil, about: prefix) }
         guard deployment.removesData else {
             guard let left = deleteKeys() ?? finishRemoval() else { return nil }
-            return deployment.abilities.shared?.mayFailOverUnfollowed == true && sweep() ? nil : left
+            guard deployment.abilities.shared?.mayFailOverUnfollowed == true, let shared else { return left }
+            let clean = sweep()
+            guard !clean.isEmpty else { return left }
+            guard clean != record.plan.connect else { return nil }
+            return "the load's keys are gone from \(clean.listed()), but may be left on another server; once all are "
+                + "up, this removes them: \(shared.cleaningCommand)"
         }
         load.ask(.stopClients)
         return deployment.removeData().map { $0 + (shared.map { "; this removes it: \($0.cleaningCommand)" } ?? "") }

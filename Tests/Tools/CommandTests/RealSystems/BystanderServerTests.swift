@@ -336,6 +336,7 @@ struct BystanderServerTests {
             let (result, new) = try await onPair(own) { old, new in
                 "redis-cli -p \(old) shutdown nosave; redis-cli -p \(new) replicaof no one"
             }
+            result.expect(status: 130, error: "gone from 127.0.0.1:\(new), but")
             #expect(try await own.shell("redis-cli -p \(new) keys '*'") == "customer:1", "\(result.testDescription)")
         }
     }
