@@ -81,7 +81,7 @@ extension SystemNotes {
             time are unknown.
             """,
             "Several addresses are the nodes of one system. To compare two servers, run each.",
-            "A replica among them gets no load, also after it has become the primary.",
+            "Only the first primary among them gets load. A replica gets none, even after a failover.",
         ],
         verdict: [
             """

@@ -17,7 +17,7 @@ public struct DeploymentAbilities {
     let shared: (any SharedDeployment)?
     /// Asks running servers who leads, from any thread; empty during an election, or if they don't say.
     package var findLeaders: (@Sendable () -> [SeenLeader])?
-    /// The addresses under `--connect` that get the load, if some were down at the start or are replicas.
+    /// The addresses under `--connect` that get the load, if some are left out, as those are that were down.
     package var presentAddresses: [String]?
 
     package init(

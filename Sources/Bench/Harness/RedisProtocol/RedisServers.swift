@@ -8,7 +8,7 @@ import UserText
 final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` and `lines` belong to the harm watch
     /// Where the load goes. If a single server redirects writes, that is the redirection's target.
     private(set) var addresses: [SocketAddress] = []
-    /// All servers, also the replicas that get no load.
+    /// All servers, also those that get no load.
     private var watched: [SocketAddress] = []
     /// The plan's names of `addresses`.
     private var names: [String] = []
@@ -36,11 +36,15 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
         let texts = started.map { ["\($0.address)"] } ?? request.plan.connect
         var addressOfRun: [String: String] = [:]
         let probes = try texts.map { try ServerProbe($0, environment.passwords) }
-        // A client that loses its connection turns to the next server. On a replica it would read old values, which would
-        // pass for a violation. A lock's clients need each of their servers.
-        let skipsReplicas = request.plan.family != .locks && probes.contains { !$0.state.isReplica }
+        // A client that loses its connection turns to the next server. On a replica or on another primary it would miss
+        // writes, which would pass for a violation. A lock's clients need each of their servers.
+        let needsAll = request.plan.family == .locks || probes.allSatisfy(\.state.isReplica)
+        let primary = zip(texts, probes).first { $1.state.isPrimary }?.0
         for (text, probe) in zip(texts, probes) {
-            let getsLoad = !(skipsReplicas && probe.state.isReplica)
+            let getsLoad = needsAll || (probe.state.isPrimary ? text == primary : !probe.state.isReplica)
+            if !getsLoad, probe.state.isPrimary {
+                warnings.append("\(text) got no load: it is a primary of its own; to compare two servers, run each")
+            }
             try probe.state.checkFit(request.plan, leavesSpare: false)
             if let run = probe.state.run, let other = addressOfRun.updateValue(text, forKey: run) {
                 throw TrialError.sameServer(first: other, second: text)
@@ -76,14 +80,14 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
         if getsLoad { lines.append(line) }
     }
 
-    private var skipsReplicas: Bool { addresses.count < watched.count }
+    private var skipsServers: Bool { addresses.count < watched.count }
 
     /// Servers that `coordbench clean` can't search aren't looked after either.
     private var isSweepable: Bool { !lines.isEmpty }
 
     var abilities: DeploymentAbilities {
         var abilities = DeploymentAbilities(shared: isSweepable ? self : nil)
-        if skipsReplicas { abilities.presentAddresses = names }
+        if skipsServers { abilities.presentAddresses = names }
         // Among several servers of any kind, the first needn't lead.
         if watched.count == 1, case let only = addresses[0], only.port != 0 {
             abilities.findLeaders = { [SeenLeader(identity: "", address: (only.host, only.port))] }
@@ -103,7 +107,7 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
 
     func finishRemoval() {}
 
-    var mayFailOverUnfollowed: Bool { skipsReplicas }
+    var mayFailOverUnfollowed: Bool { skipsServers }
 
     func removeHeartbeat() throws {
         let outcomes = lines.map { line in Result { try line.delete(heartbeat) } }

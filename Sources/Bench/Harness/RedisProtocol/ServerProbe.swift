@@ -122,7 +122,8 @@ struct ServerProbe {
             state.facts["\(greeting["server"] ?? "redis")_version"] = greeting["version"]
         }
         guard state.facts["coordbench_wire_version"] == nil else { return }
-        state.isReplica = ["slave", "replica"].contains(state.facts["role"] ?? greeting["role"])
+        let role = state.facts["role"] ?? greeting["role"]
+        (state.isReplica, state.isPrimary) = (role == "slave" || role == "replica", role == "master")
         guard state.facts["cluster_enabled"] == "1" || greeting["mode"] == "cluster" else { return }
         let cluster = (try? connection.ask(["CLUSTER", "INFO"])).flatMap { try? ControlConnection.facts($0) }
         state.isSharded = cluster?["cluster_size"] != "1"

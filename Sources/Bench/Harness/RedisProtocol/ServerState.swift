@@ -22,6 +22,8 @@ package struct ServerState: Sendable {
     var isSharded = false
     /// Whether it copies a primary, and so may answer reads with old values.
     var isReplica = false
+    /// Whether it is a primary, which copies no other server.
+    var isPrimary = false
 
     package init(address: String, facts: [String: String] = [:]) { (self.address, self.facts) = (address, facts) }
 

@@ -341,6 +341,28 @@ struct BystanderServerTests {
         }
     }
 
+    @Test("a client that loses its connection doesn't turn to another primary")
+    func independentPrimaries() async throws {
+        try await OwnServers.with { own in
+            let (first, second) = (try await own.redis(), try await own.redis())
+            let result = try await Command.run(
+                [], in: own.folder,
+                shell: """
+                    "$0" run --connect 127.0.0.1:\(first),127.0.0.1:\(second) --rate 100 --key-count 20 \\
+                    --duration 10m --warm-up 0s --allow-debug & load=$!
+                    await() { until eval "$1"; do kill -0 $load || exit; sleep 0.1; done; }
+                    beats() { redis-cli -p \(first) get "$(redis-cli -p \(first) keys '*:alive')"; }
+                    await '[ "0$(beats)" -ge 2 ]'
+                    redis-cli -p \(first) client kill type normal; next=$(($(beats) + 2))
+                    await '[ "0$(beats)" -ge $next ]'
+                    kill -INT $load; wait $load
+                    """)
+            result.expect(status: 130, error: "\(second) got no load")
+            #expect(try await !own.shell("redis-cli -p \(second) info commandstats").contains("cmdstat_set"))
+            #expect(try await own.shell("redis-cli -p \(first) dbsize") == "0")
+        }
+    }
+
     private func interruptInFailover(_ own: OwnServers, at sentinel: UInt16, ledBy leading: UInt16, to new: UInt16)
         async throws
     {
