@@ -111,7 +111,7 @@ extension PlannedTrial {
     /// - Parameter pausesHolders: whether the clients send nothing during a hold, so that a late release is a pause.
     func objectionOfRealServers(pausesHolders: Bool) -> String? {
         for timed in faults where !pausesHolders || !(timed.pausesHolder || timed.resumesHolder) {
-            switch try? timed.fault(leader: NodeID(0)) {
+            switch timed.form {
             case .clockJump, .clockSkew: return "its clock can't be moved"
             case .syncError, .diskFull, .diskFree: return "its disk can be made slow, but not be made to fail"
             case .client: return "its clients can't be paused or killed"

@@ -103,7 +103,9 @@ private struct SchemaFields {
             for word in Self.words(of: type) where !words.contains(word) { missing.insert("\(name): \(word)") }
         } else if let properties = node["properties"] as? [String: Node], mirror.displayStyle == .struct {
             for case (let label?, let child) in mirror.children where !Self.exceptions.contains("\(name).\(label)") {
-                guard let property = properties[label] else {
+                // `parsedText` is stored as `text`.
+                let key = label.hasPrefix("parsed") ? label.dropFirst("parsed".count).lowercased() : label
+                guard let property = properties[key] else {
                     missing.insert("\(name).\(label)")
                     continue
                 }

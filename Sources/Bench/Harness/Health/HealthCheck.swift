@@ -35,7 +35,7 @@ package struct HealthCheck {
         (self.trial, self.catalogue) = (trial, catalogue)
         environment = try TrialEnvironment(ofRunningServers: passwords, interruption: interruption)
         inspector = try system.inspector(DeploymentRequest(plan: trial, folder: "", environment: environment))
-        variant = Variant(system: type(of: own).descriptor.name, options: try catalogue.variant(trial.variant).options)
+        variant = Variant(system: type(of: own).descriptor.name, options: trial.system?.options ?? VariantOptions())
     }
 
     /// See ``Inspector/delays()``.

@@ -152,10 +152,8 @@ extension BenchmarkRun {
     /// The plan's distinct cluster variants, whose operation costs and lock failure cases are simulated.
     private var clusterVariants: [Variant] {
         get throws {
-            try plan.trials.filter { $0.subject.startsNodes && $0.systemFile == nil }.map(\.variant).uniqued().map(
-                catalogue.variant
-            )
-            .filter { try catalogue.entry(named: $0.system).cluster != nil }
+            try plan.trials.filter { $0.subject.startsNodes && $0.systemFile == nil }.compactMap(\.system).uniqued()
+                .filter { try catalogue.entry(named: $0.system).cluster != nil }
         }
     }
 }

@@ -59,7 +59,7 @@ extension MatrixExpansion {
             throw ScenarioError(objection, at: one.place(of: .retry) ?? place)
         }
         guard trial.subject.startsNodes else { return trial.leaveOutEmulation() }
-        let faults = trial.faults.compactMap { timed in (try? timed.fault(leader: NodeID(0))).map { (timed.text, $0) } }
+        let faults = trial.faults.compactMap { timed in timed.form.map { (timed.text, $0) } }
         if !system.hasLinks(nodes: trial.nodes) {
             if let (text, _) = faults.first(where: \.1.delaysLink) {
                 throw ScenarioError(

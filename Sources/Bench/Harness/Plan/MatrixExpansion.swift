@@ -209,15 +209,15 @@ struct MatrixExpansion {
                 }
                 roster?.note(order)
             }
-            if let named = try? fault.value.fault(leader: NodeID(0)),
+            if let named = fault.value.form,
                 named.nodes.contains(where: { Int($0.rawValue) >= trial.nodes })
             {
                 throw refuse("'\(fault.value.text)' names a node that isn't there; there are \(trial.nodes), from 0")
             }
-            if let client = (try? fault.value.fault(leader: NodeID(0)))?.clients.first(where: { $0 >= trial.clients }) {
+            if let client = fault.value.form?.clients.first(where: { $0 >= trial.clients }) {
                 throw refuse("'\(fault.value.text)' names client c\(client); there are \(trial.clients), from c0")
             }
-            if trial.isolation == .shared, case .pause? = try? fault.value.fault(leader: NodeID(0)) {
+            if trial.isolation == .shared, case .pause? = fault.value.form {
                 throw refuse("nodes that share a process can't be paused; take isolation processes")
             }
         }

@@ -32,7 +32,7 @@ struct FinalEvidence {
         }
         // A service without final reads, such as a lock, shows the effect of a restart only under load.
         guard !status.hasFinalReads, !hasErrors, let outage = record.finalOutageNanoseconds,
-            let restart = record.faults.last(where: { $0.fault.hasPrefix("restart") && $0.failure == nil }),
+            let restart = record.faults.last(where: { $0.form?.isRestart == true && $0.failure == nil }),
             restart.afterNanoseconds + outage >= record.windowNanoseconds
         else { return nil }
         return "nothing was answered after '\(restart.fault)'; use a longer --duration"

@@ -74,9 +74,7 @@ struct TrialAssumptions {
     /// The record must have its verdicts and its faults.
     func review(_ record: inout TrialRecord) {
         let (plan, name) = (record.plan, record.plan.variant)
-        let faults = record.faults.filter { $0.happenedAfterNanoseconds != nil }.compactMap {
-            try? Fault(parsing: $0.fault)
-        }
+        let faults = record.happenedFaults
         let breach =
             model.breach(by: faults, durability: plan.durability, usesDisk: usesDisk) ?? breachBySurroundings(plan)
         var warnings = [breach.map { "the trial is outside the fault model of \(name): \($0)" } ?? losses(faults, plan)]

@@ -21,6 +21,6 @@ extension FaultRecord {
     /// Notes that the node which a crash point or a failing disk was to end still runs.
     mutating func giveUpWaiting(for node: Int) {
         wasReached = false
-        failure = "node \(node) " + (fault.hasPrefix("kill") ? "never reached that point" : "wrote nothing meanwhile")
+        failure = "node \(node) " + (form?.killedNode != nil ? "never reached that point" : "wrote nothing meanwhile")
     }
 }

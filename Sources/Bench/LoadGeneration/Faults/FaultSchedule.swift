@@ -75,7 +75,7 @@ package struct FaultSchedule {
                 holder = PausedHolder(client: client, lateness: time - min(time, start + next.afterNanoseconds))
             }
             let text = next.text(holder: holder.client)
-            let leader = leader(for: text, target)
+            let leader = leader(for: next, target)
             if leader == nil, active.resolver.needsLeader(text) {
                 let deadline = electionDeadline ?? target.now + electionNanoseconds
                 electionDeadline = deadline
@@ -120,9 +120,9 @@ package struct FaultSchedule {
         records.append(FaultRecord(fault: command.text, afterNanoseconds: target.now &- start, failure: failure))
     }
 
-    private func leader(for text: String, _ target: any FaultTarget) -> NodeID? {
+    private func leader(for fault: TimedFault, _ target: any FaultTarget) -> NodeID? {
         // Asking for the leader takes time, which would stretch the fault that this one ends.
-        let isEnding = ["resume", "restart", "heal"].contains { text.hasPrefix($0) }
+        let isEnding = fault.form?.isEnding == true
         return isEnding || !active.resolver.roles.hasLeader ? nil : target.leader(among: active.running(in: target))
     }
 

@@ -3,7 +3,7 @@ import ProtocolKit
 extension PlannedTrial {
     /// The variant's system, without options.
     public var systemName: String {
-        (try? Variant(parsing: variant))?.system ?? variant
+        system?.system ?? variant
     }
 
     /// How the subject runs, in a word: `sockets`, `simulator`, `threads`, `function` or `external`.

@@ -1,9 +1,14 @@
+import ProtocolKit
 import Workload
 
 /// A fault that was injected into a trial.
 public struct FaultRecord: Sendable, Codable, Hashable {
     /// The fault, with the nodes' numbers.
-    public var fault: String
+    public var fault: String {
+        get { parsedFault.text }
+        set { parsedFault = Parsed(newValue) }
+    }
+    private var parsedFault: Parsed<Fault>
     /// The time of injection, relative to the window's start.
     public var afterNanoseconds: UInt64
     /// The reason why the fault didn't happen; nil if it did.
@@ -21,9 +26,18 @@ public struct FaultRecord: Sendable, Codable, Hashable {
     /// After a restart: the time until the node had applied what the others had applied then; nil if it never had.
     package var catchUpNanoseconds: UInt64?
 
+    /// The fault as a value; nil for a command. If it was missed, node 0 may stand for a role.
+    package var form: Fault? { parsedFault.value }
+
+    private enum CodingKeys: String, CodingKey {
+        case parsedFault = "fault"
+        case afterNanoseconds, failure, role, wasReached, reachedAfterNanoseconds, restartNanoseconds
+        case catchUpNanoseconds
+    }
+
     /// Creates the record of a fault.
     public init(fault: String, afterNanoseconds: UInt64, failure: String? = nil) {
-        self.fault = fault
+        parsedFault = Parsed(fault)
         self.afterNanoseconds = afterNanoseconds
         self.failure = failure
     }
@@ -75,6 +89,9 @@ public struct AvailabilityRecord: Sendable, Codable, Hashable {
     package var unmetDemand: UInt64?
     /// The longest outages that reach into the period, each in its whole length; nil in records of earlier revisions.
     package var outages: [OutageRecord]?
+
+    /// The fault that began the period; nil before the first one, and for a command.
+    package var cause: Fault? { Fault(stored: since) }
 
     /// The share of the demand that was met in time, 0...1; nil if there was none or it wasn't measured.
     package var timelyShare: Double? { Self.timelyShare(of: [self]) }

@@ -14,7 +14,7 @@ extension PlannedTrial {
 
     /// The system with the user's options, and with the pace that the trial gives it.
     package func pacedVariant() throws(OptionError) -> Variant {
-        var parsed = try Variant(parsing: variant)
+        guard var parsed = system else { return try Variant(parsing: variant) }
         if let paceMilliseconds { parsed.options = parsed.options.following(Pace(milliseconds: paceMilliseconds)) }
         return parsed
     }

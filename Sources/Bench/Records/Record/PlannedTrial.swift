@@ -64,7 +64,11 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     /// A heading to group rows under in reports.
     public var group = ""
     /// The system and its options, as `Variant` reads them.
-    public var variant: String
+    public var variant: String {
+        get { parsedVariant.text }
+        set { parsedVariant = Parsed(newValue) }
+    }
+    private var parsedVariant: Parsed<Variant>
     /// The system file or Maelstrom node, as a command names it; nil for a system of the catalogue.
     package var systemFile: String?
     /// The kind of system.
@@ -137,11 +141,24 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     /// The position in a paired comparison, if any.
     public var pairing: PairedPlace?
 
+    /// The system and its options as a value; nil if ``variant`` is malformed.
+    package var system: Variant? { parsedVariant.value }
+
+    private enum CodingKeys: String, CodingKey {
+        case parsedVariant = "variant"
+        case number, repetition, group, systemFile, subject, family, nodes, isolation, durability
+        case isDurabilityUnknown, ignoredSettings, service, question, answer, arrival, shape, thinkLaw, population
+        case search, clients, inFlight, threads, ranks, workload, warmUpNanoseconds, windowNanoseconds, requests
+        case timeoutNanoseconds, isJudged, seed, faults, isSimulated, roundTripNanoseconds, jitterNanoseconds
+        case linkBytesPerSecond, regions, syncLatency, diskBytesPerSecond, capacity, paceMilliseconds, retry
+        case connect, pairing
+    }
+
     /// Creates a trial with defaults for all other settings.
     public init(
         variant: String, subject: Subject, family: SystemDescriptor.Family, nodes: Int, workload: WorkloadOptions
     ) {
-        self.variant = variant
+        parsedVariant = Parsed(variant)
         self.subject = subject
         self.family = family
         self.nodes = nodes

@@ -62,7 +62,9 @@ extension TimedFault {
     package static let mostOccurrences: UInt64 = 1_000
 
     private init(after nanoseconds: UInt64, _ text: String, origin: String?) {
-        (afterNanoseconds, self.text, self.origin) = (nanoseconds, text, origin)
+        afterNanoseconds = nanoseconds
+        parsedText = Parsed(text)
+        self.origin = origin
     }
 
     /// The faults that this one stands for in a window: itself, or each occurrence and its ending. Every occurrence is

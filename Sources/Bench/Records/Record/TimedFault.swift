@@ -8,10 +8,22 @@ public struct TimedFault: Sendable, Hashable, Codable {
     /// The time of injection, relative to the window's start.
     public var afterNanoseconds: UInt64
     /// The fault in the syntax of ``Fault``; a role may be used in place of a node.
-    public var text: String
+    public var text: String {
+        get { parsedText.text }
+        set { parsedText = Parsed(newValue) }
+    }
+    var parsedText: Parsed<Fault>
 
     /// The repeated fault that this one stands for or stems from, such as `every 5s kill leader for 1s`.
     package var origin: String?
+
+    /// The fault as a value, with node 0 in place of every role; nil for a command.
+    package var form: Fault? { parsedText.value }
+
+    private enum CodingKeys: String, CodingKey {
+        case parsedText = "text"
+        case afterNanoseconds, origin
+    }
 
     /// Reads a time and a fault.
     ///
@@ -28,7 +40,7 @@ public struct TimedFault: Sendable, Hashable, Codable {
             throw FaultTextError(missingTimeIn: text)
         }
         afterNanoseconds = time
-        self.text = String(parts[1])
+        parsedText = Parsed(String(parts[1]))
         if command == nil { _ = try fault(leader: NodeID(0)) }
     }
 
@@ -40,7 +52,7 @@ public struct TimedFault: Sendable, Hashable, Codable {
 
     /// The clients on the named side of a partition; nil for other faults.
     package var separatedClients: [Int]? {
-        guard case .partition(_, let clients)? = try? fault(leader: NodeID(0)) else { return nil }
+        guard case .partition(_, let clients)? = form else { return nil }
         return clients
     }
 }

@@ -5,9 +5,7 @@ extension TrialRecord {
     /// The time from each restart until the node answered; nil where it hadn't before it was stopped again or the window
     /// ended, and where restarts aren't timed.
     package var restartTimes: [UInt64?] {
-        faults.filter { fault in
-            if case .restart? = try? Fault(parsing: fault.fault) { fault.failure == nil } else { false }
-        }.map(\.restartNanoseconds)
+        faults.filter { $0.form?.isRestart == true && $0.failure == nil }.map(\.restartNanoseconds)
     }
 
     /// The median of ``restartTimes``, in which a restart that didn't end counts as the longest; nil if it falls on one.

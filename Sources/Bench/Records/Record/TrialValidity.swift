@@ -1,3 +1,4 @@
+import ProtocolKit
 import Measurement
 import Statistics
 
@@ -144,10 +145,11 @@ package enum TrialValidity {
         for incident in record.incidents ?? [] {
             refuse("server \(incident.node)", stoppedFor: incident.stoppedNanoseconds)
             // A drill may restart any server, and a server may refuse to start without its data.
-            let isExpected = record.plan.isDrill || record.faults.contains { $0.fault == "wipe \(incident.node)" }
+            let node = NodeID(UInt32(clamping: incident.node))
+            let isExpected = record.plan.isDrill || record.happenedFaults.contains(.wipe(node))
             guard let end = incident.end, !isExpected else { continue }
             // A node may refuse to go on after a planned restart.
-            let wasRestarted = record.faults.contains { $0.fault == "restart \(incident.node)" && $0.failure == nil }
+            let wasRestarted = record.happenedFaults.contains(.restart(node))
             let circumstance = wasRestarted ? "after its restart" : "without a planned fault"
             record.validity.refuse(.serverLost, "server \(incident.node), \(circumstance): \(end)")
         }

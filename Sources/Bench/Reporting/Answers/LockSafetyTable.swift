@@ -52,7 +52,7 @@ struct LockSafetyTable {
         guard plan.isClosedLoop, plan.workload.keyCount == 1,
             (0..<plan.clients).allSatisfy({ plan.think(ofClient: $0).meanNanoseconds <= hold / 2 })
         else { return "the lock may have been free during the failure" }
-        let loss = plan.faults.last { $0.text.hasPrefix("kill") || $0.text.hasPrefix("wipe") }
+        let loss = plan.faults.last { $0.form?.killedNode != nil }
         let length = (plan.faults.last?.afterNanoseconds ?? 0) &- ((loss ?? plan.faults.first)?.afterNanoseconds ?? 0)
         guard loss == nil else { return hold > length &+ 1_000_000_000 ? nil : "no hold outlasted the restart" }
         return length > plan.workload.leaseNanoseconds ? nil : "the failure was shorter than the lease"
@@ -120,10 +120,7 @@ struct LockSafetyTable {
                         text: "\(Self.gap(in: record)?.capitalisedSentence ?? "Its tokens couldn't be judged").",
                         tone: .doubt)
                 }
-                let struck = Set(
-                    record.faults.map(\.fault).filter { $0.hasPrefix("kill") || $0.hasPrefix("wipe") }.map {
-                        $0.dropFirst(5)
-                    })
+                let struck = Set(record.faults.compactMap { $0.form?.killedNode })
                 if struck.count > 1 {
                     return Sentence(
                         topic: topic, text: "That took failures of \(struck.count) of its \(record.plan.nodes) servers."

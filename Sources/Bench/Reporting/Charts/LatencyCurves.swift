@@ -118,7 +118,7 @@ extension StallModel {
     init?(_ record: TrialRecord) {
         guard case .constant = record.plan.arrival, record.plan.shape == .steady, record.plan.nodes == 1,
             record.faults.count == 2, record.faults.allSatisfy({ $0.failure == nil }),
-            record.faults[0].fault.hasPrefix("pause "), record.faults[1].fault.hasPrefix("resume "),
+            case .pause = record.faults[0].form, case .resume = record.faults[1].form,
             record.faults[0].afterNanoseconds < record.faults[1].afterNanoseconds, record.windowNanoseconds > 0
         else { return nil }
         self.init(

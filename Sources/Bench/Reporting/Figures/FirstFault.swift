@@ -18,7 +18,7 @@ struct FirstFault {
     }
 
     private static func restart(in record: TrialRecord) -> FaultRecord? {
-        record.faults.dropFirst().first.flatMap { $0.fault.hasPrefix("restart") && $0.failure == nil ? $0 : nil }
+        record.faults.dropFirst().first.flatMap { $0.form?.isRestart == true && $0.failure == nil ? $0 : nil }
     }
 
     /// The faults that were planned for the same time as the first and have happened. They are one event with it.
@@ -38,25 +38,21 @@ struct FirstFault {
             .fromNanoseconds
         return record.sides.compactMap { periods in
             periods.firstIndex { isStruck($0) && $0.fromNanoseconds == last }.map { end in
-                (periods[...end].filter(isStruck), Array(periods[(end + 1)...].prefix { Self.endsFault($0.since) }))
+                (periods[...end].filter(isStruck), Array(periods[(end + 1)...].prefix { $0.cause?.isEnding == true }))
             }
         }
     }
 
     private var sides: [[AvailabilityRecord]] { periods.map { $0.event + $0.ending } }
 
-    private static func endsFault(_ text: String) -> Bool {
-        ["restart", "resume", "heal"].contains(where: text.hasPrefix)
-    }
-
     /// Whether the fault has separated the clients. Before a later partition, its sides are only groups of clients.
-    private var hasSides: Bool { ([fault] + together).contains { $0.fault.hasPrefix("partition") } }
+    private var hasSides: Bool { ([fault] + together).contains { $0.form?.isPartition == true } }
 
     /// The longest outage; after a partition, on the side with most nodes that has clients.
     ///
     /// A bad server behind a balancer has none, since the other servers go on.
     var outage: Outage? {
-        if case .order(let order)? = try? Fault(parsing: fault.fault), !order.changesMembers { return nil }
+        if case .order(let order)? = fault.form, !order.changesMembers { return nil }
         // Without sides, there is service as soon as any group has it.
         return periods.prefix(hasSides ? 1 : 2)
             .compactMap { event, ending in
@@ -82,7 +78,7 @@ struct FirstFault {
             longest.nanoseconds > OutageRecord.noteworthyNanoseconds
         else { return false }
         return record.faults.dropFirst(1 + together.count).contains {
-            $0.failure == nil && !Self.endsFault($0.fault)
+            $0.failure == nil && $0.form?.isEnding != true
                 && longest.fromNanoseconds < $0.afterNanoseconds && $0.afterNanoseconds < longest.toNanoseconds
         }
     }
@@ -142,7 +138,7 @@ struct FirstFault {
 
     /// The operations that began in the period and got no answer; nil if a later fault may have caused that.
     var failedOperations: Double? {
-        let isAlone = record.faults.dropFirst().allSatisfy { Self.endsFault($0.fault) }
+        let isAlone = record.faults.dropFirst().allSatisfy { $0.form?.isEnding == true }
         return periods.isEmpty || !isAlone
             ? nil
             : periods.flatMap(\.event).flatMap(\.kinds).reduce(0) { $0 + Double($1.refused) + Double($1.indeterminate) }
@@ -167,32 +163,29 @@ struct FirstFault {
 
     private var ownWords: String {
         if TimedFault.command(in: fault.fault) != nil { return "'\(fault.label)'" }
-        let words = fault.fault.split(separator: " ").map(String.init)
-        guard words.count > 1 else { return "'\(fault.fault)'" }
-        switch words[0] {
-        case "kill": return "\(subject(words[1])) was killed" + (fault.crashPoint.map { " at '\($0)'" } ?? "")
-        case "pause" where words.count == 2: return "\(subject(words[1])) was paused"
-        case "join": return "\(subject(words[1])) joined"
-        case "leave": return "\(subject(words[1])) left"
-        case "slow" where words.count == 4 && words[1] == "server":
-            return "server \(words[2]) became \(words[3].dropFirst()) times slower"
-        case "fail" where words.count == 3: return "server \(words[2]) began to fail fast"
-        case "wipe" where words.count == 2: return "\(subject(words[1])) lost its disk"
-        case "partition" where words[1].hasSuffix("|rest"): return "\(cutOff(words[1])) cut off from the rest"
+        switch fault.form {
+        case .kill(let node): return "\(subject(node)) was killed"
+        case .killAt(let node, let point): return "\(subject(node)) was killed at '\(point)'"
+        case .pause(let node): return "\(subject(node)) was paused"
+        case .client(let client, .kill): return "client c\(client) was killed"
+        case .client(let client, .pause): return "client c\(client) was paused"
+        case .order(.join(let node)): return "\(subject(node)) joined"
+        case .order(.leave(let node)): return "\(subject(node)) left"
+        case .order(.slow(let node, let factor)): return "server \(node) became \(factor) times slower"
+        case .order(.failFast(let node)): return "server \(node) began to fail fast"
+        case .wipe(let node): return "\(subject(node)) lost its disk"
+        case .partition(let nodes, let clients): return "\(cutOff(nodes, clients: clients.count)) cut off from the rest"
         default: return "'\(fault.fault)'" + (fault.role.map { " (\($0))" } ?? "")
         }
     }
 
-    private func subject(_ node: String) -> String {
-        guard let role = fault.role else { return "\(node.hasPrefix("c") ? "client" : "node") \(node)" }
+    private func subject(_ node: NodeID) -> String {
+        guard let role = fault.role else { return "node \(node)" }
         if ["leader", "coordinator", "primary"].contains(role) { return "the \(role)" }
         return "\("aeiou".contains(role.prefix(1)) ? "an" : "a") \(role)"
     }
 
-    private func cutOff(_ text: String) -> String {
-        let named = text.prefix { $0 != "|" }.split(separator: ",").map(String.init)
-        let clients = named.count { $0.hasPrefix("c") }
-        let nodes = named.filter { !$0.hasPrefix("c") }
+    private func cutOff(_ nodes: [NodeID], clients: Int) -> String {
         let all =
             (clients == 0 ? [] : [clients == 1 ? "a client" : "\(clients) clients"])
             + (nodes.count == 1 ? [subject(nodes[0])] : nodes.map { "node \($0)" })
@@ -202,18 +195,18 @@ struct FirstFault {
 
 extension PlannedTrial {
     /// Whether its first fault is an operator's order.
-    var beginsWithOrder: Bool { if case .order? = try? faults.first?.fault(leader: NodeID(0)) { true } else { false } }
+    var beginsWithOrder: Bool { if case .order? = faults.first?.form { true } else { false } }
 
     /// Whether a node is to be killed at a named point of its algorithm.
     var hasCrashPoint: Bool {
-        faults.contains { if case .killAt? = try? $0.fault(leader: NodeID(0)) { true } else { false } }
+        faults.contains { if case .killAt? = $0.form { true } else { false } }
     }
 }
 
 extension FaultRecord {
     /// The point of `kill N at POINT`; nil for other faults.
     fileprivate var crashPoint: String? {
-        guard case .killAt(_, let point)? = try? Fault(parsing: fault) else { return nil }
+        guard case .killAt(_, let point)? = form else { return nil }
         return point
     }
 }

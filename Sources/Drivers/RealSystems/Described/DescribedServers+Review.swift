@@ -50,7 +50,7 @@ extension DescribedServers {
         if let doubt = doubt(about: record) { record.withdrawProof(doubt) }
         guard let nodes, let violation = record.verdict.counterexample else { return }
         record.messages = nodes.events(around: violation, values: values)
-        if record.faults.contains(where: { $0.fault.hasPrefix("restart") }) {
+        if record.faults.contains(where: { $0.form?.isRestart == true }) {
             record.warnings.append(
                 "Maelstrom itself never restarts a node; to survive that, a node must keep its state in $DATA")
         }

@@ -320,7 +320,7 @@ final class RedisNodes: ServerGroup {
             ? "Redis replicates after it answers, and documents that a failover can lose acknowledged writes and locks"
             : "a Redis server without a log forgets its keys when it restarts"
         record.warnings.append(caveat)
-        if !isReplicated, plan.connect.isEmpty, record.faults.contains(where: { $0.fault.hasPrefix("restart") }) {
+        if !isReplicated, plan.connect.isEmpty, record.faults.contains(where: { $0.form?.isRestart == true }) {
             record.breach =
                 "a server restarted without a log, because the durability is memory; use --durability synced"
         }

@@ -75,11 +75,11 @@ extension PlannedTrial {
     /// Whether the trial's syncs are made slow.
     var hasSlowSyncs: Bool {
         syncLatency != nil
-            || faults.contains { if case .slowDisk? = try? $0.fault(leader: NodeID(0)) { true } else { false } }
+            || faults.contains { if case .slowDisk? = $0.form { true } else { false } }
     }
 
     /// Whether a fault cuts or delays links between nodes.
-    var hasCuts: Bool { faults.contains { (try? $0.fault(leader: NodeID(0)))?.isCut == true } }
+    var hasCuts: Bool { faults.contains { $0.form?.isCut == true } }
 }
 
 /// How one member is started. Paths are relative to its folder.

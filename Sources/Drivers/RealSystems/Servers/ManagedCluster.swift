@@ -264,13 +264,3 @@ final class ManagedCluster: MemberProcesses {
         return isTaken ? "\n  a node must bind $HOST alone, since the relay has its ports on \(Layout.relayHost)" : ""
     }
 }
-
-extension Fault {
-    /// Whether it cuts or delays links between nodes.
-    var isCut: Bool {
-        switch self {
-        case .partition, .oneWay, .delay: true
-        default: false
-        }
-    }
-}

@@ -1,0 +1,37 @@
+import ProtocolKit
+
+extension Fault {
+    /// The node that it kills, at once or at a crash point.
+    package var killedNode: NodeID? {
+        switch self {
+        case .kill(let node), .killAt(let node, _), .wipe(let node): node
+        default: nil
+        }
+    }
+
+    /// Whether it restarts a node.
+    package var isRestart: Bool { if case .restart = self { true } else { false } }
+
+    package var isPartition: Bool { if case .partition = self { true } else { false } }
+
+    /// Whether it cuts or delays links between nodes.
+    package var isCut: Bool {
+        switch self {
+        case .partition, .oneWay, .delay: true
+        default: false
+        }
+    }
+
+    /// Whether it only ends an earlier fault.
+    package var isEnding: Bool {
+        switch self {
+        case .restart, .resume, .heal, .client(_, .restart), .client(_, .resume): true
+        default: false
+        }
+    }
+}
+
+extension TrialRecord {
+    /// The faults that took effect, without the commands of a drill.
+    package var happenedFaults: [Fault] { faults.filter { $0.happenedAfterNanoseconds != nil }.compactMap(\.form) }
+}
