@@ -62,12 +62,11 @@ struct FaultTests {
         var missed = record
         var assumptions = try TrialAssumptions(SystemCatalogue.all.resolve(trial), of: trial)
         assumptions.model = model
-        assumptions.review(&record)
-        if let hint { #expect(record.warnings.first?.contains(hint) == true) } else { #expect(record.warnings.isEmpty) }
+        let notes = assumptions.observe(record).notes
+        if let hint { #expect(notes.first?.contains(hint) == true) } else { #expect(notes.isEmpty) }
         // A fault that didn't happen explains nothing.
         for place in missed.faults.indices { missed.faults[place].failure = "it missed" }
-        assumptions.review(&missed)
-        #expect(missed.warnings.isEmpty)
+        #expect(assumptions.observe(missed).notes.isEmpty)
     }
 
     @Test("a bare 'restart' starts the node that was killed last")

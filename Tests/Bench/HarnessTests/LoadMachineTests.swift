@@ -62,7 +62,9 @@ struct LoadMachineTests {
                 }
             }
             var record = TrialRecord(plan: plan, programVersion: "", started: .now(), windowNanoseconds: 0)
-            load.recorder.figures().fill(&record)
+            var measured = Measurements(record)
+            load.recorder.figures().fill(&measured)
+            record = TrialRecord(measured)
             return record
         }
     }

@@ -39,7 +39,9 @@ struct OutageListTests {
                 availability: AvailabilityFigures(records: records, silences: recorder.availability?.silences ?? [])
             )
         }
-        parts.map(\.load).joined { $0.add($1) }?.fill(&record)
+        var measured = Measurements(record)
+        parts.map(\.load).joined { $0.add($1) }?.fill(&measured)
+        record = TrialRecord(measured)
         record.availability = try #require(parts.map(\.availability).joined { $0.add($1) })
             .joined(within: [0, .seconds(1), .seconds(5)])
         TrialValidity.judge(&record)

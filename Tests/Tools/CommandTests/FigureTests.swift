@@ -50,7 +50,8 @@ struct FigureTests {
     @Test("a run kills the node that leads at the fault's time, and records a fault that has no effect as missed")
     func leader() async throws {
         let record = try await run(
-            "raft --clients 2 --warm-up 0 --duration 1s --timeout 300ms --fault '0s kill leader' --fault '1ms resume 0'"
+            "raft --clients 2 --warm-up 0 --duration 1s --timeout 300ms --fault '0s kill leader' --fault '1ms resume 0'",
+            status: 5
         ).records[0]
         #expect(record.faults[0].role == "leader" && record.faults[0].failure == nil)
         #expect(record.faults[1].failure != nil)

@@ -56,7 +56,7 @@ package struct ResolvedSystem: Sendable {
 
     /// Runs one trial on the calling thread, to its end or until interrupted; nil if it was stopped before it had
     /// measured anything.
-    func run(_ plan: PlannedTrial, in environment: TrialEnvironment) throws -> TrialRecord? {
+    func run(_ plan: PlannedTrial, in environment: TrialEnvironment) throws -> Observations? {
         if let run = entry.run { return try run(options, plan, environment) }
         guard plan.runsInSimulator else { return try ClusterTrial.run(self, plan, environment) }
         return try SimulatedTrial.run(self, plan, environment)
@@ -101,7 +101,7 @@ extension SystemCatalogue {
 
     /// Runs one trial; nil if it was stopped before it had measured anything.
     package func perform(_ trial: PlannedTrial, in environment: TrialEnvironment) throws -> TrialRecord? {
-        try resolve(trial).run(trial, in: environment)
+        try resolve(trial).run(trial, in: environment).map(Assessment.record)
     }
 }
 

@@ -25,7 +25,7 @@ struct InterleavedTrials {
     private static let fewestRounds: UInt64 = 4
 
     /// A trial's part of a block, and the figures that its next block continues.
-    private typealias Part = (record: TrialRecord, figures: LoadFigures?)
+    private typealias Part = (seen: Observations, figures: LoadFigures?)
 
     init(_ trials: [PlannedTrial], blocks: Int, catalogue: SystemCatalogue, environment: TrialEnvironment) {
         self.trials = trials
@@ -45,18 +45,21 @@ struct InterleavedTrials {
     func run() -> Outcome {
         defer { servers.release() }
         var (rest, outcome) = (self, Outcome())
-        var sums = trials.map { TrialBlocks(TurnTaking.canTake($0) ? .allBlocks : .ownBlock) }
+        var sums: [[Observations]] = trials.map { _ in [] }
         var earlier: [LoadFigures?] = trials.map { _ in nil }
         var (kept, discarded, isCutShort) = (0, 0, false)
         func record(at place: Int, isInterrupted: Bool) -> TrialRecord? {
-            sums[place].record(
-                of: rest.trials[place], firstTrial: trials[0].number, discarded: discarded, isInterrupted: isInterrupted
-            )
+            var series = Assessment.Series(of: rest.trials[place], firstTrial: trials[0].number)
+            series.discarded = discarded
+            series.isCutShort = isInterrupted
+            return Assessment.record(of: sums[place], in: series)
         }
         while kept < blocks, !isCutShort, !rest.trials.isEmpty {
             let parts: [Part?]
             do {
-                parts = try rest.block(kept, earlier, slowest: sums.map(\.slowNanoseconds).max() ?? 0)
+                let latencies = sums.compactMap(\.last).flatMap(\.measured.operations).map(\.latency)
+                parts = try rest.block(
+                    kept, earlier, slowest: latencies.compactMap { $0.value(atPercentile: 99.9) }.max() ?? 0)
             } catch {
                 let failure = (rest.trials[error.place], error.error)
                 outcome.failures.append(failure)
@@ -70,15 +73,17 @@ struct InterleavedTrials {
                 continue
             }
             isCutShort = environment.interruption.isRequested
-            if !isCutShort, kept == 0, Self.areTooSlow(parts.compactMap { $0?.record }) {
+            if !isCutShort, kept == 0, Self.areTooSlow(parts.compactMap { $0?.seen }) {
                 return rest.oneByOne(after: outcome)
             }
-            if !isCutShort, discarded < max(1, blocks / 4), Self.isWorthRepeating(parts.map { $0?.record }, sums) {
+            if !isCutShort, discarded < max(1, blocks / 4),
+                Self.isWorthRepeating(parts.map { $0?.seen }, after: sums.map(\.last))
+            {
                 discarded += 1
                 continue
             }
             for case (let place, let part?) in parts.enumerated() {
-                sums[place].add(part.record)
+                sums[place].append(part.seen)
                 earlier[place] = part.figures
             }
             kept += 1
@@ -92,18 +97,16 @@ struct InterleavedTrials {
         outlastsFailures && TrialFailures.isOwn(failure)
     }
 
-    /// Whether users took so long for an operation that a block can't measure it. A block that shows a violation or a
-    /// lost server is kept anyway.
-    static func areTooSlow(_ firstBlock: [TrialRecord]) -> Bool {
-        let isBroken = firstBlock.contains { $0.verdict.isViolated || ($0.incidents ?? []).contains { $0.end != nil } }
-        return !isBroken
-            && firstBlock.contains { record in
-                let ended = record.operations.filter(\.addsToThroughput).reduce(0) {
-                    $0 + ($1.completedInWindow ?? $1.completed)
-                }
-                return TurnTaking.canTake(record.plan)
-                    && ended < fewestRounds * UInt64(record.plan.clients * record.plan.inFlight)
+    /// Whether users took so long for an operation that a block can't measure it. A block that shows a defect is kept
+    /// anyway.
+    static func areTooSlow(_ firstBlock: [Observations]) -> Bool {
+        guard !firstBlock.contains(where: \.showsDefect) else { return false }
+        return firstBlock.map(\.measured).contains { own in
+            let ended = own.operations.filter(\.addsToThroughput).reduce(0) {
+                $0 + ($1.completedInWindow ?? $1.completed)
             }
+            return TurnTaking.canTake(own.plan) && ended < fewestRounds * UInt64(own.plan.clients * own.plan.inFlight)
+        }
     }
 
     /// Measures each trial in one piece.
@@ -112,10 +115,10 @@ struct InterleavedTrials {
         var outcome = earlier
         for trial in trials where !environment.interruption.isRequested {
             do {
-                guard var record = try catalogue.perform(trial, in: environment) else { break }
-                record.warnings.append(
+                guard var seen = try catalogue.resolve(trial).run(trial, in: environment) else { break }
+                seen.notes.append(
                     "operations took too long to be measured in turns, so no winner is named; use a longer --duration")
-                outcome.records.append(record)
+                outcome.records.append(Assessment.record(of: seen))
             } catch {
                 outcome.failures.append((trial, error))
                 guard goesOn(after: (trial, error)) else { break }
@@ -125,9 +128,9 @@ struct InterleavedTrials {
     }
 
     /// Whether the machine disturbed a block, and the block shows no failure that discarding it would hide.
-    static func isWorthRepeating(_ parts: [TrialRecord?], _ sums: [TrialBlocks]) -> Bool {
-        let measured = zip(parts, sums).compactMap { part, sum in part.map { (part: $0, sum: sum) } }
-        return measured.contains { $0.sum.isDisturbed($0.part) } && !measured.contains { $0.sum.showsFailure($0.part) }
+    static func isWorthRepeating(_ parts: [Observations?], after previous: [Observations?]) -> Bool {
+        let isDisturbed = zip(parts, previous).contains { $0?.isDisturbed(after: $1) == true }
+        return isDisturbed && !zip(parts, previous).contains { $0?.showsFailure(after: $1) == true }
     }
 
     /// - Parameter slowest: the highest 99.9th percentile of latency in the earlier blocks.
@@ -141,7 +144,7 @@ struct InterleavedTrials {
             seed: trials[0].seed &+ UInt64(number))
         // Loads on the same external servers may share data, such as a bank's accounts, and would spoil each other's verdicts.
         if trials[0].subject.startsNodes, fitTogether() {
-            return try turns.measure(members, environment.interruption).map { $0.map { ($0.record, $0.figures) } }
+            return try turns.measure(members, environment.interruption).map { $0.map { ($0.seen, $0.figures) } }
         }
         var parts: [Part?] = trials.map { _ in nil }
         for place in BlockOrder(of: trials.count, seed: trials[0].seed).order(ofBlock: number) {
@@ -156,11 +159,11 @@ struct InterleavedTrials {
 
     private func alone(_ member: TurnTaking.Member, _ turns: TurnTaking) throws -> Part? {
         guard TurnTaking.canTake(member.plan) else {
-            return try catalogue.perform(member.plan, in: member.environment).map { ($0, nil) }
+            return try catalogue.resolve(member.plan).run(member.plan, in: member.environment).map { ($0, nil) }
         }
         var whole = turns
         whole.turnNanoseconds = member.plan.windowNanoseconds
-        return try whole.measure([member], environment.interruption)[0].map { ($0.record, $0.figures) }
+        return try whole.measure([member], environment.interruption)[0].map { ($0.seen, $0.figures) }
     }
 
     /// A trial with its share of the window and of the warm-up.

@@ -76,13 +76,13 @@ package struct TurnTaking: Sendable {
     }
 
     func rounds(_ members: [Member], _ interruption: Interruption) throws(Failure) -> [TrialRecord?] {
-        try measure(members, interruption).map { $0?.record }
+        try measure(members, interruption).map { $0.map { Assessment.record(of: $0.seen) } }
     }
 
     /// Runs the trials, and returns each record with the figures that a later block can continue.
     func measure(
         _ members: [Member], _ interruption: Interruption
-    ) throws(Failure) -> [(record: TrialRecord, figures: LoadFigures?)?] {
+    ) throws(Failure) -> [(seen: Observations, figures: LoadFigures?)?] {
         guard let first = members.first else { return [] }
         let turns = turns(of: first.plan)
         guard !interruption.isRequested else { return members.map { _ in nil } }

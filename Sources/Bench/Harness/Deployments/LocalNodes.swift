@@ -5,7 +5,7 @@ import ProtocolKit
 import Records
 
 /// The nodes of one of our algorithms: in processes of their own, here or on ranks, or all in this process.
-final class LocalNodes: Deployment, @unchecked Sendable {  // only `incidents` is called from other threads
+final class LocalNodes: ObservingDeployment, @unchecked Sendable {  // only `incidents` is called from other threads
     let addresses: [SocketAddress]
     let firstLeader: NodeID
     private let cluster: any RunningCluster
@@ -153,14 +153,15 @@ final class LocalNodes: Deployment, @unchecked Sendable {  // only `incidents` i
 
     func incidents() -> [NodeIncident] { cluster.incidents() }
 
-    func review(_ record: inout TrialRecord) {
-        record.costs = costs
-        tally.fill(&record)
-        assumptions.review(&record)
-        guard lacksPace else { return }
-        record.warnings.append(
-            "a build of \(record.plan.variant) has no option \(Pace.option), so it keeps its timeouts for loopback; "
+    func observe(_ trial: TrialRecord) -> ServerObservation {
+        var seen = assumptions.observe(trial)
+        seen.costs = costs
+        seen.extras = tally.extras
+        guard lacksPace else { return seen }
+        seen.notes.append(
+            "a build of \(trial.plan.variant) has no option \(Pace.option), so it keeps its timeouts for loopback; "
                 + "for equal timeouts, set them in the options of both sides")
+        return seen
     }
 
     func stop(withinNanoseconds limit: UInt64) {

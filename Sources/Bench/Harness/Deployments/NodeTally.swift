@@ -29,10 +29,9 @@ struct NodeTally {
         after = isComplete || counts != before ? counts : nil
     }
 
-    func fill(_ record: inout TrialRecord) {
-        guard let before, let after else { return }
-        record.setExtra("elections", Double(after[0] &- before[0]))
-        record.setExtra("leader_step_downs", Double(after[1] &- before[1]))
+    var extras: [String: Double] {
+        guard let before, let after else { return [:] }
+        return ["elections": Double(after[0] &- before[0]), "leader_step_downs": Double(after[1] &- before[1])]
     }
 
     /// The snapshots of all nodes; empty if a node has forgotten some that ended after the given time.

@@ -13,7 +13,7 @@ extension CatalogueEntry {
     }
 }
 
-/// Runs a planned trial of a placement function, and makes its record.
+/// Runs a planned trial of a placement function.
 enum PlacementRun {
     /// Lookups are timed in batches; every lookup of a batch counts with the batch's mean.
     private struct HistogramSink: LookupSink {
@@ -35,9 +35,9 @@ enum PlacementRun {
     /// - Throws: `PlacementError` if the plan can't be carried out by the function.
     static func run(
         _ entry: PlacementEntry, _ options: VariantOptions, _ plan: PlannedTrial, in environment: TrialEnvironment
-    ) throws -> TrialRecord? {
+    ) throws -> Observations? {
         guard !environment.interruption.isRequested else { return nil }
-        var record = environment.record(of: plan)
+        var measured = environment.measurements(of: plan)
         var sink = HistogramSink()
         let allocations = environment.allocations
         let result = try PlacementTrial.run(
@@ -47,56 +47,56 @@ enum PlacementRun {
                 warmUpNanoseconds: plan.warmUpNanoseconds, windowNanoseconds: plan.windowNanoseconds,
                 coldRounds: environment.isLaterBlock ? 0 : coldRounds, seed: plan.seed),
             allocations: { allocations.read().map { .init(count: $0.allocations, bytes: $0.bytes) } }, sink: &sink)
-        record.windowNanoseconds = sink.nanoseconds
-        record.arrivals = ArrivalAccount(offered: sink.lookups, completed: sink.lookups)
-        record.operations = [OperationRecord(kind: "lookup", completed: sink.lookups, latency: sink.histogram)]
-        note(costs: result, in: &record)
-        note(balance: result.balance, in: &record)
-        note(movement: result, in: &record)
-        note(entry.facts, in: &record)
-        record.verdicts = plan.isJudged ? result.checks.map(property) : [JudgedProperty.switchedOff]
-        TrialValidity.judge(&record)
-        return record
+        measured.windowNanoseconds = sink.nanoseconds
+        measured.arrivals = ArrivalAccount(offered: sink.lookups, completed: sink.lookups)
+        measured.operations = [OperationRecord(kind: "lookup", completed: sink.lookups, latency: sink.histogram)]
+        note(costs: result, in: &measured)
+        note(balance: result.balance, in: &measured)
+        note(movement: result, in: &measured)
+        note(entry.facts, in: &measured)
+        var seen = Observations(measured)
+        seen.history = HistoryObservation(plan.isJudged ? result.checks.map(property) : [.switchedOff])
+        return seen
     }
 
-    private static func note(costs result: PlacementResult, in record: inout TrialRecord) {
-        record.setExtra("lookup_ns", result.lookupNanosecondsMean)
-        record.setExtra("cold_lookup_ns", result.coldLookupNanoseconds)
-        record.setExtra("replica_lookup_ns", result.replicaLookupNanosecondsMean)
-        record.setExtra("build_us", Double(result.buildNanoseconds) / 1_000)
-        record.setExtra("add_node_us", Double(result.addNanoseconds) / 1_000)
-        record.setExtra("remove_node_us", Double(result.removeNanoseconds) / 1_000)
-        record.setExtra("lookup_memory_bytes", Double(result.memoryBytes))
-        record.setExtra("build_allocations", result.buildAllocations.map { Double($0) })
-        record.setExtra("build_allocated_bytes", result.buildAllocatedBytes.map { Double($0) })
+    private static func note(costs result: PlacementResult, in measured: inout Measurements) {
+        measured.extras["lookup_ns"] = result.lookupNanosecondsMean
+        measured.extras["cold_lookup_ns"] = result.coldLookupNanoseconds
+        measured.extras["replica_lookup_ns"] = result.replicaLookupNanosecondsMean
+        measured.extras["build_us"] = Double(result.buildNanoseconds) / 1_000
+        measured.extras["add_node_us"] = Double(result.addNanoseconds) / 1_000
+        measured.extras["remove_node_us"] = Double(result.removeNanoseconds) / 1_000
+        measured.extras["lookup_memory_bytes"] = Double(result.memoryBytes)
+        measured.extras["build_allocations"] = result.buildAllocations.map { Double($0) }
+        measured.extras["build_allocated_bytes"] = result.buildAllocatedBytes.map { Double($0) }
     }
 
-    private static func note(balance: PlacementBalance, in record: inout TrialRecord) {
-        record.setExtra("balance_max_over_mean", balance.measured.maxOverFair)
-        record.setExtra("balance_max_over_mean_by_chance", balance.byChance.maxOverFair)
-        record.setExtra("balance_relative_deviation", balance.measured.relativeDeviation)
-        record.setExtra("balance_relative_deviation_by_chance", balance.byChance.relativeDeviation)
+    private static func note(balance: PlacementBalance, in measured: inout Measurements) {
+        measured.extras["balance_max_over_mean"] = balance.measured.maxOverFair
+        measured.extras["balance_max_over_mean_by_chance"] = balance.byChance.maxOverFair
+        measured.extras["balance_relative_deviation"] = balance.measured.relativeDeviation
+        measured.extras["balance_relative_deviation_by_chance"] = balance.byChance.relativeDeviation
     }
 
-    private static func note(movement result: PlacementResult, in record: inout TrialRecord) {
+    private static func note(movement result: PlacementResult, in measured: inout Measurements) {
         let changes = [result.add, result.remove, result.removals, result.weight].compactMap(\.self)
         for (name, change) in [
             ("", result.add), ("_on_remove", result.remove), ("_on_three_removals", result.removals),
             ("_on_doubled_weight", result.weight),
         ] as [(String, PlacementDisruption?)] {
-            record.setExtra("keys_moved_fraction\(name)", change?.moved)
-            record.setExtra("keys_moved_fraction\(name)_minimum", change?.minimum)
+            measured.extras["keys_moved_fraction\(name)"] = change?.moved
+            measured.extras["keys_moved_fraction\(name)_minimum"] = change?.minimum
         }
         let strays = changes.map(\.movedBetweenSurvivors).max() ?? 0
-        record.setExtra("keys_moved_in_vain", Double(strays) / Double(result.keys))
+        measured.extras["keys_moved_in_vain"] = Double(strays) / Double(result.keys)
     }
 
     /// The capabilities of the function, so that a report made from the record alone can say which one fits.
-    private static func note(_ facts: PlacementFacts, in record: inout TrialRecord) {
-        record.setExtra("removes_any_node", facts.removal == .anyNode ? 1 : 0)
-        record.setExtra("takes_weights", facts.takesWeights ? 1 : 0)
-        record.setExtra("has_fixed_capacity", facts.hasFixedCapacity ? 1 : 0)
-        record.setExtra("moves_least", facts.movement == .minimal ? 1 : 0)
+    private static func note(_ facts: PlacementFacts, in measured: inout Measurements) {
+        measured.extras["removes_any_node"] = facts.removal == .anyNode ? 1 : 0
+        measured.extras["takes_weights"] = facts.takesWeights ? 1 : 0
+        measured.extras["has_fixed_capacity"] = facts.hasFixedCapacity ? 1 : 0
+        measured.extras["moves_least"] = facts.movement == .minimal ? 1 : 0
     }
 
     private static func property(_ check: PlacementCheck) -> JudgedProperty {

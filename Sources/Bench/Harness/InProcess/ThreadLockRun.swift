@@ -14,7 +14,7 @@ extension CatalogueEntry {
     }
 }
 
-/// Runs a planned trial of a lock among threads, and makes its record.
+/// Runs a planned trial of a lock among threads.
 enum ThreadLockRun {
     /// A thread's intervals, in a histogram for each kind.
     struct HistogramSink: LatencySink {
@@ -30,36 +30,36 @@ enum ThreadLockRun {
     /// - Throws: `ThreadLockError` if the load isn't valid or the system refuses a thread.
     static func run(
         _ entry: ThreadLockEntry, _ options: VariantOptions, _ plan: PlannedTrial, in environment: TrialEnvironment
-    ) throws -> TrialRecord? {
+    ) throws -> Observations? {
         guard !environment.interruption.isRequested else { return nil }
-        var record = environment.record(of: plan)
+        var measured = environment.measurements(of: plan)
         let usage = ResourceUsage.ofThisProcess()
         let (result, sinks) = try ThreadLockTrial.run(entry, options, load: load(of: plan)) { _ in HistogramSink() }
         func histogram(_ interval: ThreadLockInterval) -> LatencyHistogram {
             sinks.reduce(into: LatencyHistogram()) { $0.add($1.histograms[interval.place]) }
         }
-        record.windowNanoseconds = result.windowNanoseconds
-        record.arrivals = ArrivalAccount(offered: result.acquisitions, completed: result.acquisitions)
-        record.operations = plan.workload.mix.kinds.map { kind in
+        measured.windowNanoseconds = result.windowNanoseconds
+        measured.arrivals = ArrivalAccount(offered: result.acquisitions, completed: result.acquisitions)
+        measured.operations = plan.workload.mix.kinds.map { kind in
             let latency = histogram(kind == "read" ? .read : .acquire)
             return OperationRecord(kind: kind, completed: latency.totalCount, latency: latency)
         }
-        record.setCompletedPerClient(result.threads.map(\.acquisitions))
-        record.server = cost(of: result.threads, in: ResourceUsage.ofThisProcess().since(usage))
-        record.setExtra("overtakes", plan.isJudged ? result.order.map { Double($0.overtakes) } : nil)
-        record.setExtra("contended_acquisitions", Double(result.contendedAcquisitions))
-        record.setExtra("lock_idle_ns", plan.workload.keyCount == 1 ? Double(result.idleNanoseconds) : nil)
+        measured.completedPerClient = result.threads.map(\.acquisitions)
+        measured.server = cost(of: result.threads, in: ResourceUsage.ofThisProcess().since(usage))
+        measured.extras["overtakes"] = plan.isJudged ? result.order.map { Double($0.overtakes) } : nil
+        measured.extras["contended_acquisitions"] = Double(result.contendedAcquisitions)
+        measured.extras["lock_idle_ns"] = plan.workload.keyCount == 1 ? Double(result.idleNanoseconds) : nil
         let handOvers = histogram(.handOver)
-        record.setExtra("hand_over_ns", handOvers.value(atPercentile: 50).map { Double($0) })
-        record.setExtra("hand_over_p99_ns", handOvers.value(atPercentile: 99).map { Double($0) })
-        noteFairness(of: result, in: &record)
-        warnOfCrowding(&record)
+        measured.extras["hand_over_ns"] = handOvers.value(atPercentile: 50).map { Double($0) }
+        measured.extras["hand_over_p99_ns"] = handOvers.value(atPercentile: 99).map { Double($0) }
+        noteFairness(of: result, in: &measured)
+        var seen = Observations(measured)
+        seen.notes = notes(onCrowdingIn: measured)
         if plan.requests != nil, plan.windowNanoseconds != TrialDefaults.windowNanoseconds {
-            record.warnings.append("--duration has no effect on threads that are given --requests")
+            seen.notes.append("--duration has no effect on threads that are given --requests")
         }
-        record.verdicts = plan.isJudged ? verdicts(on: result) : [JudgedProperty.switchedOff]
-        TrialValidity.judge(&record)
-        return record
+        seen.history = HistoryObservation(plan.isJudged ? verdicts(on: result) : [.switchedOff])
+        return seen
     }
 
     static func load(of plan: PlannedTrial) -> ThreadLockLoad {
@@ -99,29 +99,29 @@ enum ThreadLockRun {
 
     /// Fairness beyond the number of operations: over hold time, over the opportunity to hold (Patel et al., "Avoiding
     /// Scheduler Subversion using Scheduler-Cooperative Locks", EuroSys 2020), and in the short term (Dice 2017).
-    private static func noteFairness(of result: ThreadLockResult, in record: inout TrialRecord) {
+    private static func noteFairness(of result: ThreadLockResult, in measured: inout Measurements) {
         let holds = result.threads.map { Double($0.holdNanoseconds) }
-        record.setExtra("longest_wait_ns", Double(result.threads.map(\.longestWaitNanoseconds).max() ?? 0))
-        record.setExtra("hold_time_jain", Fairness(holds)?.jainIndex)
-        record.setExtra(
-            "lock_opportunity_jain",
-            record.plan.workload.keyCount == 1
-                ? Fairness(holds.map { $0 + Double(result.idleNanoseconds) })?.jainIndex : nil)
+        measured.extras["longest_wait_ns"] = Double(result.threads.map(\.longestWaitNanoseconds).max() ?? 0)
+        measured.extras["hold_time_jain"] = Fairness(holds)?.jainIndex
+        measured.extras["lock_opportunity_jain"] =
+            measured.plan.workload.keyCount == 1
+            ? Fairness(holds.map { $0 + Double(result.idleNanoseconds) })?.jainIndex : nil
         let failed = result.threads.reduce(0) { $0 + $1.failedAttempts }
-        record.setExtra("failed_attempts", failed > 0 ? Double(failed) : nil)
-        guard record.plan.workload.keyCount == 1 else { return }
+        measured.extras["failed_attempts"] = failed > 0 ? Double(failed) : nil
+        guard measured.plan.workload.keyCount == 1 else { return }
         let order = result.acquisitionOrder.map { Int($0) }
-        record.setExtra("acquisitions_to_reacquire", WaiterFairness.medianToReacquire(clientsInGrantOrder: order))
-        record.setExtra(
-            "threads_per_1000_acquisitions", WaiterFairness.meanWorkingSet(clientsInGrantOrder: order, window: 1_000))
+        measured.extras["acquisitions_to_reacquire"] = WaiterFairness.medianToReacquire(clientsInGrantOrder: order)
+        measured.extras["threads_per_1000_acquisitions"] = WaiterFairness.meanWorkingSet(
+            clientsInGrantOrder: order, window: 1_000)
     }
 
     /// Warns if threads share processors.
-    static func warnOfCrowding(_ record: inout TrialRecord) {
-        guard let processors = record.host?.processorCount, record.plan.clients > processors else { return }
-        record.warnings.append(
-            "\(record.plan.clients) threads share \(processors) processors: a thread that has the lock, or is next, may not be"
-                + " running, and the others wait for the scheduler")
+    static func notes(onCrowdingIn measured: Measurements) -> [String] {
+        guard let processors = measured.host?.processorCount, measured.plan.clients > processors else { return [] }
+        return [
+            "\(measured.plan.clients) threads share \(processors) processors: a thread that has the lock, or is next, "
+                + "may not be running, and the others wait for the scheduler"
+        ]
     }
 }
 

@@ -11,29 +11,29 @@ extension CatalogueEntry {
     ) { try ThreadStackRun.run($0, $1, in: $2) }
 }
 
-/// Runs a planned trial of the lock-free stack, and makes its record.
+/// Runs a planned trial of the lock-free stack.
 enum ThreadStackRun {
     /// - Throws: `ThreadLockError` if the load isn't valid or the system refuses a thread.
     static func run(
         _ options: VariantOptions, _ plan: PlannedTrial, in environment: TrialEnvironment
-    ) throws -> TrialRecord? {
+    ) throws -> Observations? {
         guard !environment.interruption.isRequested else { return nil }
-        var record = environment.record(of: plan)
+        var measured = environment.measurements(of: plan)
         let usage = ResourceUsage.ofThisProcess()
         let (result, sinks) = try StackTrial.run(options, load: ThreadLockRun.load(of: plan)) { _ in
             ThreadLockRun.HistogramSink()
         }
         let latency = sinks.reduce(into: LatencyHistogram()) { $0.add($1.histograms[0]) }
-        record.windowNanoseconds = result.windowNanoseconds
-        record.arrivals = ArrivalAccount(offered: latency.totalCount, completed: latency.totalCount)
-        record.operations = [OperationRecord(kind: "update", completed: latency.totalCount, latency: latency)]
-        record.setCompletedPerClient(result.threads.map(\.acquisitions))
-        record.server = ThreadLockRun.cost(of: result.threads, in: ResourceUsage.ofThisProcess().since(usage))
-        record.setExtra("contended_pops", Double(result.contendedPops))
-        ThreadLockRun.warnOfCrowding(&record)
-        record.verdicts = plan.isJudged ? [verdict(on: result)] : [JudgedProperty.switchedOff]
-        TrialValidity.judge(&record)
-        return record
+        measured.windowNanoseconds = result.windowNanoseconds
+        measured.arrivals = ArrivalAccount(offered: latency.totalCount, completed: latency.totalCount)
+        measured.operations = [OperationRecord(kind: "update", completed: latency.totalCount, latency: latency)]
+        measured.completedPerClient = result.threads.map(\.acquisitions)
+        measured.server = ThreadLockRun.cost(of: result.threads, in: ResourceUsage.ofThisProcess().since(usage))
+        measured.extras["contended_pops"] = Double(result.contendedPops)
+        var seen = Observations(measured)
+        seen.notes = ThreadLockRun.notes(onCrowdingIn: measured)
+        seen.history = HistoryObservation([plan.isJudged ? verdict(on: result) : .switchedOff])
+        return seen
     }
 
     private static func verdict(on result: StackResult) -> JudgedProperty {

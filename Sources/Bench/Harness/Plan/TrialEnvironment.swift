@@ -61,22 +61,19 @@ package struct TrialEnvironment: Sendable {
         self.passwords = passwords
     }
 
-    /// The record of a trial that begins now, with all that is known before it has run.
-    package func record(of plan: PlannedTrial) -> TrialRecord {
-        var record = TrialRecord(
-            plan: plan, programVersion: ProgramVersion.current, started: .now(),
-            windowNanoseconds: plan.windowNanoseconds)
-        record.host = host
-        record.floor = floor
-        RankJob.current?.describeHosts(in: &record)
-        TrialValidity.judgeBuild(&record)
-        return record
+    /// The facts that are known about a block that begins now.
+    func measurements(of plan: PlannedTrial) -> Measurements {
+        var measured = Measurements(plan: plan, programVersion: ProgramVersion.current, started: .now())
+        measured.host = host
+        measured.floor = floor
+        RankJob.current?.describeHosts(in: &measured)
+        return measured
     }
 }
 
 /// Runs one trial on the calling thread, to its end or until interrupted. Nil if it was stopped before it had measured
 /// anything.
-package typealias TrialRun = @Sendable (VariantOptions, PlannedTrial, TrialEnvironment) throws -> TrialRecord?
+package typealias TrialRun = @Sendable (VariantOptions, PlannedTrial, TrialEnvironment) throws -> Observations?
 
 /// The program's version, in records and `--version`.
 package enum ProgramVersion {

@@ -1,3 +1,4 @@
+import Verification
 import LoadGeneration
 import Measurement
 import Ranks
@@ -47,17 +48,17 @@ extension RankJob {
         }
     }
 
-    /// Puts a trial's ranks into its record, and replaces rank 0's floor with that of the nodes' hosts.
-    func describeHosts(in record: inout TrialRecord) {
-        guard let ranks = record.plan.ranks else { return }
-        record.ranks = ranks.all.map { rank in
+    /// Puts a trial's ranks among its figures, and replaces rank 0's floor with that of the nodes' hosts.
+    func describeHosts(in measured: inout Measurements) {
+        guard let ranks = measured.plan.ranks else { return }
+        measured.ranks = ranks.all.map { rank in
             var own = RankRecord(
                 rank: rank, hostName: hosts[rank].greeting.hostName, address: address(of: rank),
                 machine: machine(of: rank),
                 facts: hosts[rank].settlement.facts,
                 roundTripNanoseconds: UInt64(roundTrips[[rank, rank == 0 ? 1 : 0]]?.medianNanoseconds ?? 0))
             own.nodes = ranks.nodes.indices.filter { ranks.nodes[$0] == rank }
-            own.clients = ranks.load.firstIndex(of: rank).map { record.plan.clients(ofLoadRank: $0) } ?? 0
+            own.clients = ranks.load.firstIndex(of: rank).map { measured.plan.clients(ofLoadRank: $0) } ?? 0
             return own
         }
         // A lower bound takes the fastest disk and the shortest hop.
@@ -69,9 +70,9 @@ extension RankJob {
         let hops = Self.hops(of: ranks).map { roundTrips[$0] ?? floor.loopbackRoundTrip }
         floor.loopbackRoundTrip = hops.min { $0.medianNanoseconds < $1.medianNanoseconds } ?? floor.loopbackRoundTrip
         if Set(ranks.nodes.map(machine)).count > 1 { floor.syncAmongThree = floor.sync }
-        record.floor = floor
+        measured.floor = floor
         let systems = ranks.nodes.map { hosts[$0].settlement.facts.fileSystem }
-        record.host?.fileSystem = systems.first { ["tmpfs", "ramfs"].contains($0) } ?? systems[0]
+        measured.host?.fileSystem = systems.first { ["tmpfs", "ramfs"].contains($0) } ?? systems[0]
     }
 
     /// Which host does what, for a dry run.
@@ -112,7 +113,7 @@ extension PlannedTrial {
     }
 }
 
-extension TrialRecord {
+extension Measurements {
     /// Adds what each rank has reported.
     ///
     /// - Parameter reports: in the order of the load's parts; nil for a rank that didn't answer.
@@ -121,10 +122,7 @@ extension TrialRecord {
             guard let position = ranks?.firstIndex(where: { $0.rank == rank }), var own = ranks?[position] else {
                 continue
             }
-            guard let report else {
-                if own.clients > 0 { warnings.append("the figures lack the \(own.clients) clients of rank \(rank)") }
-                continue
-            }
+            guard let report else { continue }
             let use = report.use
             own.arrivals = report.figures?.account ?? ArrivalAccount()
             (own.elapsedNanoseconds, own.activity, own.loadNanoseconds) = (
@@ -139,27 +137,34 @@ extension TrialRecord {
             ranks?[position] = own
         }
         leaveOutClients(ofLost: reports.prefix(load.loadParts).map { $0 == nil })
-        addFindings(of: reports.compactMap(\.self))
-        if let trouble = RankJob.current?.exchange.trouble { warnings.append("the run ended early: \(trouble)") }
     }
 
     /// Keeps the clients of lost load ranks out of the fairness, where they would count as starved.
     private mutating func leaveOutClients(ofLost isLost: [Bool]) {
         guard isLost.contains(true), !completedPerClient.isEmpty else { return }
         let areKnown = isLost.enumerated().flatMap { repeatElement(!$1, count: plan.clients(ofLoadRank: $0)) }
-        setCompletedPerClient(zip(completedPerClient, areKnown).filter(\.1).map(\.0))
+        completedPerClient = zip(completedPerClient, areKnown).filter(\.1).map(\.0)
     }
 
-    /// Adds what the drivers of an outside system have found on the ranks.
-    private mutating func addFindings(of reports: [LoadReport]) {
+}
+
+extension ServerObservation {
+    /// Adds what the drivers of an outside system have found on the ranks, and names the ranks that were lost.
+    mutating func addRanks(_ all: [LoadReport?], of plan: PlannedTrial) {
+        for (place, rank) in (plan.ranks?.load ?? []).enumerated() where all[place] == nil {
+            notes.append("the figures lack the \(plan.clients(ofLoadRank: place)) clients of rank \(rank)")
+        }
+        let reports = all.compactMap(\.self)
         verdicts += reports.flatMap(\.verdicts).orderedGroups(by: \.property).map { _, own in
-            var worst = own.first { $0.verdict.isViolated } ?? own[0]
+            let verdict = Verdict.combined(own.map(\.verdict))
+            var worst = own.first { $0.verdict == verdict } ?? own[0]
             if own.count > 1 { worst.basis += " on one of \(own.count) ranks" }
             return worst
         }
-        let settings = reports.flatMap(\.serverSettings)
-        if !settings.isEmpty { serverSettings = ((serverSettings ?? []) + settings).uniqued() }
-        warnings = (warnings + reports.flatMap(\.warnings)).uniqued()
+        let further = reports.flatMap(\.serverSettings)
+        if !further.isEmpty { settings = ((settings ?? []) + further).uniqued() }
+        notes += reports.flatMap(\.warnings)
+        if let trouble = RankJob.current?.exchange.trouble { notes.append("the run ended early: \(trouble)") }
     }
 }
 

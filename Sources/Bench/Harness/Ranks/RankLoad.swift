@@ -79,11 +79,12 @@ final class RankLoad: RankService {
         case .takeHistory: try take(message.body)
         case .figures:
             reply = try group.perform(.figures)
-            var record = TrialRecord(plan: setup.plan, programVersion: "", started: .now(), windowNanoseconds: 0)
-            servers.review(&record)
-            reply.report?.verdicts = record.verdicts
-            reply.report?.serverSettings = record.serverSettings ?? []
-            reply.report?.warnings = record.warnings
+            var seen = Observations(Measurements(plan: setup.plan, programVersion: "", started: .now()))
+            seen.history = HistoryObservation([])
+            seen.observe(servers)
+            reply.report?.verdicts = (seen.history?.verdicts ?? []) + (seen.servers?.verdicts ?? [])
+            reply.report?.serverSettings = seen.servers?.settings ?? []
+            reply.report?.warnings = seen.notes + (seen.servers?.notes ?? [])
         case let order: reply = try group.perform(order)
         }
         return RankMessage(reply)

@@ -44,15 +44,10 @@ struct EvictionWatch {
         return "was full and evicted \(last - first) keys during the trial (\(policy))"
     }
 
-    /// Notes evictions, and names them with each violation, since they lose written values. Keys that the load has left
+    /// An eviction as a note, and as the cause of a violation, since it loses written values. Keys that the load has left
     /// hide as many lost ones on a server without `INFO`.
-    func review(_ record: inout TrialRecord) {
-        guard let text = finding.map({ "\(before.address) \($0)" }) else { return }
-        record.warnings.append(text)
-        for place in record.verdicts.indices {
-            guard var example = record.verdicts[place].verdict.counterexample else { continue }
-            example.summary += "; eviction \(before.hidesFacts ? "may be the" : "is the likely") cause: \(text)"
-            record.verdicts[place].verdict = .violated(example)
-        }
+    var eviction: (note: String, cause: String)? {
+        guard let text = finding.map({ "\(before.address) \($0)" }) else { return nil }
+        return (text, "eviction \(before.hidesFacts ? "may be the" : "is the likely") cause: \(text)")
     }
 }

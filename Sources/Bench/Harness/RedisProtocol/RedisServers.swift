@@ -5,7 +5,9 @@ import Synchronization
 import UserText
 
 /// Servers of the Redis protocol: those under `--connect`, or one that a user's command starts for the trial.
-final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` and `lines` belong to the harm watch
+///
+/// `rooms` and `lines` belong to the thread of the harm watch.
+final class RedisServers: SharedDeployment, ObservingDeployment, @unchecked Sendable {
     /// Where the load goes. If a single server redirects writes, that is the redirection's target.
     private(set) var addresses: [SocketAddress] = []
     /// All servers, also those that get no load.
@@ -162,9 +164,12 @@ final class RedisServers: SharedDeployment, @unchecked Sendable {  // `rooms` an
         return rights + "this removes them: " + all.map { "\($0) | \(client) > /dev/null" }.joined(separator: "; ")
     }
 
-    func review(_ record: inout TrialRecord) {
-        record.warnings = warnings + record.warnings
-        for watch in evictions { watch.review(&record) }
+    func observe(_ trial: TrialRecord) -> ServerObservation {
+        var seen = ServerObservation()
+        let found = evictions.compactMap(\.eviction)
+        seen.notes = warnings + found.map(\.note)
+        seen.causes = found.map(\.cause)
+        return seen
     }
 
     func stop(withinNanoseconds limit: UInt64) {

@@ -6,8 +6,7 @@ import ProtocolKit
 import Records
 import Synchronization
 
-/// One trial of a system that is reached over sockets: deploys it, generates load, monitors, judges the history and
-/// cleans up.
+/// One block of a trial on sockets: deploys the system, generates load, and collects what its parts observe.
 ///
 /// The load runs in turns; a standalone trial has a single turn. Between turns the members run without load, so that
 /// several trials can share the machine.
@@ -16,7 +15,7 @@ final class ClusterTrial {
     let environment: TrialEnvironment
     /// Whether the servers aren't nodes that the trial starts of one of our algorithms.
     let isForeign: Bool
-    private var record: TrialRecord
+    private var seen: Observations
     private let folder: String
     private let deployment: any Deployment
     /// Chooses the nodes for the faults' roles.
@@ -24,10 +23,7 @@ final class ClusterTrial {
     let load: TrialLoad
     private let watch: TrialWatch
     private let handle: LoadHandle
-    /// The watch over servers that others use too, and the command that cleans them; nil for other servers.
-    private var shared: (watch: HarmWatch, cleaningCommand: String)?
-    /// Removes the trial's data as `coordbench clean` would, and returns the servers that are clean.
-    private let sweep: () -> [String]
+    private let data: TrialData
     private var leaders: (watch: LeaderWatch, changes: [DisruptionRecord.LeaderChange])?
     /// The length of the window before the current stretch, in nanoseconds.
     private var measuredNanoseconds: UInt64
@@ -39,12 +35,7 @@ final class ClusterTrial {
     private var windowEnd: UInt64 = 0
     /// When each fault struck, from the window's start.
     private var strikes: [UInt64] = []
-    /// Whether a command of the user's still ran when the window ended.
-    private var isDrillLate = false
-    /// Whether the faults have left a node down.
-    private var isShortOfNodes = false
     private var isStopped = false
-    private var hasRemovedWrites = false
     private let promise: any ServicePromise
 
     /// Deploys the system and starts the prologue.
@@ -68,10 +59,9 @@ final class ClusterTrial {
         measuredNanoseconds = earlier?.windowNanoseconds ?? 0
         promise = try system.required(system.judging).promise
         let roles = (plan.faults.isEmpty ? nil : system.roles(nodes: plan.nodes)) ?? .init(fixed: [], hasLeader: false)
-        record = environment.record(of: planned)
-        record.promise = promise.name
+        seen = Observations(environment.measurements(of: planned))
+        seen.load = LoadObservation(isForeign: isForeign)
         let request = DeploymentRequest(plan: plan, folder: folder, environment: environment)
-        sweep = { system.sweepable?.removeData(of: request, prefix: request.plan.workload.keyPrefix ?? "") ?? [] }
         var started: (any Deployment)?
         do {
             deployment = try system.deploy(request)
@@ -89,19 +79,14 @@ final class ClusterTrial {
             throw error
         }
         if let warning = roles.warning(about: plan, firstLeader: deployment.firstLeader) {
-            record.warnings.append(warning)
+            seen.notes.append(warning)
         }
         watch = TrialWatch(deployment)
         resolver = FaultResolver(roles, firstLeader: deployment.firstLeader)
         // Avoid a weak reference, which makes retaining and releasing the object several times slower.
         handle = LoadHandle(load)
         environment.interruption.onRequest { [handle] in handle.interrupt() }
-        if plan.subject.sharesServers, let servers = deployment.abilities.shared {
-            let command = system.cleaningCommand(after: planned)
-            shared = (HarmWatch(servers) { [handle] in handle.interrupt() }, command)
-            environment.interruption.setLastWords(
-                "the load's data is left on \(plan.connect[0]); this removes it: \(command)", about: prefix)
-        }
+        data = TrialData(of: planned, system, request, on: deployment, under: load) { [handle] in handle.interrupt() }
         leaders = deployment.abilities.findLeaders.map { (LeaderWatch($0), []) }
         environment.live?.begin { [load] in load.progress()?.progress(after: earlier) }
         // The prologue runs asynchronously. `take` blocks until it has ended.
@@ -109,12 +94,10 @@ final class ClusterTrial {
 
     deinit { stop() }
 
-    private var prefix: String { plan.workload.keyPrefix ?? "" }
-
     /// Runs a whole trial on the calling thread; nil if it was stopped before anything was measured.
     static func run(
         _ system: ResolvedSystem, _ plan: PlannedTrial, _ environment: TrialEnvironment
-    ) throws -> TrialRecord? {
+    ) throws -> Observations? {
         let trial: ClusterTrial
         do {
             trial = try ClusterTrial(system, plan, environment)
@@ -128,58 +111,10 @@ final class ClusterTrial {
         return trial.finish()
     }
 
-    /// Removes the load's data from servers that others use too, once.
-    ///
-    /// - Returns: a warning about the data that is left; nil if nothing is left.
+    /// Ends the watches, and removes the load's data. Returns a warning if some is left.
     private func removeWrites() -> String? {
-        guard !hasRemovedWrites else { return nil }
-        hasRemovedWrites = true
-        shared?.watch.stop()
         leaders?.watch.stop()
-        defer { environment.interruption.setLastWords(nil, about: prefix) }
-        guard deployment.removesData else {
-            guard let left = deleteKeys() ?? finishRemoval() else { return nil }
-            guard deployment.abilities.shared?.mayFailOverUnfollowed == true, let shared else { return left }
-            let clean = sweep()
-            guard !clean.isEmpty else { return left }
-            guard clean != record.plan.connect else { return nil }
-            return "the load's keys are gone from \(clean.listed()), but may be left on another server; once all are "
-                + "up, this removes them: \(shared.cleaningCommand)"
-        }
-        load.ask(.stopClients)
-        return deployment.removeData().map { $0 + (shared.map { "; this removes it: \($0.cleaningCommand)" } ?? "") }
-    }
-
-    private func finishRemoval() -> String? {
-        guard let shared, let servers = deployment.abilities.shared else { return nil }
-        do {
-            try servers.finishRemoval()
-            return shared.watch.whyHeartbeatIsLeft.map {
-                "this run's heartbeat key may be left (\($0)); this removes it: \(shared.cleaningCommand)"
-            }
-        } catch {
-            return "the load's data may be left (\(error)); this removes it: \(shared.cleaningCommand)"
-        }
-    }
-
-    /// Lets the load's clients delete key by key.
-    private func deleteKeys() -> String? {
-        guard plan.subject.sharesServers, (try? deployment.check(after: nil)) != nil else { return nil }
-        // A rank may be lost with its list.
-        let ownOnly = plan.ranks == nil && load.status().knowsWrites
-        let others = plan.generators > 1 ? load.ask(.removeWrites(first: false, ownOnly: ownOnly)) : []
-        let left = load.ask(.removeWrites(first: true, ownOnly: ownOnly), parts: 1)[0].map { first in
-            let lists = [first.leftOver] + (ownOnly ? others.map { $0?.leftOver } : [])
-            return lists.compactMap(\.self).first { !$0.isEmpty } ?? []
-        }
-        let (keys, cleaning) = ("the keys that begin with '\(prefix)'", shared.map { "; run \($0.cleaningCommand)" })
-        guard let left else { return "\(keys) were left on \(plan.connect[0])\(cleaning ?? "")" }
-        let status = load.status()
-        guard !left.isEmpty, status.mayHaveWritten else { return nil }
-        let advice = deployment.advice(onRemoving: left, after: status.serverErrors.map(\.text))
-        guard advice != nil || cleaning != nil else { return nil }
-        return "\(keys) could not all be removed from \(plan.connect[0])\(cleaning ?? "")"
-            + (advice.map { (cleaning == nil ? "; " : "; or else ") + $0 } ?? "")
+        return data.remove()
     }
 
     /// The time budget for judging, after which the verdict is unknown. Judging shares one operation timeout with the
@@ -187,18 +122,19 @@ final class ClusterTrial {
     private func judgingNanoseconds() -> UInt64 {
         let end = windowEnd + plan.timeoutNanoseconds
         let left = end - min(end, MonotonicClock.now())
-        return min(max(left, record.windowNanoseconds / 4 + .seconds(1)), .seconds(20))
+        return min(max(left, seen.measured.windowNanoseconds / 4 + .seconds(1)), .seconds(20))
     }
 
     private func judge() {
         let judgement = load.judge(budget: judgingNanoseconds)
-        for figure in judgement.figures { record.setExtra(figure.name, figure.value) }
-        (record.verdicts, record.consistency) = (judgement.verdicts, judgement.consistency)
-        if judgement.operations != nil { record.promise = promise.name(shownBy: judgement.verdicts) }
-        if let warning = load.clockWarning { record.warnings.append(warning) }
+        for figure in judgement.figures { seen.measured.extras[figure.name] = figure.value }
+        seen.history = HistoryObservation(judgement.verdicts)
+        seen.history?.consistency = judgement.consistency
+        seen.history?.promise = judgement.operations == nil ? promise.name : promise.name(shownBy: judgement.verdicts)
+        if let warning = load.clockWarning { seen.notes.append(warning) }
         guard let histories = environment.histories else { return }
-        if let reason = record.isInterrupted ? "the trial was interrupted" : histories.write(load.exporter, of: plan) {
-            record.warnings.append("the history wasn't written: \(reason)")
+        if let reason = seen.isInterrupted ? "the trial was interrupted" : histories.write(load.exporter, of: plan) {
+            seen.notes.append("the history wasn't written: \(reason)")
         }
     }
 }
@@ -258,7 +194,7 @@ extension ClusterTrial {
 
     /// Throws if the trial can't go on. After a stop request, what was measured is kept.
     private func check(after status: LoadStatus) throws {
-        if let danger = shared?.watch.danger { throw DeploymentError(danger) }
+        if let danger = data.watch?.danger { throw DeploymentError(danger) }
         if let failure = status.failure, let fullDisk { throw DeploymentError("\(fullDisk); \(failure)") }
         try deployment.check(after: status.failure)
         guard let reason = status.obstacle ?? load.failure, !environment.interruption.isRequested else { return }
@@ -292,64 +228,71 @@ extension ClusterTrial {
         }
         let schedule = target.run(
             FaultSchedule(plan, nodes: deployment.addresses.count, resolver: resolver, start: start, polling: .sockets))
-        (record.faults, isShortOfNodes) = (schedule.records, schedule.hasDeadNodes)
-        isDrillLate = target.drill.hasOutlastedWindow
+        seen.faults = schedule.records
+        seen.load?.isShortOfNodes = schedule.hasDeadNodes
+        seen.load?.isDrillLate = target.drill.hasOutlastedWindow
         load.tell(.reconnect)
-        if let warning = Drill.warning(about: record.faults) { environment.note(warning) }
+        if let warning = Drill.warning(about: seen.faults) { environment.note(warning) }
     }
 
     /// Reads the final state and judges; nothing more can be measured.
-    func finish() -> TrialRecord {
+    func finish() -> Observations {
         // A launcher that ends the job leaves little time, so the figures are fetched first.
         let reports = load.ask(.figures, parts: load.parts.count).map { $0?.report }
         surround(false)
-        shared?.watch.endLooking()
-        if let danger = shared?.watch.danger { record.warnings.append(danger) }
+        data.watch?.endLooking()
+        if let danger = data.watch?.danger { seen.notes.append(danger) }
         deployment.abilities.redirectClients?()
         let generators = reports.prefix(load.loadParts).compactMap(\.self)
         fill(from: generators)
-        let evidence = FinalEvidence(record, isForeign: isForeign, isShortOfNodes: isShortOfNodes)
-        load.finish(insisting: evidence.needsReads)
-        let status = load.status()
-        record.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
-        if let left = removeWrites() { record.warnings.append(left) }
-        watch.fill(&record, generators: generators.map(\.use))
-        if load.turns == 1, environment.kept == nil || plan.search != nil, plan.ranks == nil,
-            let snapshots = deployment.abilities.snapshots?(self.status.windowStart)
-        {
-            record.note(snapshots: snapshots, windowStart: self.status.windowStart)
+        let status = readFinalState()
+        if let left = removeWrites() { seen.notes.append(left) }
+        watch.fill(&seen.measured, generators: generators.map(\.use))
+        if plan.ranks != nil { seen.measured.addRanks(reports, of: load, watch) }
+        if load.turns == 1, environment.kept == nil || plan.search != nil, plan.ranks == nil {
+            seen.snapshots = deployment.abilities.snapshots?(seen.windowStart) ?? []
         }
-        record.isInterrupted = environment.interruption.isRequested
-        if !record.isInterrupted { record.warnings += status.unmetSettings(of: load.plan) }
+        seen.isInterrupted = environment.interruption.isRequested
+        if !seen.isInterrupted { seen.notes += status.unmetSettings(of: load.plan) }
         judge()
-        if let doubt = evidence.doubt(about: record, status) { record.withdrawProof(doubt) }
-        // A deployment needs the place of a violation, and may add one.
-        record.placeViolations(windowStart: self.status.windowStart)
-        deployment.review(&record)
-        record.placeViolations(windowStart: self.status.windowStart)
-        shared?.watch.review(&record)
-        Drill.review(&record, isLate: isDrillLate)
-        if isForeign { TrialAssumptions.reviewTimeouts(of: &record) }
-        record.subjectVersion = record.subjectVersion.map(KnownSecrets.masked)
-        record.serverSettings = record.serverSettings?.map(KnownSecrets.masked)
-        if record.serverErrors != nil || record.incidents != nil, let fullDisk,
-            !record.warnings.contains(where: { $0.contains(FullDisk.opening) })
-        {
-            record.warnings.append(fullDisk)
+        observeServers(reports)
+        return seen
+    }
+
+    private func readFinalState() -> LoadStatus {
+        load.finish(insisting: seen.needsFinalReads)
+        let status = load.status()
+        seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
+        seen.load?.finalReads = status.lacksFinalState ? .unanswered : status.hasFinalReads ? .answered : .absent
+        seen.load?.malformedAnswers = status.malformedAnswers
+        return status
+    }
+
+    private func observeServers(_ reports: [LoadReport?]) {
+        seen.observe(deployment)
+        guard var servers = seen.servers else { return }
+        servers.lacksHeartbeat = data.watch?.lacksHeartbeat == true
+        if plan.ranks != nil { servers.addRanks(reports, of: plan) }
+        if isForeign, let note = TrialAssumptions.shortTimeouts(in: seen.draft) { servers.notes.insert(note, at: 0) }
+        servers.version = (servers.version ?? seen.measured.subjectVersion).map(KnownSecrets.masked)
+        servers.settings = servers.settings?.map(KnownSecrets.masked)
+        let hasTrouble = seen.measured.serverErrors != nil || seen.measured.incidents != nil
+        if hasTrouble, let fullDisk, !servers.notes.contains(where: { $0.contains(FullDisk.opening) }) {
+            servers.notes.append(fullDisk)
         }
-        if plan.ranks != nil { record.addRanks(reports, of: load, watch) }
-        TrialValidity.judge(&record)
-        return record
+        seen.servers = servers
     }
 
     private func fill(from reports: [LoadReport]) {
         figures = (reports.compactMap(\.figures) + [figures].compactMap(\.self)).joined { $0.add($1) }
-        figures?.fill(&record)
+        figures?.fill(&seen.measured)
+        seen.windowStart = status.windowStart
+        let window = seen.measured.windowNanoseconds
         let availability = reports.compactMap(\.availability).joined { $0.add($1) }
-        record.availability = availability?.joined(within: [0] + strikes + [record.windowNanoseconds]) ?? []
+        seen.measured.availability = availability?.joined(within: [0] + strikes + [window]) ?? []
         let silences = reports.compactMap(\.silences).joined { $0.add($1) }
-        record.disruptions = DisruptionRecord(
-            outages: silences?.outages(windowNanoseconds: record.windowNanoseconds) ?? [],
+        seen.measured.disruptions = DisruptionRecord(
+            outages: silences?.outages(windowNanoseconds: window) ?? [],
             partialOutages: reports.flatMap(\.partialOutages), leaders: leaders?.changes ?? [],
             inDoubt: figures?.inDoubt(besides: plan.profile.readingKinds) ?? 0)
     }

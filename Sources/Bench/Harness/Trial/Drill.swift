@@ -12,7 +12,7 @@ final class Drill {
     /// How long commands may go on after the window, in nanoseconds.
     private static let patience = UInt64.seconds(120)
 
-    private static let leaderName = "COORDBENCH_LEADER"
+    private static let leaderName = TimedFault.leaderVariable
     private static let struckName = "COORDBENCH_STRUCK"
 
     private let folder: String
@@ -88,19 +88,6 @@ final class Drill {
         let last = ProcessGroup.lastLines(of: output(of: number)).split(separator: "\n").last
         let said = last.map { ": \(KnownSecrets.masked(Printable.line(String($0.trimmed.prefix(200)))))" } ?? ""
         return "it ended \(ProcessGroup.words(of: status))\(said)"
-    }
-
-    /// Counts a drill as missed if it has had no effect although it should have, or may have struck after the window.
-    static func review(_ record: inout TrialRecord, isLate: Bool) {
-        guard record.plan.isDrill, !record.isInterrupted, !record.showsDrill,
-            record.faults.allSatisfy({ $0.failure == nil }),
-            let place = isLate
-                ? record.faults.indices.last : record.faults.firstIndex(where: { $0.fault.contains(leaderName) })
-        else { return }
-        let reason = isLate ? "a command was still running at the window's end" : "it names the leader"
-        (record.faults[place].failure, record.faults[place].wasReached) = (
-            "\(reason), and the clients noticed nothing", false
-        )
     }
 
     /// Says that a drill has ended between two of its commands, which may have left a server down; otherwise nil.

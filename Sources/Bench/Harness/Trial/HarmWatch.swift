@@ -52,21 +52,8 @@ final class HarmWatch: Sendable {
     /// Goes on with the heartbeat alone, since the load writes no more.
     func endLooking() { state.withLock { $0.mayStop = false } }
 
-    /// Withdraws the violations that a removal of the trial's data explains. The watch must have stopped.
-    func review(_ record: inout TrialRecord) {
-        // A server that has restarted has lost the data by itself.
-        guard isSwept.load(ordering: .acquiring), record.incidents?.contains(where: { $0.end != nil }) != true else {
-            return
-        }
-        let reason =
-            "this run's heartbeat was missing from the servers after a gap of seconds, so 'coordbench clean' may have "
-            + "removed its data"
-        record.warnings.append(reason)
-        record.consistency = nil
-        for place in record.verdicts.indices where record.verdicts[place].verdict.isViolated {
-            record.verdicts[place].verdict = .unknown(reason: reason)
-        }
-    }
+    /// Whether the heartbeat was missing after a long gap. The watch must have stopped.
+    var lacksHeartbeat: Bool { isSwept.load(ordering: .acquiring) }
 
     /// Ends the watch, and waits for its last request.
     func stop() {

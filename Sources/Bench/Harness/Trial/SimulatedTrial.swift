@@ -11,15 +11,13 @@ enum SimulatedTrial {
     /// Runs a trial on the calling thread; nil if it was stopped.
     static func run(
         _ system: ResolvedSystem, _ plan: PlannedTrial, _ environment: TrialEnvironment
-    ) throws -> TrialRecord? {
+    ) throws -> Observations? {
         let (entry, own) = (try system.required(system.entry.cluster), try system.required(system.own))
         let roles = ClusterRoles(of: own, nodes: plan.nodes)
         var seat = LoadSeat(plan)
         seat.trace = try TraceFile.trace(of: plan)
         let load = VirtualLoad(seat, kinds: entry.load.allKinds, roles: roles, interruption: environment.interruption)
-        var record = TrialRecord(
-            plan: plan, programVersion: ProgramVersion.current, started: .now(),
-            windowNanoseconds: plan.windowNanoseconds)
+        var measured = Measurements(plan: plan, programVersion: ProgramVersion.current, started: .now())
         let simulation = try Simulation(entry.simulated, options: options(of: plan, system.options, entry, load))
         guard let result = StoppableWork.result(environment.interruption, of: { simulation.run() }),
             !environment.interruption.isRequested
@@ -28,18 +26,17 @@ enum SimulatedTrial {
             throw DeploymentError("the simulated \(plan.variant) didn't reach its window: \(cause(of: result))")
         }
         load.cutShort()
-        fill(&record, from: load)
-        record.warnings += load.unmetSettings
-        if roles.hasLeader { countElections(of: load, in: &record) }
-        record.floor = floor
-        record.costs = own.costs(nodes: plan.nodes)
-        judge(&record, result, hasEnded: load.machine.phase == .rest)
-        record.placeViolations(windowStart: load.machine.recorder.windowStart)
-        record.promise = system.judging?.promise.name(shownBy: result.verdicts)
-        try TrialAssumptions(system, of: plan).review(&record)
-        if let warning = roles.warning(about: plan, firstLeader: load.firstLeader) { record.warnings.append(warning) }
-        TrialValidity.judge(&record)
-        return record
+        fill(&measured, from: load)
+        if roles.hasLeader { countElections(of: load, in: &measured) }
+        measured.floor = floor
+        var seen = observations(of: result, under: load, measured)
+        seen.history?.promise = system.judging?.promise.name(shownBy: result.verdicts)
+        var servers = try TrialAssumptions(system, of: plan).observe(seen.draft)
+        servers.costs = own.costs(nodes: plan.nodes)
+        servers.breach = servers.breach ?? result.breach
+        seen.servers = servers
+        if let warning = roles.warning(about: plan, firstLeader: load.firstLeader) { seen.notes.append(warning) }
+        return seen
     }
 
     private static func options(
@@ -73,49 +70,56 @@ enum SimulatedTrial {
             clockRead: free, timerLateness: free, threadHandOver: free)
     }
 
-    private static func fill(_ record: inout TrialRecord, from load: VirtualLoad) {
+    private static func fill(_ measured: inout Measurements, from load: VirtualLoad) {
         var recorder = load.machine.recorder
-        recorder.figures().fill(&record)
+        recorder.figures().fill(&measured)
         let end = recorder.windowEnd
-        record.availability = recorder.availability?.records(windowEnd: end) ?? []
-        record.faults = load.faults?.records ?? []
-        record.note(snapshots: load.snapshots, windowStart: recorder.windowStart)
+        measured.availability = recorder.availability?.records(windowEnd: end) ?? []
         guard let first = load.counts[.window], let last = load.counts[.drain] else { return }
-        record.counters = TrafficCounters(
+        measured.counters = TrafficCounters(
             messages: last.coverage.messagesSent - first.coverage.messagesSent,
             logBytes: last.logBytes - first.logBytes,
-            syncs: record.plan.durability == .synced ? last.coverage.syncs - first.coverage.syncs : 0)
+            syncs: measured.plan.durability == .synced ? last.coverage.syncs - first.coverage.syncs : 0)
         var events = last.coverage.ownEvents.merging(first.coverage.ownEvents) { $0 - $1 }
         for event in ProtocolEvent.allCases { events["\(event)"] = last.coverage[event] - first.coverage[event] }
-        record.events = NamedCount.sorted(events.filter { $0.value > 0 })
+        measured.events = NamedCount.sorted(events.filter { $0.value > 0 })
     }
 
-    private static func countElections(of load: VirtualLoad, in record: inout TrialRecord) {
+    private static func countElections(of load: VirtualLoad, in measured: inout Measurements) {
         guard let first = load.countsWithLeader?.coverage, let last = load.counts[.rest]?.coverage else { return }
-        record.setExtra("elections", Double(last[.leaderElected] - first[.leaderElected]))
-        record.setExtra("leader_step_downs", Double(last[.leaderSteppedDown] - first[.leaderSteppedDown]))
+        measured.extras["elections"] = Double(last[.leaderElected] - first[.leaderElected])
+        measured.extras["leader_step_downs"] = Double(last[.leaderSteppedDown] - first[.leaderSteppedDown])
     }
 
     /// Takes the verdicts on the history, and adds that on the invariants if one was broken.
-    private static func judge(_ record: inout TrialRecord, _ result: SimulationResult, hasEnded: Bool) {
-        record.verdicts = result.verdicts
-        (record.consistency, record.breach) = (result.consistency, result.breach)
-        for figure in result.figures { record.setExtra(figure.name, figure.value) }
+    private static func observations(of result: SimulationResult, under load: VirtualLoad, _ measured: Measurements)
+        -> Observations
+    {
+        var seen = Observations(measured)
+        seen.windowStart = load.machine.recorder.windowStart
+        seen.snapshots = load.snapshots
+        seen.faults = load.faults?.records ?? []
+        seen.notes = load.unmetSettings
+        seen.history = HistoryObservation(result.verdicts)
+        seen.history?.consistency = result.consistency
+        for figure in result.figures { seen.measured.extras[figure.name] = figure.value }
         let halts = result.halts.map { IncidentRecord(node: Int($0.node.rawValue), end: "it halted: \($0.reason)") }
-        if !halts.isEmpty { record.incidents = halts }
+        if !halts.isEmpty { seen.measured.incidents = halts }
         if let broken = result.violation {
-            record.verdicts.append(
+            seen.history?.verdicts.append(
                 JudgedProperty(
                     property: broken.name, verdict: .violated(Counterexample(summary: broken.message)),
                     basis: "the nodes' states after step \(broken.step)"))
         }
-        if hasEnded, result.violation == nil, case .notChecked(let reason) = result.liveness {
-            record.note(brokenAssumption: reason)
+        seen.load = LoadObservation(isForeign: false)
+        // The simulator reads the final state itself, and its verdicts cover that.
+        seen.load?.finalReads = .answered
+        if load.machine.phase != .rest {
+            let limit = "the simulation reached its limit of \(MeasuredMachine.stepLimit) steps"
+            seen.load?.earlyEnd = result.violation == nil ? limit : "an invariant was broken"
+        } else if result.violation == nil, case .notChecked(let reason) = result.liveness {
+            seen.notes.append(TrialRecord.warning(ofBrokenAssumption: reason))
         }
-        guard !hasEnded else { return }
-        let reason =
-            result.violation == nil
-            ? "the simulation reached its limit of \(MeasuredMachine.stepLimit) steps" : "an invariant was broken"
-        record.validity.refuse(.interrupted, reason)
+        return seen
     }
 }

@@ -62,17 +62,15 @@ struct TrialAssumptions {
 
     /// Names the clients' timeouts if they are too short for emulated links or disks. A system that isn't ours declares
     /// nothing else.
-    static func reviewTimeouts(of record: inout TrialRecord) {
-        guard record.plan.paceOfSurroundings != .loopback, hasSuffered(record),
-            let objection = objection(to: [], and: [.timeout, .lease], of: record.plan)
-        else { return }
-        record.warnings.insert(objection, at: 0)
+    static func shortTimeouts(in record: TrialRecord) -> String? {
+        guard record.plan.paceOfSurroundings != .loopback, hasSuffered(record) else { return nil }
+        return objection(to: [], and: [.timeout, .lease], of: record.plan)
     }
 
     /// Notes where the trial went beyond these assumptions. Such faults are injected anyway, to show what breaks.
     ///
     /// The record must have its verdicts and its faults.
-    func review(_ record: inout TrialRecord) {
+    func observe(_ record: TrialRecord) -> ServerObservation {
         let (plan, name) = (record.plan, record.plan.variant)
         let faults = record.happenedFaults
         let breach =
@@ -88,8 +86,10 @@ struct TrialAssumptions {
         if breach != shortTimeouts, Self.hasSuffered(record), plan.variantToRepeat == name {
             warnings.append(shortTimeouts)
         }
-        record.warnings.insert(contentsOf: warnings.compactMap(\.self), at: 0)
-        if record.verdict.isViolated { record.breach = breach ?? record.breach }
+        var seen = ServerObservation()
+        seen.notes = warnings.compactMap(\.self)
+        seen.breach = breach
+        return seen
     }
 
     /// Timeouts follow the usual delays, but not rare slow syncs, and not queues.

@@ -44,30 +44,30 @@ final class TrialWatch {
         return incidents
     }
 
-    /// Stores the differences between the readings in the record, without scaling them to the window.
+    /// Stores the differences between the readings, without scaling them to the window.
     ///
     /// - Parameter generators: what the processes that made the load have used.
-    func fill(_ record: inout TrialRecord, generators: [ProcessUse]) {
+    func fill(_ measured: inout Measurements, generators: [ProcessUse]) {
         guard let last = turns.last?.last else { return }
         let incidents = incidents()
-        if !incidents.isEmpty { record.incidents = incidents }
-        record.generator.stoppedNanoseconds = generators.compactMap(\.stoppedNanoseconds).max()
-        record.generator.busiestLoopShare = generators.filter { $0.elapsedNanoseconds > 0 }.map {
+        if !incidents.isEmpty { measured.incidents = incidents }
+        measured.generator.stoppedNanoseconds = generators.compactMap(\.stoppedNanoseconds).max()
+        measured.generator.busiestLoopShare = generators.filter { $0.elapsedNanoseconds > 0 }.map {
             Double($0.loops.max() ?? 0) / Double($0.elapsedNanoseconds)
         }.max()
         let own = generators.compactMap(\.own).joined { $0.add($1) }
-        let (isShared, loopNanoseconds) = (record.plan.isolation == .shared, generators.first?.loopNanoseconds ?? 0)
+        let (isShared, loopNanoseconds) = (measured.plan.isolation == .shared, generators.first?.loopNanoseconds ?? 0)
         if isShared {
-            record.generatorCost.processorNanoseconds = loopNanoseconds
+            measured.generatorCost.processorNanoseconds = loopNanoseconds
         } else if let own {
-            record.generatorCost = own
+            measured.generatorCost = own
         }
-        record.hostActivity = generators.first?.activity
-        record.counters = counters()
-        record.counters.diskBytes = difference(.diskBytes)
-        record.server = isShared ? sharedServer(own, loopNanoseconds) : servers(last)
-        record.events = events()
-        record.subjectVersion = nodes().lazy.compactMap { ($0.after ?? $0.before)?.version }.first
+        measured.hostActivity = generators.first?.activity
+        measured.counters = counters()
+        measured.counters.diskBytes = difference(.diskBytes)
+        measured.server = isShared ? sharedServer(own, loopNanoseconds) : servers(last)
+        measured.events = events()
+        measured.subjectVersion = nodes().lazy.compactMap { ($0.after ?? $0.before)?.version }.first
     }
 
     /// The usage of some members at the beginning and at the end of each turn.

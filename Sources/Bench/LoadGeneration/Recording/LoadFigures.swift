@@ -81,20 +81,20 @@ package struct LoadFigures: Sendable, Codable {
         zip(names, kinds).reduce(0) { $0 &+ (readingKinds.contains($1.0) ? 0 : $1.1.indeterminate &+ $1.1.leftOver) }
     }
 
-    /// Puts the figures into a trial's record.
-    package func fill(_ record: inout TrialRecord) {
-        record.windowNanoseconds = windowNanoseconds
-        record.arrivals = account
-        if record.plan.retry != nil { record.furtherAttempts = furtherAttempts }
-        record.operations = operationRecords()
-        record.timeline = timeline()
+    /// Puts the figures among those of a block.
+    package func fill(_ measured: inout Measurements) {
+        measured.windowNanoseconds = windowNanoseconds
+        measured.arrivals = account
+        if measured.plan.retry != nil { measured.furtherAttempts = furtherAttempts }
+        measured.operations = operationRecords()
+        measured.timeline = timeline()
         // The clients of a rank that was lost have completed nothing that is known.
         let before = [UInt64](repeating: 0, count: firstClient)
-        let after = repeatElement(UInt64(0), count: record.plan.clients - firstClient - completedPerClient.count)
-        record.setCompletedPerClient(before + completedPerClient + after)
-        guard !record.plan.isClosedLoop else { return }
-        record.generator.wakeLateness = wakeLateness.packed
-        record.generator.backPressureWait = backPressureWait.packed
+        let after = repeatElement(UInt64(0), count: measured.plan.clients - firstClient - completedPerClient.count)
+        measured.completedPerClient = before + completedPerClient + after
+        guard !measured.plan.isClosedLoop else { return }
+        measured.generator.wakeLateness = wakeLateness.packed
+        measured.generator.backPressureWait = backPressureWait.packed
     }
 }
 

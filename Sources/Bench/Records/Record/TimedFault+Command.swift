@@ -3,6 +3,8 @@ import UserText
 // `10s run: COMMAND` is a drill: the user's own shell command strikes servers that coordbench hasn't started.
 extension TimedFault {
     private static let marker = "run:"
+    /// The variable in which a command finds the leader.
+    package static let leaderVariable = "COORDBENCH_LEADER"
 
     /// The shell command; nil for other faults.
     package var command: String? { Self.command(in: text) }

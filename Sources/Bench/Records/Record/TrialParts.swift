@@ -236,6 +236,12 @@ public struct Validity: Sendable, Codable, Hashable {
     /// Whether there is a note with this reason, be it a caveat or a refusal.
     package func has(_ reason: Reason) -> Bool { notes.contains { $0.hasPrefix("\(reason.rawValue):") } }
 
+    /// Adds the marks of earlier blocks.
+    mutating func add(earlier: Validity) {
+        isValid = isValid && earlier.isValid
+        notes = (earlier.notes + notes).uniqued()
+    }
+
     /// Adds a caveat that leaves the trial valid.
     public mutating func note(_ reason: Reason, _ detail: String) {
         notes.append("\(reason.rawValue): \(detail)")

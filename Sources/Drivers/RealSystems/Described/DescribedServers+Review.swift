@@ -35,40 +35,30 @@ extension DescribedServers {
         return stride(from: 1, to: counts.count, by: 2).reduce(0) { $0 + counts[$1] - min(counts[$1 - 1], counts[$1]) }
     }
 
-    func review(_ record: inout TrialRecord, _ control: Control) {
+    func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation {
+        var seen = lent?.servers.observe(trial, control) ?? ServerObservation()
         // The driver takes the nodes for running servers, and would warn of what stays on them.
-        let warnings = record.warnings
-        lent?.servers.review(&record, control)
-        if !record.verdict.isViolated { record.warnings = warnings }
-        reviewCost(&record)
+        seen.notesOnViolation = seen.notes + seen.notesOnViolation
+        seen.notes = []
+        addCost(of: trial, to: &seen)
         if system.file.service == .lists, lent == nil {
-            record.validity.note(.notSteady, "each read returns a whole list, so the figures fall as the lists grow")
+            seen.drift = "each read returns a whole list, so the figures fall as the lists grow"
         }
-    }
-
-    func reviewVerdict(_ record: inout TrialRecord) {
-        if let doubt = doubt(about: record) { record.withdrawProof(doubt) }
-        guard let nodes, let violation = record.verdict.counterexample else { return }
-        record.messages = nodes.events(around: violation, values: values)
-        if record.faults.contains(where: { $0.form?.isRestart == true }) {
-            record.warnings.append(
+        if let blindSpot = blindSpot(in: trial) { seen.blindSpots.append(blindSpot) }
+        guard let nodes else { return seen }
+        let violation = Verdict.combined((trial.verdicts + findings).map(\.verdict)).counterexample
+        if let violation { seen.messages = nodes.events(around: violation, values: values) }
+        if trial.happenedFaults.contains(where: \.isRestart) {
+            seen.notesOnViolation.append(
                 "Maelstrom itself never restarts a node; to survive that, a node must keep its state in $DATA")
         }
+        return seen
     }
 
     /// Why a history without a violation proves nothing.
-    private func doubt(about record: TrialRecord) -> String? {
+    private func blindSpot(in record: TrialRecord) -> String? {
         do { try check() } catch { return "\(error)".replacing(/\n\s*/, with: "; ") }
-        if let lost = record.incidents?.first(where: { $0.end != nil }) {
-            return "node \(lost.node) ended without a fault"
-        }
-        if let missed = record.faults.first(where: { $0.failure != nil }), !record.isInterrupted {
-            return "'\(missed.fault)' missed: \(missed.failure ?? "")"
-        }
         if growth(\.writers) > 0, growth(\.committedWriters) == 0 { return "no transaction that writes has committed" }
-        if let unserved = record.operations.first(where: { $0.completed == 0 && $0.errorCount > 0 }), lent == nil {
-            return "no \(unserved.kind) was answered"
-        }
         let count = evidence.unanswered.load(ordering: .relaxed)
         guard count > 0, record.plan.faults.isEmpty, !record.isInterrupted, let adapters = adapters.value else {
             return nil
@@ -79,23 +69,23 @@ extension DescribedServers {
     }
 
     /// The adapters and the network count as a part of the load generator.
-    private func reviewCost(_ record: inout TrialRecord) {
+    private func addCost(of record: TrialRecord, to seen: inout ServerObservation) {
         let all = readings.value
         guard case let time = Double(growth(\.time)), time > 0 else { return }
         let (each, network) = (all[0].adapters.indices.map { node in growth { $0.adapters[node] } }, growth(\.network))
         let sum = each.reduce(0, +)
         let own = record.generatorCost.processorNanoseconds ?? 0
-        record.generatorCost.processorNanoseconds? += sum + network
+        seen.adapterNanoseconds = sum + network
         let percent = { (used: UInt64) in "\(Int((100 * Double(used) / time).rounded())) % of a processor" }
         if let busiest = each.max(), (Self.busyShare...1.1).contains(Double(busiest) / time) {
-            record.generator.adapterLimit = "the adapter is the bottleneck: it used \(percent(busiest))"
+            seen.adapterLimit = "the adapter is the bottleneck: it used \(percent(busiest))"
         } else if Double(network) > Self.busyShare * time {
-            record.generator.adapterLimit = "the network of messages is the bottleneck: it used \(percent(network))"
+            seen.adapterLimit = "the network of messages is the bottleneck: it used \(percent(network))"
         } else if let servers = record.server.processorNanoseconds, sum > max(servers, own),
             let host = record.hostActivity,
             host.idleNanoseconds < host.totalNanoseconds / 4
         {
-            record.warnings.append(
+            seen.notes.append(
                 "the adapters of \(record.plan.variant) are its main bottleneck: the machine was busy, and they used "
                     + "\(percent(sum)), more than the nodes"
             )

@@ -73,12 +73,14 @@ extension EtcdServers {
             + "quota are left; \(Self.remedy)"
     }
 
-    func review(_ record: inout TrialRecord, _ control: Control) {
+    func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation {
+        var seen = ServerObservation()
         guard let before = spaces.value.first?.sizeBytes, let after = (try? space(of: 0, control))?.sizeBytes,
             after > before
-        else { return }
-        record.warnings.append(
+        else { return seen }
+        seen.notes.append(
             "the load's keys are deleted, but their history takes up etcd's quota until 'etcdctl compact' and "
                 + "'etcdctl defrag'")
+        return seen
     }
 }

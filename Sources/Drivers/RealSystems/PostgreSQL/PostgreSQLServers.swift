@@ -300,21 +300,23 @@ final class PostgreSQLServers: ServerGroup {
 
     // MARK: After the load
 
-    func review(_ record: inout TrialRecord, _ control: Control) {
+    func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation {
+        var seen = ServerObservation()
         let (warnings, primaries) = state.withLock { ($0.warnings, $0.primaries) }
-        record.warnings += warnings
+        seen.notes += warnings
         if primaries.count > 1 {
             let addresses = primaries.map { plan.connect[$0.server] }.joined(separator: ", then ")
-            let hasLost = schema != .locks && record.verdicts.contains { $0.verdict.isViolated }
-            record.warnings.append(
+            let hasLost = schema != .locks && trial.verdicts.contains { $0.verdict.isViolated }
+            seen.notes.append(
                 "the primary was restarted or replaced during the trial (\(addresses))"
                     + (hasLost ? "; PostgreSQL may then lose commits that no synchronous standby had" : ""))
         }
         guard let setting = notes.all.first(where: { $0.hasPrefix("deadlock_timeout=") }), !setting.hasSuffix("ms")
-        else { return }
-        record.warnings.append(
+        else { return seen }
+        seen.notes.append(
             "with \(setting), each deadlock holds its transactions up for that long; use a higher --key-count, or "
                 + "have a superuser run ALTER ROLE ... SET deadlock_timeout = '10ms'")
+        return seen
     }
 
     func removeData(_ control: Control) throws {

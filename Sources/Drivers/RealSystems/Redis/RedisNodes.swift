@@ -288,46 +288,42 @@ final class RedisNodes: ServerGroup {
     func removeData(_ control: Control) {}
 
     /// Notes the evictions and restarts of running primaries.
-    private func reviewLosses(_ record: inout TrialRecord, _ control: Control) {
-        guard let before = evictionsBefore.value, let states = try? states(control) else { return }
+    private func observeLosses(_ control: Control) -> ServerObservation {
+        var seen = ServerObservation()
+        guard let before = evictionsBefore.value, let states = try? states(control) else { return seen }
         if case let after = states.compactMap(\.evictedKeys).reduce(0, &+), after > before {
-            record.warnings.append("Redis was full and evicted \(after - before) keys, which loses written values")
+            seen.notes.append("Redis was full and evicted \(after - before) keys, which loses written values")
         }
         for (node, state) in zip(holders, states) {
             guard let first = runs.value[node.endpoint.address], state.facts["run_id"] ?? first != first else {
                 continue
             }
-            record.incidents = (record.incidents ?? []) + [IncidentRecord(node: node.server, end: "it was restarted")]
+            seen.incidents.append(IncidentRecord(node: node.server, end: "it was restarted"))
         }
+        return seen
     }
 
-    func review(_ record: inout TrialRecord, _ control: Control) {
-        if [.sentinel, .cluster].contains(topology.value.mode) {
-            record.note(asynchronousReplicas: hasReplicas.value)
+    func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation {
+        var seen = observeLosses(control)
+        if [.sentinel, .cluster].contains(topology.value.mode) { seen.hasAsynchronousReplicas = hasReplicas.value }
+        // Asking the Sentinels takes seconds.
+        if trial.verdict.isCorrect, let doubt = doubtAboutFinalReads(of: trial, control) {
+            seen.blindSpots.append(doubt)
         }
-        reviewLosses(&record, control)
-        if record.verdict.isCorrect, let doubt = doubtAboutFinalReads(of: record, control) {
-            record.withdrawProof(doubt)
-        }
-        if hasFailedOver.value, plan.faults.isEmpty {
-            record.warnings.append("a primary was replaced during the trial")
-        }
-        guard record.verdict.isViolated, !plan.faults.isEmpty || hasFailedOver.value else { return }
-        let isReplicated = [.sentinel, .cluster].contains(topology.value.mode) && hasReplicas.value
-        guard isReplicated || plan.durability == .memory else { return }
+        if hasFailedOver.value, plan.faults.isEmpty { seen.notes.append("a primary was replaced during the trial") }
+        guard !plan.faults.isEmpty || hasFailedOver.value else { return seen }
+        let isReplicated = seen.hasAsynchronousReplicas == true
+        guard isReplicated || plan.durability == .memory else { return seen }
         let caveat =
             isReplicated
             ? "Redis replicates after it answers, and documents that a failover can lose acknowledged writes and locks"
             : "a Redis server without a log forgets its keys when it restarts"
-        record.warnings.append(caveat)
-        if !isReplicated, plan.connect.isEmpty, record.faults.contains(where: { $0.form?.isRestart == true }) {
-            record.breach =
+        seen.notesOnViolation.append(caveat)
+        seen.causes.append(caveat)
+        if !isReplicated, plan.connect.isEmpty, trial.happenedFaults.contains(where: \.isRestart) {
+            seen.breach =
                 "a server restarted without a log, because the durability is memory; use --durability synced"
         }
-        for place in record.verdicts.indices {
-            guard var example = record.verdicts[place].verdict.counterexample else { continue }
-            example.summary += "; \(caveat)"
-            record.verdicts[place].verdict = .violated(example)
-        }
+        return seen
     }
 }

@@ -4,7 +4,7 @@ import LoopbackRuntime
 import Records
 
 /// A product's servers on a rank that only makes load. Rank 0 starts, prepares and cleans them.
-final class JoinedDeployment<Program: Product>: Deployment {
+final class JoinedDeployment<Program: Product>: ObservingDeployment {
     private let servers: Program.Servers
 
     init(_ product: Program, _ request: DeploymentRequest, invitation: String) throws {
@@ -23,7 +23,11 @@ final class JoinedDeployment<Program: Product>: Deployment {
 
     func check(after failure: (any Error)?) throws { try servers.check() }
 
-    func review(_ record: inout TrialRecord) { servers.reviewDrivers(&record) }
+    func observe(_ trial: TrialRecord) -> ServerObservation {
+        var seen = ServerObservation()
+        seen.addDrivers(of: servers, under: trial.plan)
+        return seen
+    }
 }
 
 extension Deployable {
@@ -34,16 +38,17 @@ extension Deployable {
     }
 }
 
-extension ServerGroup {
+extension ServerObservation {
     /// Adds what this process's drivers have found.
-    func reviewDrivers(_ record: inout TrialRecord) {
-        if record.plan.isJudged { record.verdicts += findings + (notes.watches.withLock { $0?.properties } ?? []) }
-        guard let session = notes.sessionNanoseconds else { return }
-        let (lease, length) = (record.plan.workload.leaseNanoseconds, Quantity.describe(nanoseconds: session))
-        record.serverSettings = (record.serverSettings ?? []) + ["sessions of \(length)"]
+    mutating func addDrivers(of servers: any ServerGroup, under plan: PlannedTrial) {
+        if plan.isJudged { verdicts += servers.findings + (servers.notes.watches.withLock { $0?.properties } ?? []) }
+        guard let session = servers.notes.sessionNanoseconds else { return }
+        let lease = plan.workload.leaseNanoseconds
+        let length = Quantity.describe(nanoseconds: session)
+        settings = (settings ?? []) + ["sessions of \(length)"]
         guard session < lease || session > lease + lease / 2 else { return }
-        record.warnings.append(
-            "\(record.plan.variant): its servers made the lease of \(Quantity.describe(nanoseconds: lease)) a session of \(length)"
+        notes.append(
+            "\(plan.variant): its servers made the lease of \(Quantity.describe(nanoseconds: lease)) a session of \(length)"
         )
     }
 }

@@ -133,12 +133,10 @@ protocol ServerGroup: AnyObject, Sendable {
     func check() throws
     /// See `DeploymentAbilities.redirectClients`.
     func redirectClients(_ control: Control)
-    /// Adds what is known about the finished trial.
-    func review(_ record: inout TrialRecord, _ control: Control)
+    /// See `ObservingDeployment`.
+    func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation
     /// The verdicts that this process's drivers have reached by themselves.
     var findings: [JudgedProperty] { get }
-    /// Has the last word on a record with all its verdicts and faults.
-    func reviewVerdict(_ record: inout TrialRecord)
     /// Why the members of a new cluster aren't led yet; nil if they are.
     func doubt(aboutLeaderIn statuses: [MemberStatus]) -> String?
     /// Is called at the start and at the end of each window.
@@ -155,8 +153,7 @@ extension ServerGroup {
     func join(_ control: Control) throws {}
     func check() throws {}
     func redirectClients(_ control: Control) {}
-    func review(_ record: inout TrialRecord, _ control: Control) {}
-    func reviewVerdict(_ record: inout TrialRecord) {}
+    func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation { ServerObservation() }
     func noteWindowEdge() {}
     var removalAdvice: String? { "remove them by hand" }
     func leave() {}

@@ -9,7 +9,7 @@ import Verification
 
 /// A product's servers during one trial: a managed cluster, or those under `--connect`. Other threads only
 /// call ``incidents()``, and what `SharedDeployment` has.
-final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable {
+final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked Sendable {
     private let product: Program
     private let request: DeploymentRequest
     private let servers: Program.Servers
@@ -266,50 +266,43 @@ final class RealDeployment<Program: Deployable>: Deployment, @unchecked Sendable
         }
     }
 
-    func review(_ record: inout TrialRecord) {
-        record.subjectVersion = version
+    func observe(_ trial: TrialRecord) -> ServerObservation {
+        let losses = attendance == nil ? [] : Attendance.losses(of: servers, request)
+        var seen = servers.observe(trial, control)
+        seen.version = version
+        seen.losses = losses
         if let attendance, !attendance.absences.isEmpty {
-            record.warnings += attendance.warnings
-            record.disruptions?.absences = attendance.absences
+            seen.notes = attendance.warnings + seen.notes
+            seen.absences = attendance.absences
         }
-        if attendance != nil, case let lost = Attendance.losses(of: servers, request), !lost.isEmpty {
-            record.disruptions?.losses = lost
-        }
-        servers.review(&record, control)
-        record.serverSettings = settings + servers.notes.all
-        servers.reviewDrivers(&record)
-        reviewWeakReads(&record)
-        record.setExtra("elections", elections.map { Double($0) })
-        if let leak, request.plan.surroundings.hasSlowLinks {
-            record.validity.refuse(.faultMissed, "slow links: \(leak)")
-        }
-        for place in record.faults.indices where leak != nil {
-            let isCut = (try? Fault(parsing: record.faults[place].fault) { _ in NodeID(0) })?.isCut == true
-            if isCut { record.faults[place].failure = leak }
-        }
-        servers.reviewVerdict(&record)
-        guard let cluster = cluster.value else { return }
-        if missesSlowSyncs {
-            record.validity.refuse(.faultMissed, "slow syncs: no node has called fsync or fdatasync")
-        }
-        // A warning is one line.
-        record.warnings += cluster.incidents().map { [faults = record.faults] incident in
-            if faults.contains(where: { $0.fault == "wipe \(incident.node)" }) {
-                return "\(record.plan.variant): node \(incident.node) refused to start without its data"
-            }
-            let isRestarted = faults.contains { $0.fault == "restart \(incident.node)" }
-            return cluster.describe(incident.node, isRestarted ? "ended after its restart" : "ended without a fault")
-                .replacing("\n    ", with: " ").replacing("\n  ", with: "; ")
-        }
+        seen.settings = settings + servers.notes.all
+        seen.addDrivers(of: servers, under: trial.plan)
+        if let note = Self.note(onWeakReadsIn: trial) { seen.notes.append(note) }
+        seen.extras["elections"] = elections.map { Double($0) }
+        seen.leak = leak
+        seen.lacksSyncs = missesSlowSyncs
+        guard let cluster = cluster.value else { return seen }
+        seen.notes += cluster.incidents().map { Self.note(onEndOf: $0.node, of: cluster, in: trial) }
+        return seen
     }
 
-    private func reviewWeakReads(_ record: inout TrialRecord) {
-        guard record.verdicts.contains(where: { $0.property == ConsistencyModel.eventual.name }) else { return }
-        guard !record.plan.faults.isEmpty else { return }
-        let isStale = record.consistency?.levels.first?.verdict.isViolated == true
-        record.warnings.append(
-            "\(record.plan.variant)" + (isStale ? " wasn't linearizable, which these reads don't promise. It" : "")
-                + " answers reads without a quorum, so writes may have stopped for longer than its outage shows")
+    private static func note(onEndOf member: Int, of cluster: any MemberProcesses, in trial: TrialRecord) -> String {
+        let node = NodeID(UInt32(member))
+        if trial.happenedFaults.contains(.wipe(node)) {
+            return "\(trial.plan.variant): node \(member) refused to start without its data"
+        }
+        let isRestarted = trial.happenedFaults.contains(.restart(node))
+        // A warning is one line.
+        return cluster.describe(member, isRestarted ? "ended after its restart" : "ended without a fault")
+            .replacing("\n    ", with: " ").replacing("\n  ", with: "; ")
+    }
+
+    private static func note(onWeakReadsIn trial: TrialRecord) -> String? {
+        guard trial.verdicts.contains(where: { $0.property == ConsistencyModel.eventual.name }) else { return nil }
+        guard !trial.plan.faults.isEmpty else { return nil }
+        let isStale = trial.consistency?.levels.first?.verdict.isViolated == true
+        return "\(trial.plan.variant)" + (isStale ? " wasn't linearizable, which these reads don't promise. It" : "")
+            + " answers reads without a quorum, so writes may have stopped for longer than its outage shows"
     }
 
     func stop(withinNanoseconds limit: UInt64) {

@@ -1,7 +1,8 @@
 import Harness
 import Measurement
-import Records
 import Testing
+
+@testable import Records
 import Verification
 
 @testable import Analysis

@@ -65,9 +65,9 @@ struct InterleavingTests {
     @Test("trials whose users end too few operations in a block aren't interleaved, unless a violation was found")
     func tooSlow() throws {
         var slow = try Self.block([3, 3])
-        slow.plan = try ScenarioFixtures.plan(of: "raft", "clients: 2").trials[0]
+        slow.measured.plan = try ScenarioFixtures.plan(of: "raft", "clients: 2").trials[0]
         var fast = try Self.block([4, 4])
-        fast.plan = slow.plan
+        fast.measured.plan = slow.measured.plan
         #expect(InterleavedTrials.areTooSlow([fast, slow]) && !InterleavedTrials.areTooSlow([fast, fast]))
         #expect(
             !InterleavedTrials.areTooSlow([slow, try Self.block([9, 9], .violated(Counterexample(summary: "x")))]))
@@ -81,7 +81,7 @@ struct InterleavingTests {
     }
 
     /// A one-second block of a thread lock.
-    private static func block(_ completed: [UInt64], _ verdict: Verdict = .correct) throws -> TrialRecord {
+    private static func block(_ completed: [UInt64], _ verdict: Verdict = .correct) throws -> Observations {
         var record = TrialRecord(
             plan: try ScenarioFixtures.plan(of: "mcs", "clients: 2").trials[0], programVersion: "0", started: .now(),
             windowNanoseconds: 1_000_000_000)
@@ -91,17 +91,25 @@ struct InterleavingTests {
         record.setCompletedPerClient(completed)
         record.setExtra("overtakes", 3)
         record.setExtra("longest_wait_ns", Double(count))
-        record.verdicts = [JudgedProperty(property: "mutual-exclusion", verdict: verdict, basis: "\(count) holds")]
-        return record
+        var seen = Observations(Measurements(record))
+        seen.history = HistoryObservation([
+            JudgedProperty(property: "mutual-exclusion", verdict: verdict, basis: "\(count) holds")
+        ])
+        seen.load = LoadObservation(isForeign: false)
+        seen.load?.finalReads = .answered
+        seen.servers = ServerObservation()
+        return seen
+    }
+
+    private static func record(of blocks: [Observations]) throws -> TrialRecord {
+        try #require(Assessment.record(of: blocks, in: .init(of: blocks[0].measured.plan, firstTrial: 1)))
     }
 
     @Test("joining blocks keeps the worst verdict, and doesn't average unfairness away")
     func joined() throws {
         let broken = Verdict.violated(Counterexample(summary: "both inside"))
         let parts = try [Self.block([1_000, 0]), Self.block([0, 2_000], broken), Self.block([1_000, 0])]
-        var blocks = TrialBlocks(.ownBlock)
-        for part in parts { blocks.add(part) }
-        let record = try #require(blocks.record(of: parts[0].plan, firstTrial: 1, discarded: 0, isInterrupted: false))
+        let record = try Self.record(of: parts)
         #expect(record.blocks?.throughputs == [1_000, 2_000, 1_000] && record.windowNanoseconds == 3_000_000_000)
         #expect(record.verdict == broken && record.verdicts[0].basis == "judged in 3 of 3 blocks; block 2: 2000 holds")
         #expect(record.completedPerClient == [2_000, 2_000] && record.fairness?.jainIndex == 0.5)
@@ -112,45 +120,44 @@ struct InterleavingTests {
         "a service says how blocks join its figure, whatever the name",
         arguments: [(ServiceFigure.Joining.sum, 12.0), (.maximum, 9), (.mean, 4), (.median, 2)])
     func declaredFigure(joining: ServiceFigure.Joining, expected: Double) throws {
-        var (blocks, part) = (TrialBlocks(.ownBlock), try Self.block([10, 10]))
-        part.plan.profile.figures = [ServiceFigure("longest_gap", title: "gap", noun: "the gap", joining: joining)]
+        var (blocks, part) = ([Observations](), try Self.block([10, 10]))
+        part.measured.plan.profile.figures = [
+            ServiceFigure("longest_gap", title: "gap", noun: "the gap", joining: joining)
+        ]
         for value in [1.0, 9, 2] {
-            part.setExtra("longest_gap", value)
-            blocks.add(part)
+            part.measured.extras["longest_gap"] = value
+            blocks.append(part)
         }
-        let record = blocks.record(of: part.plan, firstTrial: 1, discarded: 0, isInterrupted: false)
-        #expect(record?.extra("longest_gap") == expected)
+        #expect(try Self.record(of: blocks).extra("longest_gap") == expected)
     }
 
     @Test("an anomaly or an abort in one block of three isn't lost")
     func rareFindings() throws {
-        var blocks = TrialBlocks(.ownBlock)
+        var blocks: [Observations] = []
         let usual = ["anomaly_g0": 0.0, "anomaly_g1a": 0, "anomaly_g2_item": 0, "aborts_per_commit": 0]
         let rare = ["anomaly_g0": 0.0, "anomaly_g2_item": 1, "aborts_per_commit": 6, "aborts_per_commit_wounded": 6]
         for extras in [usual, rare, usual] {
             var part = try Self.block([10, 10])
-            for (name, value) in extras { part.setExtra(name, value) }
-            blocks.add(part)
+            for (name, value) in extras { part.measured.extras[name] = value }
+            blocks.append(part)
         }
-        let plan = try Self.block([10, 10]).plan
-        let record = try #require(blocks.record(of: plan, firstTrial: 1, discarded: 0, isInterrupted: false))
+        let record = try Self.record(of: blocks)
         #expect(["anomaly_g0", "anomaly_g1a", "anomaly_g2_item"].map(record.extra) == [0, nil, 1])
         #expect(record.extra("aborts_per_commit") == 2 && record.extra("aborts_per_commit_wounded") == 2)
     }
 
     @Test("a disturbed block is repeated, unless that would hide a failure")
     func disturbed() throws {
-        let sums = [TrialBlocks(.ownBlock), TrialBlocks(.ownBlock)]
         let quiet = try Self.block([10, 10])
         var stopped = quiet
-        stopped.generator.stoppedNanoseconds = 100_000_000
+        stopped.measured.generator.stoppedNanoseconds = 100_000_000
         var (failing, lost) = (quiet, quiet)
-        failing.arrivals.offered += 1
-        lost.incidents = [IncidentRecord(node: 0, end: "it crashed")]
-        #expect(!InterleavedTrials.isWorthRepeating([quiet, quiet], sums))
-        #expect(InterleavedTrials.isWorthRepeating([stopped, quiet], sums))
+        failing.measured.arrivals.offered += 1
+        lost.measured.incidents = [IncidentRecord(node: 0, end: "it crashed")]
+        #expect(!InterleavedTrials.isWorthRepeating([quiet, quiet], after: [nil, nil]))
+        #expect(InterleavedTrials.isWorthRepeating([stopped, quiet], after: [nil, nil]))
         for bad in [failing, lost, try Self.block([10, 10], .violated(Counterexample(summary: "both inside")))] {
-            #expect(!InterleavedTrials.isWorthRepeating([stopped, bad], sums))
+            #expect(!InterleavedTrials.isWorthRepeating([stopped, bad], after: [nil, nil]))
         }
     }
 }

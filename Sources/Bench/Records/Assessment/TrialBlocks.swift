@@ -4,16 +4,8 @@ import Statistics
 import Verification
 
 /// Collects the blocks of one trial, and joins them into the trial's record.
-package struct TrialBlocks: Sendable {
-    /// The period that the operations in a block's record cover.
-    package enum Coverage: Sendable {
-        case ownBlock
-        /// The block and all before it, because one recorder has served them all.
-        case allBlocks
-    }
-
-    private let coverage: Coverage
-    /// The sum of the blocks so far, without verdicts, extras and validity.
+struct TrialBlocks {
+    /// The sum of the blocks so far, without verdicts and extras.
     private var sum: TrialRecord?
     private var throughputs: [Double] = []
     private var verdicts: [[JudgedProperty]] = []
@@ -21,34 +13,11 @@ package struct TrialBlocks: Sendable {
     /// The operations of each block's least served client, of its second least served, and so on, added up.
     private var completedByRank: [UInt64] = []
 
-    package init(_ coverage: Coverage) { self.coverage = coverage }
-
-    /// The 99.9th percentile of latency so far, in nanoseconds.
-    package var slowNanoseconds: UInt64 {
-        sum?.operations.compactMap { $0.latency.value(atPercentile: 99.9) }.max() ?? 0
-    }
-
-    /// Whether the machine disturbed a block that hasn't been added.
-    package func isDisturbed(_ block: TrialRecord) -> Bool {
-        var own = block
-        if coverage == .allBlocks { own.windowNanoseconds -= min(own.windowNanoseconds, sum?.windowNanoseconds ?? 0) }
-        let stops = [own.generator.stoppedNanoseconds ?? 0] + (own.incidents ?? []).map(\.stoppedNanoseconds)
-        return TrialValidity.hostNoise(own) != nil
-            || stops.contains { Double($0) > TrialValidity.standstillBound * Double(own.windowNanoseconds) }
-    }
-
-    /// Whether something went wrong in a block that hasn't been added. Such a block must never be discarded.
-    package func showsFailure(_ block: TrialRecord) -> Bool {
-        func lost(_ account: ArrivalAccount) -> UInt64 { account.offered &- account.completed }
-        let before = coverage == .allBlocks ? sum.map { lost($0.arrivals) } ?? 0 : 0
-        return block.verdict.isViolated || lost(block.arrivals) != before
-            || (block.incidents ?? []).contains { $0.end != nil } || block.disruptions?.leaders.isEmpty == false
-    }
-
-    package mutating func add(_ block: TrialRecord) {
+    mutating func add(_ block: TrialRecord) {
         var next = block
         if let sum {
-            if coverage == .ownBlock { next.addOperations(of: sum) }
+            // One recorder serves all blocks of a trial with servers, so its figures are sums already.
+            if !block.plan.subject.hasConnections { next.addOperations(of: sum) }
             next.addSurroundings(of: sum)
         }
         let seconds = Double(next.windowNanoseconds &- (sum?.windowNanoseconds ?? 0)) / 1e9
@@ -63,25 +32,23 @@ package struct TrialBlocks: Sendable {
     }
 
     /// The record of the whole trial; nil if no block was added.
-    package func record(of plan: PlannedTrial, firstTrial: Int, discarded: Int, isInterrupted: Bool) -> TrialRecord? {
+    func record(in series: Assessment.Series) -> TrialRecord? {
         guard var record = sum else { return nil }
-        record.plan = plan
-        record.blocks = BlockRecord(firstTrial: firstTrial, throughputs: throughputs, discarded: discarded)
+        record.plan = series.plan
+        record.blocks = BlockRecord(
+            firstTrial: series.firstTrial, throughputs: throughputs, discarded: series.discarded)
         // Each block may favour other clients. Adding up by client would hide that.
         record.fairness = Fairness(completedByRank.map { Double($0) })
         record.verdicts = joinedVerdicts
         for (name, values) in extras.orderedGroups(by: \.name) {
-            let declared = plan.profile.figures.first { $0.name == name }?.joining
+            let declared = series.plan.profile.figures.first { $0.name == name }?.joining
             let values = values.map(\.value)
             record.setExtra(name, declared?.join(values) ?? joined(values, named: name))
         }
         if record.extra("lookup_ns") != nil, record.usefulOperations > 0 {
             record.setExtra("lookup_ns", Double(record.windowNanoseconds) / record.usefulOperations)
         }
-        record.isInterrupted = isInterrupted
-        record.validity = Validity()
-        TrialValidity.judgeBuild(&record)
-        TrialValidity.judge(&record)
+        if series.isCutShort { record.isInterrupted = true }
         return record
     }
 
@@ -155,6 +122,10 @@ extension TrialRecord {
     fileprivate mutating func addSurroundings(of earlier: TrialRecord) {
         started = earlier.started
         messages = earlier.messages ?? messages
+        breach = earlier.breach ?? breach
+        validity.add(earlier: earlier.validity)
+        generator.adapterLimit = earlier.generator.adapterLimit ?? generator.adapterLimit
+        if earlier.isInterrupted { isInterrupted = true }
         server.add(earlier.server)
         generatorCost.add(earlier.generatorCost)
         if let activity = earlier.hostActivity { hostActivity?.add(activity) } else { hostActivity = nil }
@@ -193,7 +164,7 @@ extension TrialRecord {
 
 extension TrialValidity {
     /// Marks a trial of a debug build as not valid.
-    package static func judgeBuild(_ record: inout TrialRecord) {
+    static func judgeBuild(_ record: inout TrialRecord) {
         guard record.host?.isOptimizedBuild == false else { return }
         record.validity.refuse(.debugBuild, "build with -c release for figures")
     }

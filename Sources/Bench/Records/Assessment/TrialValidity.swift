@@ -3,7 +3,7 @@ import Measurement
 import Statistics
 
 /// Whether a trial's figures may be relied upon: the rules in one place.
-package enum TrialValidity {
+enum TrialValidity {
     /// The p99 wake lateness, in nanoseconds, above which a trial is generator-limited.
     static let wakeLatenessBound: UInt64 = 1_000_000
     /// Share of the window that the generator's loop may be busy.
@@ -16,7 +16,7 @@ package enum TrialValidity {
     static let pressureBound = 0.1
     static let errorBound = 0.01
 
-    package static func judge(_ record: inout TrialRecord) {
+    static func judge(_ record: inout TrialRecord) {
         if let limit = generatorLimit(record) { record.validity.refuse(.generatorLimited, limit) }
         judgeIncidents(&record)
         if let noise = hostNoise(record) { record.validity.refuse(.noisyHost, noise) }
@@ -162,7 +162,7 @@ package enum TrialValidity {
     }
 
     /// Whether operations that failed or stayed unanswered make a trial invalid.
-    package static func hasErrors(_ record: TrialRecord) -> Bool {
+    static func hasErrors(_ record: TrialRecord) -> Bool {
         var judged = record
         judgeOutcome(&judged)
         return judged.validity.has(.errors) || judged.validity.has(.nothingCompleted)
@@ -290,7 +290,7 @@ package enum TrialValidity {
 
 extension TrialRecord {
     /// Turns the verdict `correct` into `unknown`.
-    package mutating func withdrawProof(_ reason: String) {
+    mutating func withdrawProof(_ reason: String) {
         guard verdict.isCorrect else { return }
         for place in verdicts.indices { verdicts[place].verdict = .unknown(reason: reason) }
     }

@@ -1,0 +1,126 @@
+import ProtocolKit
+import Verification
+
+/// Derives a trial's verdict, validity, outages and warnings from the observations of its blocks.
+///
+/// It is a pure function, and the only place that concludes. Reports, gates and exit codes read its record.
+package enum Assessment {
+    /// The place of a trial among those that it shared its blocks with.
+    package struct Series: Sendable {
+        /// The whole trial. The plan of each block has only its part of the window.
+        package var plan: PlannedTrial
+        /// See ``BlockRecord``.
+        package var firstTrial: Int
+        package var discarded = 0
+        /// Whether blocks are missing.
+        package var isCutShort = false
+
+        package init(of plan: PlannedTrial, firstTrial: Int) {
+            self.plan = plan
+            self.firstTrial = firstTrial
+        }
+    }
+
+    /// The record of a trial that was measured in one block.
+    package static func record(of block: Observations) -> TrialRecord { validated(findings(in: block)) }
+
+    /// The record of a trial that was measured in several blocks; nil without any.
+    package static func record(of blocks: [Observations], in series: Series) -> TrialRecord? {
+        var sum = TrialBlocks()
+        for block in blocks { sum.add(findings(in: block)) }
+        return sum.record(in: series).map(validated)
+    }
+
+    /// Adds the marks that follow from the figures of the whole trial.
+    private static func validated(_ findings: TrialRecord) -> TrialRecord {
+        var record = findings
+        TrialValidity.judgeBuild(&record)
+        TrialValidity.judge(&record)
+        return record
+    }
+
+    /// The conclusions that one block allows by itself.
+    static func findings(in block: Observations) -> TrialRecord {
+        var record = facts(in: block)
+        let servers = block.servers ?? ServerObservation()
+        record.validity = marks(in: block)
+        if record.verdict.isViolated { explainViolations(in: &record, by: servers) }
+        excuseRemovedData(in: &record, servers)
+        if let gap = Evidence(block, record).gap { record.withdrawProof(gap) }
+        if record.verdicts.isEmpty {
+            // The other blocks' verdicts must not stand for this one.
+            record.verdicts = [JudgedProperty(property: "unjudged", verdict: record.verdict, basis: "nothing")]
+        }
+        record.warnings = record.warnings.uniqued()
+        return record
+    }
+
+    /// The reports of all parts in one record.
+    static func facts(in block: Observations) -> TrialRecord {
+        var record = block.draft
+        guard let servers = block.servers else { return record }
+        record.subjectVersion = servers.version ?? record.subjectVersion
+        record.serverSettings = servers.settings
+        record.costs = servers.costs
+        record.setExtras(servers.extras)
+        if let hasReplicas = servers.hasAsynchronousReplicas { record.note(asynchronousReplicas: hasReplicas) }
+        if !servers.incidents.isEmpty { record.incidents = (record.incidents ?? []) + servers.incidents }
+        if !servers.absences.isEmpty { record.disruptions?.absences = servers.absences }
+        if !servers.losses.isEmpty { record.disruptions?.losses = servers.losses }
+        record.generatorCost.processorNanoseconds? += servers.adapterNanoseconds
+        record.generator.adapterLimit = servers.adapterLimit
+        record.verdicts += servers.verdicts
+        record.placeViolations(windowStart: block.windowStart)
+        record.warnings = servers.notes + record.warnings
+        for place in record.faults.indices where record.faults[place].form?.isCut == true {
+            record.faults[place].failure = servers.leak ?? record.faults[place].failure
+        }
+        noteUnnoticedDrill(in: &record, isLate: block.load?.isDrillLate == true)
+        return record
+    }
+
+    /// The marks that no figure shows.
+    static func marks(in block: Observations) -> Validity {
+        var marks = block.servers?.marks ?? Validity()
+        if let drift = block.servers?.drift { marks.note(.notSteady, drift) }
+        if let missed = block.missedSurroundings { marks.refuse(.faultMissed, missed) }
+        if let reason = block.load?.earlyEnd { marks.refuse(.interrupted, reason) }
+        return marks
+    }
+
+    /// Counts a drill as missed if it has had no effect although it should have, or may have struck after the window.
+    private static func noteUnnoticedDrill(in record: inout TrialRecord, isLate: Bool) {
+        guard record.plan.isDrill, !record.isInterrupted, !record.showsDrill else { return }
+        guard record.faults.allSatisfy({ $0.failure == nil }) else { return }
+        let aimed = record.faults.firstIndex { $0.fault.contains(TimedFault.leaderVariable) }
+        guard let place = isLate ? record.faults.indices.last : aimed else { return }
+        let reason = isLate ? "a command was still running at the window's end" : "it names the leader"
+        record.faults[place].failure = "\(reason), and the clients noticed nothing"
+        record.faults[place].wasReached = false
+    }
+
+    private static func explainViolations(in record: inout TrialRecord, by servers: ServerObservation) {
+        record.warnings += servers.notesOnViolation
+        record.breach = servers.breach
+        record.messages = servers.messages
+        for place in record.verdicts.indices {
+            guard var example = record.verdicts[place].verdict.counterexample else { continue }
+            example.summary = ([example.summary] + servers.causes).joined(separator: "; ")
+            record.verdicts[place].verdict = .violated(example)
+        }
+    }
+
+    /// Withdraws the violations that a removal of the trial's data explains.
+    private static func excuseRemovedData(in record: inout TrialRecord, _ servers: ServerObservation) {
+        // A server that has restarted has lost the data by itself.
+        guard servers.lacksHeartbeat, record.incidents?.contains(where: { $0.end != nil }) != true else { return }
+        let reason =
+            "this run's heartbeat was missing from the servers after a gap of seconds, so 'coordbench clean' may have "
+            + "removed its data"
+        record.warnings.append(reason)
+        record.consistency = nil
+        for place in record.verdicts.indices where record.verdicts[place].verdict.isViolated {
+            record.verdicts[place].verdict = .unknown(reason: reason)
+        }
+    }
+}

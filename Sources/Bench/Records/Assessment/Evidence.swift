@@ -1,0 +1,81 @@
+import ProtocolKit
+
+/// The evidence that a block needs for the verdict `correct`, besides a history without a violation.
+struct Evidence {
+    private let block: Observations
+    private let record: TrialRecord
+
+    /// - Parameter record: the facts of the block.
+    init(_ block: Observations, _ record: TrialRecord) {
+        self.block = block
+        self.record = record
+    }
+
+    /// The first piece of evidence that is missing; nil if all are there.
+    var gap: String? {
+        guard block.history != nil else { return "the history wasn't checked" }
+        guard record.plan.subject.hasConnections else { return nil }
+        guard let load = block.load else { return "the load gave no report" }
+        guard let servers = block.servers else { return "the servers weren't examined" }
+        let gaps = [
+            doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), servers.blindSpots.first, lostNode,
+            missedFault, unansweredKind(load),
+        ]
+        return gaps.compactMap(\.self).first
+    }
+
+    private var missedFault: String? {
+        guard !record.isInterrupted else { return nil }
+        if let missed = record.faults.first(where: { $0.happenedAfterNanoseconds == nil }) {
+            return "'\(missed.fault)' missed: \(missed.failure ?? "it had no effect")"
+        }
+        guard record.faults.count == record.plan.faults.count else { return "not every planned fault was seen" }
+        return block.missedSurroundings
+    }
+
+    /// A node of a user's own program that ends by itself shows a defect, which the history may lack.
+    private var lostNode: String? {
+        guard record.plan.systemFile != nil, record.plan.subject.startsNodes else { return nil }
+        return record.incidents?.first { $0.end != nil }.map { "node \($0.node) ended without a fault" }
+    }
+
+    private func unansweredKind(_ load: LoadObservation) -> String? {
+        guard load.isForeign, record.arrivals.completed > 0 else { return nil }
+        return record.operations.first { $0.completed == 0 && $0.errorCount > 0 }.map { "no \($0.kind) was answered" }
+    }
+
+    /// A lost write shows only if its key is read, and a server that has lost data may answer those reads with errors.
+    private func unreadWrites(_ load: LoadObservation) -> String? {
+        guard load.finalReads != .answered, block.needsFinalReads else { return nil }
+        guard !record.isInterrupted || record.allOperations.servedShare < 1 else { return nil }
+        if load.finalReads == .unanswered {
+            return "reads after the load stayed unanswered, so acknowledged writes may be lost"
+                + (load.isShortOfNodes ? "; restart the killed nodes to test that" : "")
+        }
+        // A service without final reads shows the effect of a restart only under load.
+        guard !TrialValidity.hasErrors(record), let outage = record.finalOutageNanoseconds,
+            let restart = record.faults.last(where: { $0.form?.isRestart == true && $0.failure == nil }),
+            restart.afterNanoseconds + outage >= record.windowNanoseconds
+        else { return nil }
+        return "nothing was answered after '\(restart.fault)'; use a longer --duration"
+    }
+}
+
+extension Observations {
+    /// Whether the verdict needs an answer to every read after the load. It depends only on figures and faults, so a
+    /// trial asks before those reads.
+    package var needsFinalReads: Bool {
+        guard let load, !measured.plan.subject.sharesServers else { return true }
+        // Some of our algorithms block without a node, as 2PC does.
+        guard load.isForeign || !load.isShortOfNodes else { return false }
+        // A lost majority explains errors, as does overload of our algorithms. The trial is invalid for them.
+        let mayFail = load.isShortOfNodes || (!load.isForeign && measured.plan.faults.isEmpty)
+        return !(mayFail && TrialValidity.hasErrors(draft))
+    }
+
+    /// Says that links or syncs weren't as slow as planned; nil if they were.
+    var missedSurroundings: String? {
+        if let leak = servers?.leak, measured.plan.surroundings.hasSlowLinks { return "slow links: \(leak)" }
+        return servers?.lacksSyncs == true ? "slow syncs: no node has called fsync or fdatasync" : nil
+    }
+}

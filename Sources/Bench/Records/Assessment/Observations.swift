@@ -1,0 +1,73 @@
+import ProtocolKit
+import Verification
+
+/// Everything that the parts of a trial have seen in one block. ``Assessment`` draws the conclusions.
+///
+/// Each part reports good and bad news in one value, and a pass needs all of these values. So a lost report can't
+/// improve a result.
+package struct Observations: Sendable {
+    package var measured: Measurements
+    /// The start of the window on the history's clock.
+    package var windowStart: UInt64 = 0
+    /// When each node's snapshots were written, by the same clock, and their sizes.
+    package var snapshots: [(span: Range<UInt64>, bytes: Int)] = []
+    /// One entry for each planned fault.
+    package var faults: [FaultRecord] = []
+    package var history: HistoryObservation?
+    /// A system without servers has neither of these two.
+    package var load: LoadObservation?
+    package var servers: ServerObservation?
+    /// Sentences for the reader that bear on no conclusion.
+    package var notes: [String] = []
+    package var isInterrupted = false
+
+    package init(_ measured: Measurements) { self.measured = measured }
+
+    /// The figures, the faults and the checkers' answers, for parts whose report depends on those.
+    package var draft: TrialRecord {
+        var record = TrialRecord(measured)
+        record.note(snapshots: snapshots, windowStart: windowStart)
+        record.faults = faults
+        record.verdicts = history?.verdicts ?? []
+        record.consistency = history?.consistency
+        record.promise = history?.promise
+        record.placeViolations(windowStart: windowStart)
+        record.warnings += notes
+        record.isInterrupted = isInterrupted
+        return record
+    }
+}
+
+/// The checkers' answers about a history. `correct` only means that they found no violation in it.
+package struct HistoryObservation: Sendable {
+    package var verdicts: [JudgedProperty]
+    package var consistency: ConsistencyEvidence?
+    /// The part of the promise that they have checked.
+    package var promise: String?
+
+    package init(_ verdicts: [JudgedProperty]) { self.verdicts = verdicts }
+}
+
+/// The facts about a load that its figures and its history don't hold.
+package struct LoadObservation: Sendable {
+    package enum FinalReads: Sendable {
+        /// The service has none, as a lock hasn't.
+        case absent
+        case answered
+        case unanswered
+    }
+
+    /// Whether the servers aren't nodes that the trial has started of one of our algorithms.
+    package var isForeign: Bool
+    /// Whether the faults have left a node down.
+    package var isShortOfNodes = false
+    /// Whether a command of the user's still ran when the window ended.
+    package var isDrillLate = false
+    package var finalReads = FinalReads.unanswered
+    /// The answers that didn't fit their requests.
+    package var malformedAnswers = 0
+    /// Why the load ended before its window did, other than by a request to stop.
+    package var earlyEnd: String?
+
+    package init(isForeign: Bool) { self.isForeign = isForeign }
+}

@@ -1,0 +1,68 @@
+import ProtocolKit
+
+/// The facts that a deployment and its drivers know about a block that has ended.
+package struct ServerObservation: Sendable {
+    package var version: String?
+    /// The settings of an outside program that bear on the figures.
+    package var settings: [String]?
+    package var costs: [OperationCost] = []
+    package var extras: [String: Double] = [:]
+    /// Whether members that copy writes after their answer have any replicas; nil for other members.
+    package var hasAsynchronousReplicas: Bool?
+
+    /// Restarts that only the servers' own answers have shown.
+    package var incidents: [IncidentRecord] = []
+    /// See ``DisruptionRecord``.
+    package var absences: [String] = []
+    package var losses: [String] = []
+
+    /// The processor time of what stands between the load and the servers, and how that limited the load.
+    package var adapterNanoseconds: UInt64 = 0
+    package var adapterLimit: String?
+    /// Why the figures must drift under this load.
+    package var drift: String?
+
+    /// How members reached each other past the relay that cuts and delays their links.
+    package var leak: String?
+    /// Whether syncs were to be slow, and no member made one.
+    package var lacksSyncs = false
+
+    /// The results of the drivers' own checks.
+    package var verdicts: [JudgedProperty] = []
+    /// The reasons why the history may not show a violation that has happened.
+    package var blindSpots: [String] = []
+    /// Whether the trial's heartbeat was missing after a long gap.
+    package var lacksHeartbeat = false
+
+    package var notes: [String] = []
+    /// Notes that matter only beside a violation.
+    package var notesOnViolation: [String] = []
+    /// Circumstances that would explain a violation.
+    package var causes: [String] = []
+    /// How the trial went beyond what its system assumes.
+    package var breach: String?
+    /// The messages of the nodes around a violation in the history.
+    package var messages: [TraceEvent]?
+
+    /// The marks that an outside deployment has set in its `review`.
+    var marks = Validity()
+
+    package init() {}
+}
+
+extension Observations {
+    /// Adapts the released `Deployment.review`, which edits a record, to observations.
+    package mutating func observeServers(by review: (inout TrialRecord) -> Void) {
+        var record = draft
+        review(&record)
+        measured = Measurements(record)
+        faults = record.faults
+        notes = record.warnings
+        isInterrupted = record.isInterrupted
+        history?.verdicts = record.verdicts
+        history?.consistency = record.consistency
+        servers = ServerObservation()
+        servers?.costs = record.costs
+        servers?.marks = record.validity
+    }
+}
