@@ -17,9 +17,9 @@ extension ErrorRateRun {
     ) throws {
         var subject: ErrorRateSubject?
         do {
-            let environment = try environment(interruption)
+            let scheduler = try scheduler(interruption)
             defer { FileTree.remove(dataFolder) }
-            subject = try self.subject(environment, progress)
+            subject = try self.subject(scheduler, progress)
         }
         guard let subject else { return }
         if !AtomicFile.exists(gatesPath) { try AtomicFile.write(GateLog.header(subject.metrics), to: gatesPath) }

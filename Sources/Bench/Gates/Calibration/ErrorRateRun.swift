@@ -52,9 +52,9 @@ package struct ErrorRateRun {
     package func record(
         nanoseconds: UInt64, interruption: Interruption, progress: some ErrorRateProgress
     ) throws {
-        let environment = try environment(interruption)
+        let scheduler = try scheduler(interruption)
         defer { FileTree.remove(dataFolder) }
-        guard let subject = try subject(environment, progress) else { return }
+        guard let subject = try subject(scheduler, progress) else { return }
         var pool = try TrialPool(metrics: subject.metrics.map(ComparedMetric.init(parsing:)))
         if AtomicFile.exists(poolPath) {
             pool = try ErrorRateFiles.pool(at: poolPath)
@@ -78,7 +78,7 @@ package struct ErrorRateRun {
             let places = order.order(ofBlock: number)
             let arms = places.map { TrialPool.Arm.allCases[$0] }
             let records = try inTurns(
-                environment, number,
+                scheduler, number,
                 zip(places, arms).map { place, arm in
                     (programs[place], subject.slowdowns.delay(of: arm).map(PlantedDelay.init))
                 })
@@ -97,12 +97,10 @@ package struct ErrorRateRun {
 
     // MARK: Trials
 
-    func environment(_ interruption: Interruption) throws -> TrialEnvironment {
-        try AtomicFile.makeFolder(dataFolder)
-        return TrialEnvironment(
-            host: try HostFacts.current(folder: dataFolder),
-            floor: try MachineFloor.measure(folder: dataFolder, isUsed: true, interruption),
-            allocations: allocations, dataFolder: dataFolder, executable: executable, interruption: interruption)
+    func scheduler(_ interruption: Interruption) throws -> BlockScheduler {
+        try BlockScheduler(
+            for: [plan], in: folder, catalogue: catalogue, executable: executable, allocations: allocations,
+            interruption)
     }
 
     /// Copies the executable for each arm, as a gate does.
@@ -118,32 +116,35 @@ package struct ErrorRateRun {
 
     /// Runs the trial with each program and delay, taking turns.
     private func inTurns(
-        _ environment: TrialEnvironment, _ number: Int, _ programs: [(path: String, delay: PlantedDelay?)]
+        _ scheduler: BlockScheduler, _ number: Int, _ programs: [(path: String, delay: PlantedDelay?)]
     ) throws -> [TrialRecord?] {
-        let members = programs.enumerated().map { place, program in
-            var environment = environment
-            environment.executable = program.path
-            environment.nodeArguments = Self.nodeArguments(program.delay)
+        let members = try programs.enumerated().map { place, program in
             var plan = plan
             plan.number = place + 1
             plan.seed &+= UInt64(number)
             plan.workload.seed = plan.seed
-            return TurnTaking.Member(plan: plan, environment: environment)
+            var member = try scheduler.member(plan)
+            member.environment.executable = program.path
+            member.environment.nodeArguments = Self.nodeArguments(program.delay)
+            return member
         }
-        let turns = TurnTaking(
-            catalogue: catalogue, turnNanoseconds: turnNanoseconds, seed: plan.seed &+ UInt64(number))
-        return try turns.run(members, interruption: environment.interruption)
+        let turns = TurnTaking(turnNanoseconds: turnNanoseconds, seed: plan.seed &+ UInt64(number))
+        do {
+            return try scheduler.records(of: members, in: turns)
+        } catch {
+            throw error.error
+        }
     }
 
     // MARK: Subject
 
     /// Loads or creates the folder's subject, or returns nil if interrupted.
     func subject(
-        _ environment: TrialEnvironment, _ progress: some ErrorRateProgress
+        _ scheduler: BlockScheduler, _ progress: some ErrorRateProgress
     ) throws -> ErrorRateSubject? {
         let metrics = (options.metrics.isEmpty ? ComparedMetric.usual(for: plan) : options.metrics).map(\.description)
         if let found = try ErrorRateFiles.subject(in: folder) {
-            let differences = environment.host.difference(from: found.host).map(\.description)
+            let differences = scheduler.environment.host.difference(from: found.host).map(\.description)
             guard differences.isEmpty else { throw ErrorRateError.otherHost(folder, differences) }
             guard found.plan == plan, found.metrics == metrics, found.turnNanoseconds == turnNanoseconds else {
                 throw ErrorRateError.otherSubject(folder)
@@ -151,9 +152,9 @@ package struct ErrorRateRun {
             return found
         }
         progress.began(stage: "finding the delays for slowdowns of 5 % and 10 %")
-        guard let slowdowns = try calibrated(environment) else { return nil }
+        guard let slowdowns = try calibrated(scheduler) else { return nil }
         let subject = ErrorRateSubject(
-            plan: plan, turnNanoseconds: turnNanoseconds, host: environment.host, slowdowns: slowdowns,
+            plan: plan, turnNanoseconds: turnNanoseconds, host: scheduler.environment.host, slowdowns: slowdowns,
             metrics: metrics)
         try subject.write(to: ErrorRateFiles.subjectPath(in: folder))
         return subject
@@ -173,7 +174,7 @@ package struct ErrorRateRun {
     ///
     /// Each block has three trials with the delay and three without, so the number of clusters matches that of a pool
     /// block. The pool later measures the actual effect.
-    private func calibrated(_ environment: TrialEnvironment) throws -> PlantedSlowdowns? {
+    private func calibrated(_ scheduler: BlockScheduler) throws -> PlantedSlowdowns? {
         var tried = PlantedSlowdowns.firstTry
         var number = 0
         var estimates = 0
@@ -181,7 +182,7 @@ package struct ErrorRateRun {
             let isLast = estimates == effort.estimates - 1
             var effect = DelayEffect()
             for _ in 0..<(isLast ? effort.blocks : max(2, effort.blocks / 3)) {
-                guard try examine(tried, environment, number, &effect) else { return nil }
+                guard try examine(tried, scheduler, number, &effect) else { return nil }
                 number += 1
             }
             guard let ratio = effect.ratio, let p99 = median(effect.percentiles) else {
@@ -215,11 +216,11 @@ package struct ErrorRateRun {
     ///
     /// - Returns: false after a request to stop.
     private func examine(
-        _ delay: UInt64, _ environment: TrialEnvironment, _ number: Int, _ effect: inout DelayEffect
+        _ delay: UInt64, _ scheduler: BlockScheduler, _ number: Int, _ effect: inout DelayEffect
     ) throws -> Bool {
         let arms = TrialPool.Arm.allCases.indices.map { $0 % 2 == 0 ? nil : PlantedDelay(nanoseconds: delay) }
         let order = BlockOrder(of: arms.count, seed: plan.seed).order(ofBlock: number)
-        let records = try inTurns(environment, number, order.map { (executable, arms[$0]) })
+        let records = try inTurns(scheduler, number, order.map { (executable, arms[$0]) })
         var (plain, delayed): ([Double], [Double]) = ([], [])
         for (place, record) in zip(order, records) {
             guard let record, !record.isInterrupted else { return false }

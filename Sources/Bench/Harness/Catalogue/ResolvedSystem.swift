@@ -101,7 +101,8 @@ extension SystemCatalogue {
 
     /// Runs one trial; nil if it was stopped before it had measured anything.
     package func perform(_ trial: PlannedTrial, in environment: TrialEnvironment) throws -> TrialRecord? {
-        try resolve(trial).run(trial, in: environment).map(Assessment.record)
+        let scheduler = BlockScheduler(catalogue: self, environment: environment)
+        return try scheduler.record(of: scheduler.member(trial))
     }
 }
 

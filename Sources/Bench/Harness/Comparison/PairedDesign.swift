@@ -115,7 +115,7 @@ package struct PairedDesign: Sendable, Codable {
 
     /// About how long a block takes, in nanoseconds.
     package var estimatedBlockNanoseconds: UInt64 {
-        let turns = TurnTaking(catalogue: SystemCatalogue(), turnNanoseconds: turnNanoseconds, seed: seed)
+        let turns = TurnTaking(turnNanoseconds: turnNanoseconds, seed: seed)
         return cells.reduce(0) { sum, cell in
             let trials = [cell.a, cell.a, cell.b]
             return sum

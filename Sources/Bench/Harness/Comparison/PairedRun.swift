@@ -51,39 +51,30 @@ package struct PairedRun {
             started: .now())
         run.ranks = RankJob.current?.exchange.size
         var results = try ResultsFolder.reserve(place, run: run)
-        let data = try DataFolder(in: folder)
-        defer { data.remove() }
-        let executables = try ArmExecutables(design, under: data.path)
+        let scheduler = try BlockScheduler(
+            for: design.cells.flatMap { [$0.a, $0.b] }, in: folder, catalogue: catalogue,
+            executable: design.a.executable, allocations: allocations, interruption)
+        defer { scheduler.close() }
+        scheduler.environment.passwords = passwords
+        scheduler.environment.allowsEviction = allowsEviction
+        results.setMachine(host: scheduler.environment.host, floor: scheduler.environment.floor)
+        let executables = try ArmExecutables(design, under: scheduler.environment.dataFolder)
         defer { executables.remove() }
-        let host = try HostFacts.current(folder: data.path)
-        let floor = try MachineFloor.measure(folder: data.path, isUsed: true, interruption)
-        results.setMachine(host: host, floor: floor)
-        try RankJob.current?.measureFloors(for: design.cells.flatMap { [$0.a, $0.b] }, interruption)
-        let kept = (a: KeptServers(), b: KeptServers())
-        defer { for servers in [kept.a, kept.b] { servers.release() } }
-        func member(_ trial: PlannedTrial) -> TurnTaking.Member {
+        func member(_ trial: PlannedTrial) throws -> BlockScheduler.Member {
             let arm = trial.pairing?.arm ?? .a
-            var environment = TrialEnvironment(
-                host: host, floor: floor, allocations: allocations, dataFolder: data.path,
-                executable: executables.path(of: arm), interruption: interruption)
-            environment.nodeArguments = design.side(of: arm).nodeArguments
-            environment.server = design.side(of: arm).server
-            environment.kept = arm == .a ? kept.a : kept.b
-            environment.passwords = passwords
-            environment.allowsEviction = allowsEviction
-            return TurnTaking.Member(plan: trial, environment: environment)
+            var member = try scheduler.member(trial)
+            member.environment.executable = executables.path(of: arm)
+            member.environment.nodeArguments = design.side(of: arm).nodeArguments
+            member.environment.server = design.side(of: arm).server
+            return member
         }
         let loop = BlockLoop<TrialRecord>(
             design: design, now: MonotonicClock.now,
-            together: { (trials: [PlannedTrial]) throws(TurnTaking.Failure) -> [TrialRecord?] in
-                let turns = TurnTaking(
-                    catalogue: catalogue, turnNanoseconds: design.turnNanoseconds, seed: trials.first?.seed ?? 1)
-                return try turns.rounds(trials.map(member), interruption)
+            together: { trials in
+                let turns = TurnTaking(turnNanoseconds: design.turnNanoseconds, seed: trials.first?.seed ?? 1)
+                return try scheduler.records(of: trials.map(member), in: turns)
             },
-            perform: { trial in
-                let member = member(trial)
-                return try catalogue.perform(member.plan, in: member.environment)
-            },
+            perform: { try scheduler.record(of: member($0)) },
             save: { trial, record in
                 try results.append(record)
                 progress.ended(trial, record)
@@ -100,7 +91,7 @@ package struct PairedRun {
     }
 }
 
-/// The scheduling logic of a paired run, separated from clusters and files for testing.
+/// Chooses the blocks of a paired run, and when it ends. It knows no clusters and files.
 struct BlockLoop<Result> {
     struct Outcome {
         /// The number of trials that would have run without an interruption.
@@ -113,7 +104,7 @@ struct BlockLoop<Result> {
     /// A monotonic clock in nanoseconds.
     let now: () -> UInt64
     /// Runs a cell's trials in turns; nil for those that were stopped before they had measured.
-    let together: ([PlannedTrial]) throws(TurnTaking.Failure) -> [Result?]
+    let together: ([PlannedTrial]) throws -> [Result?]
     /// Runs a trial by itself; nil if it was stopped before it had measured.
     let perform: (PlannedTrial) throws -> Result?
     let save: (PlannedTrial, Result) throws -> Void
@@ -180,7 +171,7 @@ struct BlockLoop<Result> {
         let results: [Result?]
         do {
             results = step.count > 1 ? try together(step) : [try perform(step[0])]
-        } catch let failure as TurnTaking.Failure {
+        } catch let failure as BlockScheduler.Failure {
             outcome.failure = (step[failure.place], failure.error)
             return false
         } catch {

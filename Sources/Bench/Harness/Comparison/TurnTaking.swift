@@ -10,25 +10,9 @@ import Workload
 /// the next every fraction of a second. So disturbances of the machine affect all of them equally, and differences
 /// between their figures come from the systems themselves.
 package struct TurnTaking: Sendable {
-    package struct Member: Sendable {
-        package var plan: PlannedTrial
-        package var environment: TrialEnvironment
-        /// The figures of the trial's earlier blocks, which this one continues.
-        var figures: LoadFigures?
+    typealias Member = BlockScheduler.Member
+    typealias Failure = BlockScheduler.Failure
 
-        package init(plan: PlannedTrial, environment: TrialEnvironment) {
-            self.plan = plan
-            self.environment = environment
-        }
-    }
-
-    struct Failure: Error {
-        var place: Int
-        var error: any Error
-    }
-
-    /// The catalogue in which system names are looked up.
-    package var catalogue: SystemCatalogue
     /// The approximate length of a turn's window. Each member's total window is divided into equal turns.
     package var turnNanoseconds: UInt64
     package var seed: UInt64
@@ -46,9 +30,8 @@ package struct TurnTaking: Sendable {
     static let runUpShare: UInt64 = 5
     private static let longestRunUp: UInt64 = 20_000_000
 
-    package init(catalogue: SystemCatalogue, turnNanoseconds: UInt64 = Self.usualTurnNanoseconds, seed: UInt64) {
+    package init(turnNanoseconds: UInt64 = Self.usualTurnNanoseconds, seed: UInt64) {
         precondition(turnNanoseconds > 0, "a turn has a length")
-        self.catalogue = catalogue
         self.turnNanoseconds = turnNanoseconds
         self.seed = seed
     }
@@ -66,29 +49,15 @@ package struct TurnTaking: Sendable {
     /// Runs the trials, driving the load from the calling thread. The clusters start and stop concurrently. Each
     /// trial's first turn is its warm-up; the others run in rounds of randomised order (``BlockOrder``).
     ///
-    /// - Returns: a record for each, or nil for those that were stopped before they had measured anything.
-    package func run(_ members: [Member], interruption: Interruption) throws -> [TrialRecord?] {
-        do {
-            return try rounds(members, interruption)
-        } catch {
-            throw error.error
-        }
-    }
-
-    func rounds(_ members: [Member], _ interruption: Interruption) throws(Failure) -> [TrialRecord?] {
-        try measure(members, interruption).map { $0.map { Assessment.record(of: $0.seen) } }
-    }
-
-    /// Runs the trials, and returns each record with the figures that a later block can continue.
-    func measure(
-        _ members: [Member], _ interruption: Interruption
-    ) throws(Failure) -> [(seen: Observations, figures: LoadFigures?)?] {
+    /// - Returns: a part for each, or nil for those that were stopped before they had measured anything.
+    func measure(_ members: [Member], _ interruption: Interruption) throws(Failure) -> [BlockScheduler.Part?] {
         guard let first = members.first else { return [] }
         let turns = turns(of: first.plan)
         guard !interruption.isRequested else { return members.map { _ in nil } }
         let held: [ClusterTrial]
         do throws(Failure) {
-            held = try atOnce(members.count) { place in try hold(members[place], turns: turns) }
+            held = try atOnce(members.count) { place in try hold(members[place], turns: members.count > 1 ? turns : nil)
+            }
         } catch {
             // A requested stop isn't a failure.
             if interruption.isRequested { return members.map { _ in nil } }
@@ -151,10 +120,10 @@ package struct TurnTaking: Sendable {
         }
     }
 
-    private func hold(_ member: Member, turns: Int) throws -> ClusterTrial {
+    private func hold(_ member: Member, turns: Int?) throws -> ClusterTrial {
         var plan = member.plan
         plan.pairing?.turns = turns
-        return try ClusterTrial(catalogue.resolve(plan), plan, member.environment, after: member.figures)
+        return try ClusterTrial(member.system, plan, member.environment, after: member.figures)
     }
 
     private static func at<Result>(_ place: Int, _ work: () throws -> Result) throws(Failure) -> Result {

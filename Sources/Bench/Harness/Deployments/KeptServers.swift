@@ -6,6 +6,11 @@ import Synchronization
 package final class KeptServers: Sendable {
     private let idle = Mutex<[String: [any AnyObject & Sendable]]>([:])
 
+    /// Servers that start within this time are started anew.
+    package let quickStartNanoseconds: UInt64
+
+    init(ifSlowerThan nanoseconds: UInt64) { quickStartNanoseconds = nanoseconds }
+
     /// Takes servers out that were kept under this key.
     package func take(_ key: String) -> (any AnyObject & Sendable)? { idle.withLock { $0[key]?.popLast() } }
 

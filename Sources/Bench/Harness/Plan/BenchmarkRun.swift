@@ -64,35 +64,30 @@ package struct BenchmarkRun {
         defer { if self.place == nil { place.leave() } }
         var results = try results(in: place)
         let done = earlier?.records.filter { !$0.isInterrupted } ?? []
-        let data = try DataFolder(in: folder)
-        defer { data.remove() }
         defer { activity(nil) }
         activity("measuring this machine")
-        let host = try HostFacts.current(folder: data.path)
-        let floor = try MachineFloor.measure(
-            folder: data.path, isUsed: !plan.trials.allSatisfy(\.runsInSimulator), interruption)
-        results.setMachine(host: host, floor: floor)
-        try RankJob.current?.measureFloors(for: plan.trials, interruption)
+        let scheduler = try BlockScheduler(
+            for: plan.trials, in: folder, catalogue: catalogue, executable: executable, allocations: allocations,
+            interruption)
+        defer { scheduler.close() }
+        results.setMachine(host: scheduler.environment.host, floor: scheduler.environment.floor)
         activity(nil)
-        var environment = TrialEnvironment(
-            host: host, floor: floor, allocations: allocations, dataFolder: data.path, executable: executable,
-            interruption: interruption)
-        environment.note = note
-        environment.passwords = passwords
-        environment.allowsEviction = allowsEviction
-        environment.live = live
-        environment.histories = histories
+        scheduler.environment.note = note
+        scheduler.environment.passwords = passwords
+        scheduler.environment.allowsEviction = allowsEviction
+        scheduler.environment.live = live
+        scheduler.environment.histories = histories
         // The steps of a search share their servers.
-        let searched = KeptServers()
+        let searched = KeptServers(ifSlowerThan: 0)
         var variant: String?
         defer { searched.release() }
         var trials = PlanRun<TrialRecord>(
             perform: { trial in
                 if trial.search == nil || trial.variant != variant { searched.release() }
                 variant = trial.variant
-                var own = environment
-                own.kept = trial.search == nil ? nil : searched
-                return try done.first { $0.plan == trial } ?? catalogue.perform(trial, in: own)
+                var own = try scheduler.member(trial)
+                own.environment.kept = trial.search == nil ? nil : searched
+                return try done.first { $0.plan == trial } ?? scheduler.record(of: own)
             },
             save: { record in
                 if !done.contains(where: { $0.plan == record.plan }) { try results.append(record) }
@@ -104,7 +99,7 @@ package struct BenchmarkRun {
         trials.together = { all, blocks in
             searched.release()
             let rest = all.filter { trial in !done.contains { $0.plan == trial } }
-            var interleaved = InterleavedTrials(rest, blocks: blocks, catalogue: catalogue, environment: environment)
+            var interleaved = InterleavedTrials(rest, blocks: blocks, on: scheduler)
             interleaved.outlastsFailures = goesOn
             let outcome = interleaved.run()
             return (all.map { trial in (done + outcome.records).first { $0.plan == trial } }, outcome.failures)

@@ -4,7 +4,7 @@ import Records
 /// Consecutive trials of a plan that differ in their system only, and are measured in shared blocks so that a report
 /// can rank them.
 ///
-/// A cluster of coordbench's own nodes lives for one block only. Effects that build up, such as the snapshots of a
+/// A cluster usually lives for one block only. Effects that build up, such as the snapshots of a
 /// growing store, therefore need `--no-turns`.
 package struct Interleaving: Sendable, Codable, Hashable {
     /// The positions of the trials in the plan, from 0.
@@ -35,7 +35,8 @@ package struct Interleaving: Sendable, Codable, Hashable {
     func extraNanoseconds(in plan: Plan) -> UInt64 {
         plan.trials[places].reduce(0) { sum, trial in
             guard TurnTaking.canTake(trial) else { return sum + UInt64(blocks - 1) * .milliseconds(30) }
-            return sum + trial.windowNanoseconds / TurnTaking.runUpShare + UInt64(blocks - 1) * .milliseconds(100)
+            let start = trial.systemFile == nil ? .milliseconds(100) : trial.warmUpNanoseconds + .seconds(1)
+            return sum + trial.windowNanoseconds / TurnTaking.runUpShare + UInt64(blocks - 1) * start
         }
     }
 }

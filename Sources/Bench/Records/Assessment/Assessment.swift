@@ -28,7 +28,10 @@ package enum Assessment {
     package static func record(of blocks: [Observations], in series: Series) -> TrialRecord? {
         var sum = TrialBlocks()
         for block in blocks { sum.add(findings(in: block)) }
-        return sum.record(in: series).map(validated)
+        var record = sum.record(in: series)
+        let continued = blocks.indices.dropFirst().filter { blocks[$0 - 1].servers?.staysUp == true }
+        if !continued.isEmpty { record?.blocks?.continued = continued }
+        return record.map(validated)
     }
 
     /// Adds the marks that follow from the figures of the whole trial.

@@ -9,6 +9,8 @@ package struct ServerObservation: Sendable {
     package var extras: [String: Double] = [:]
     /// Whether members that copy writes after their answer have any replicas; nil for other members.
     package var hasAsynchronousReplicas: Bool?
+    /// Whether servers that the trial has started serve its next block too.
+    package var staysUp = false
 
     /// Restarts that only the servers' own answers have shown.
     package var incidents: [IncidentRecord] = []

@@ -53,7 +53,7 @@ struct Ranking {
         var leads: [Lead] = []
         for other in ranked.dropFirst() {
             let pairs = blocks(of: ranked[0].row, with: other.row)
-            guard pairs.count >= fewestBlocks else { return .notComparable(reason: "they weren't measured in turns") }
+            guard pairs.count >= fewestBlocks else { return .notComparable(reason: lackOfBlocks(in: rows)) }
             guard other.rate > 0, let interval = ratioInterval(of: pairs, level: pairLevel) else {
                 return .notComparable(reason: "one of them did no useful work in some block")
             }
@@ -65,11 +65,18 @@ struct Ranking {
         return .undecided(ranked[...(last + 1)].map(\.row), leads[last])
     }
 
+    private static func lackOfBlocks(in rows: [ResultRow]) -> String {
+        guard let slow = rows.first(where: { $0.records.contains { $0.blocks?.continued != nil } }) else {
+            return "they weren't measured in turns"
+        }
+        return "\(slow.plan.variant) starts slowly, so its blocks shared a start; use --repetitions \(fewestBlocks)"
+    }
+
     /// The throughputs of two rows in the blocks that they shared, over all repetitions.
     private static func blocks(of first: ResultRow, with second: ResultRow) -> [(Double, Double)] {
         first.records.compactMap(\.blocks).flatMap { own -> [(Double, Double)] in
             let other = second.records.compactMap(\.blocks).first { $0.firstTrial == own.firstTrial }
-            return Array(zip(own.throughputs, other?.throughputs ?? []))
+            return other.map(own.independentPairs) ?? []
         }
     }
 }

@@ -28,6 +28,8 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
     private var firstEpoch: UInt64?
     private var elections: UInt64?
     private var isSurrounded = false
+    /// Whether the cluster is kept for the next block.
+    private var staysUp = false
     private let started = MonotonicClock.now()
     private(set) var firstLeader = NodeID(0)
 
@@ -53,6 +55,9 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             throw explained(error)
         }
         if kept == nil { try product.warmUp(servers, control) }
+        // The messages of a block must not reach the next one.
+        guard let shelf = request.kept, product.network == nil else { return }
+        staysUp = kept != nil || MonotonicClock.now() - started > shelf.quickStartNanoseconds
     }
 
     /// Checks running servers, and leaves out those that are down if the product can.
@@ -250,7 +255,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
     func removeData() -> String? {
         guard cluster.value == nil else {
             // A cluster that ends with the trial takes its data along.
-            if request.kept != nil { try? control.insisting { try servers.removeData(control) } }
+            if staysUp { try? control.insisting { try servers.removeData(control) } }
             return nil
         }
         do {
@@ -279,6 +284,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         seen.addDrivers(of: servers, under: trial.plan)
         if let note = Self.note(onWeakReadsIn: trial) { seen.notes.append(note) }
         seen.extras["elections"] = elections.map { Double($0) }
+        seen.staysUp = staysUp
         seen.leak = leak
         seen.lacksSyncs = missesSlowSyncs
         guard let cluster = cluster.value else { return seen }
@@ -309,8 +315,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         servers.leave()
         guard let running = cluster.value else { return }
         cluster.value = nil
-        // The messages of a block must not reach the next one.
-        if running.incidents().isEmpty, product.network == nil {
+        if staysUp, running.incidents().isEmpty {
             request.kept?.keep(running, as: Self.key(request.plan))
         }
     }

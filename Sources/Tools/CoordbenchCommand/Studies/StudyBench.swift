@@ -9,9 +9,8 @@ import Reporting
 final class StudyBench {
     private let flags: StudyFlags
     private let place: RunPlace
-    private let data: DataFolder
+    private let scheduler: BlockScheduler
     private var results: ResultsFolder
-    private var environment: TrialEnvironment
     private let interruption = Interruption()
     private let watch: SignalWatch
     private let activity = Activity()
@@ -34,20 +33,17 @@ final class StudyBench {
             run: RunRecord(
                 programVersion: ProgramVersion.current, commandLine: load.commandLine, plannedTrials: 0,
                 started: .now()))
-        data = try DataFolder(in: place.path)
-        let host = try HostFacts.current(folder: data.path)
-        let floor = try MachineFloor.measure(folder: data.path, isUsed: !isSimulated, interruption)
-        if !isSimulated { results.setMachine(host: host, floor: floor) }
-        environment = TrialEnvironment(
-            host: host, floor: floor, allocations: JemallocCounter.allocationCounter, dataFolder: data.path,
-            executable: Terminal.executable, interruption: interruption)
-        environment.passwords = load.passwords
-        environment.note = { Terminal.note("warning: \($0)") }
+        scheduler = try BlockScheduler(
+            for: samples, in: place.path, catalogue: .offered, executable: Terminal.executable,
+            allocations: JemallocCounter.allocationCounter, interruption)
+        if !isSimulated { results.setMachine(host: scheduler.environment.host, floor: scheduler.environment.floor) }
+        scheduler.environment.passwords = load.passwords
+        scheduler.environment.note = { Terminal.note("warning: \($0)") }
         watch = SignalWatch(interruption)
     }
 
     deinit {
-        data.remove()
+        scheduler.close()
         Terminal.leave(place)
     }
 
@@ -61,7 +57,7 @@ final class StudyBench {
         activity.set("trial \(trial.number)\(mostTrials.map { " of at most \($0)" } ?? ""): \(label)")
         defer { activity.set(nil) }
         do {
-            guard let record = try SystemCatalogue.offered.perform(trial, in: environment), !record.isInterrupted else {
+            guard let record = try scheduler.record(of: scheduler.member(trial)), !record.isInterrupted else {
                 return nil
             }
             records.append(record)

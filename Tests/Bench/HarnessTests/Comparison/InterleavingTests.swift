@@ -33,7 +33,8 @@ struct InterleavingTests {
         let text = "trials: [{systems: \(systems), duration: 1600ms, warm-up: 40ms}]"
         let trials = try Plan([try ScenarioFile.parse(text, path: "s.yaml")], catalogue: .all).trials
         let (records, left) = try await inTrialEnvironment { environment in
-            let outcome = InterleavedTrials(trials, blocks: 2, catalogue: .all, environment: environment).run()
+            let scheduler = BlockScheduler(catalogue: .all, environment: environment)
+            let outcome = InterleavedTrials(trials, blocks: 2, on: scheduler).run()
             if let failure = outcome.failures.first { throw failure.error }
             return (outcome.records, try FileManager.default.contentsOfDirectory(atPath: environment.dataFolder))
         }
@@ -144,6 +145,17 @@ struct InterleavingTests {
         let record = try Self.record(of: blocks)
         #expect(["anomaly_g0", "anomaly_g1a", "anomaly_g2_item"].map(record.extra) == [0, nil, 1])
         #expect(record.extra("aborts_per_commit") == 2 && record.extra("aborts_per_commit_wounded") == 2)
+    }
+
+    @Test("blocks that share a start of either side's servers count as one pair")
+    func starts() throws {
+        var blocks = try (1...4).map { try Self.block([$0, 0]) }
+        let fresh = try #require(try Self.record(of: blocks).blocks)
+        for place in 1...3 { blocks[place].servers?.staysUp = true }
+        let kept = try #require(try Self.record(of: blocks).blocks)
+        #expect(fresh.continued == nil && kept.continued == [2, 3])
+        #expect(fresh.independentPairs(with: fresh).map(\.0) == [1, 2, 3, 4])
+        #expect(fresh.independentPairs(with: kept).map(\.0) == [1, 9])
     }
 
     @Test("a disturbed block is repeated, unless that would hide a failure")

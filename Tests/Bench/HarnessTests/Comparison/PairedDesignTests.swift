@@ -124,7 +124,7 @@ struct PairedRunTests {
         let interruption = Interruption()
         let loop = BlockLoop<Int>(
             design: try PairedDesignTests.design(text, length: length), now: { clock.now },
-            together: { (trials: [PlannedTrial]) throws(TurnTaking.Failure) -> [Int?] in
+            together: { trials in
                 #expect(text == "raft" && Set(trials.compactMap(\.pairing?.arm)).count == 3)
                 clock.now += trialNanoseconds * UInt64(trials.count)
                 return trials.map(\.number)

@@ -23,10 +23,10 @@ struct TurnTakingTests {
         onRound: (@Sendable (Int) -> Void)? = nil
     ) async throws -> (records: [TrialRecord?], left: [String]) {
         try await inTrialEnvironment(interruption) { environment in
-            var turns = TurnTaking(catalogue: .all, turnNanoseconds: turn, seed: 5)
+            var turns = TurnTaking(turnNanoseconds: turn, seed: 5)
             turns.onRound = onRound
-            let records = try turns.run(
-                plans.map { TurnTaking.Member(plan: $0, environment: environment) }, interruption: interruption)
+            let scheduler = BlockScheduler(catalogue: .all, environment: environment)
+            let records = try scheduler.records(of: plans.map(scheduler.member), in: turns)
             return (records, try FileManager.default.contentsOfDirectory(atPath: environment.dataFolder))
         }
     }
@@ -113,7 +113,7 @@ struct TurnTakingTests {
     func turns() throws {
         let plan = try #require(try Self.plan("raft", "duration: 1s, warm-up: 20ms").first)
         func count(_ nanoseconds: UInt64) -> Int {
-            TurnTaking(catalogue: .all, turnNanoseconds: nanoseconds, seed: 1).turns(of: plan)
+            TurnTaking(turnNanoseconds: nanoseconds, seed: 1).turns(of: plan)
         }
         #expect(count(100_000_000) == 10)
         #expect(count(300_000_000) == 3)
