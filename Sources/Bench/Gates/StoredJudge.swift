@@ -94,6 +94,13 @@ struct StoredJudge {
             finding.outcome = held.allSatisfy { $0 == true } ? .passed : .failed
             finding.reason = what
             if condition.bound.isReference { finding.reason += "; the bound is \(ValueText.of(bound))\(unit)" }
+            let doubts = trials.records.compactMap { condition.doubt(about: $0, against: bound) }
+            // The median needs most of the repetitions.
+            if finding.outcome == .passed, 2 * doubts.count >= trials.records.count, let doubt = doubts.first {
+                finding.outcome = .inconclusive
+                finding.reason += ", but \(doubt)"
+                return finding
+            }
             if let objection { Self.weigh(objection, &finding) }
             if metric.name == "verdict" { Self.judge(&finding, values, trials) }
         }

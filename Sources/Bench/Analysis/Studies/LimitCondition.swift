@@ -100,8 +100,8 @@ package enum LimitCondition: Sendable, CustomStringConvertible {
             try requireVerdict(of: record)
             return record.verdict.isViolated
         case .threshold(let threshold):
-            let result = threshold.judge(record, as: .require)
-            guard result.hasPassed || threshold.judge(record, as: .failIf).hasPassed else {
+            let result = threshold.compare(record, as: .require)
+            guard result.hasPassed || threshold.compare(record, as: .failIf).hasPassed else {
                 let isHidden = row(of: record).map(threshold.metric.hidesStall) ?? false
                 throw Undecided(
                     description: "\(threshold.metric.name) "

@@ -49,7 +49,15 @@ extension Metric {
 
     /// The latency quantile that this metric reports, or nil for other metrics.
     var latencyQuantile: Double? {
-        Self.percentiles.first { name == "latency_\($0.name)_ns" }.map { $0.percentile / 100 }
+        Self.percentiles.first { name == "latency_\($0.name)_ns" }.map { ($0.percentile * 100).rounded() / 10_000 }
+    }
+
+    /// The quantile of latency or of service time that this metric reports, or nil for other metrics.
+    var sampledQuantile: Double? {
+        latencyQuantile
+            ?? Self.percentiles.first { name == "service_\($0.name)_ns" }.map {
+                ($0.percentile * 100).rounded() / 10_000
+            }
     }
 
     private static let latencyPercentiles: [Metric] = percentiles.map { percentile, name, words in

@@ -100,13 +100,42 @@ public struct Threshold: Sendable, CustomStringConvertible {
         case require
     }
 
-    /// Judges a trial. A missing metric fails for either purpose.
+    /// Judges a trial. A missing metric fails for either purpose, as does a percentile that can't be estimated.
     ///
     /// A figure may fall among operations that were not served. If its lower bound leaves the answer open, the trial
     /// fails: an operation that is never served takes longer than any limit.
     public func judge(_ record: TrialRecord, as purpose: Purpose) -> ThresholdResult {
+        var result = compare(record, as: purpose)
+        guard result.hasPassed, let doubt = doubt(about: record, against: bound) else { return result }
+        result.hasPassed = false
+        result.words = "trial \(record.plan.number) (\(record.plan.variant)): '\(text)' is undecided, because \(doubt)"
+        return result
+    }
+
+    /// Says why a percentile is too uncertain for a pass; nil if it isn't, and for other metrics.
+    ///
+    /// Dependent samples may leave a percentile without an estimate, however many they are. The condition is still
+    /// decided if none of them reached the bound.
+    package func doubt(about record: TrialRecord, against bound: Bound) -> String? {
+        guard let quantile = metric.sampledQuantile, let row = row(in: record)?.operation,
+            case .tooFew(let needed) = row.interval(ofQuantile: quantile)
+        else { return nil }
+        if row.completed >= needed, case .number(let limit) = bound, let longest = row.longestLatency,
+            !longest.isLowerBound, Double(longest.nanoseconds) < limit
+        {
+            return nil
+        }
+        return "\(metric.name) needs \(needed) independent samples; use a longer duration"
+    }
+
+    private func row(in record: TrialRecord) -> MetricRow? {
+        MetricRow.rows(of: record).last { $0.operation.kind == operation ?? OperationRecord.all }
+    }
+
+    /// Compares a trial's figure with the bound, however uncertain it is. A search does so, and repeats its trials.
+    package func compare(_ record: TrialRecord, as purpose: Purpose) -> ThresholdResult {
         let kind = operation ?? OperationRecord.all
-        let row = MetricRow.rows(of: record).last { $0.operation.kind == kind }
+        let row = row(in: record)
         let figure = row.flatMap { metric.value(in: $0) }
         func result(_ holds: Bool?, _ words: String) -> ThresholdResult {
             ThresholdResult(

@@ -26,7 +26,7 @@ public struct SaturationObjective: Sendable, CustomStringConvertible {
 
     /// The result of each condition on a trial. A missing metric fails.
     public func judge(_ record: TrialRecord) -> [ThresholdResult] {
-        thresholds.map { $0.judge(record, as: .require) }
+        thresholds.map { $0.compare(record, as: .require) }
     }
 }
 

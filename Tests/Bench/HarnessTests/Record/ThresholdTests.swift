@@ -66,7 +66,7 @@ import Testing
         #expect(try Threshold(parsing: "p99 > 5ms").judge(record, as: .failIf).hasPassed)
         #expect(try Threshold(parsing: "p99 < 5ms").judge(record, as: .require).hasPassed)
         let rare = try Threshold(parsing: "p9999 < 1s").judge(record, as: .require)
-        #expect(rare.words.contains("from too few operations (36887 independent ones are needed)"), "\(rare.words)")
+        #expect(!rare.hasPassed && rare.words.contains("needs 36887 independent samples"), "\(rare.words)")
         #expect(!slow.words.contains("too few"))
         // 4,000 in 2 s.
         let rate = try Threshold(parsing: "throughput == 2k/s").judge(record, as: .require)
