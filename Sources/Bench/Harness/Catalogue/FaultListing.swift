@@ -48,7 +48,7 @@ package struct FaultListing: Codable, Sendable {
 extension Fault {
     fileprivate var meaning: String {
         switch self {
-        case .kill: "the node is killed and loses its unsynced data"
+        case .kill: "the node is killed; in the simulator it loses unsynced data"
         case .killAt: "the node is killed when it reaches that point of its algorithm"
         case .restart: "the node restarts from its disk; without a number, the one killed last"
         case .pause: "the node is paused; its connections stay open"

@@ -134,7 +134,8 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
             if report.figures?.add(figures) == nil { report.figures = figures }
             if var ledger = recorder.availability {
                 let own = AvailabilityFigures(
-                    records: ledger.records(windowEnd: recorder.windowEnd), silences: ledger.silences)
+                    records: ledger.records(windowEnd: recorder.windowEnd), silences: ledger.silences,
+                    kinds: ledger.silencesByKind)
                 if report.availability?.add(own) == nil { report.availability = own }
             }
             report.partialOutages += recorder.partialOutages

@@ -290,6 +290,7 @@ extension ClusterTrial {
         let window = seen.measured.windowNanoseconds
         let availability = reports.compactMap(\.availability).joined { $0.add($1) }
         seen.measured.availability = availability?.joined(within: [0] + strikes + [window]) ?? []
+        seen.load?.service = availability?.kinds.compactMap { $0.service(windowNanoseconds: window) } ?? []
         let silences = reports.compactMap(\.silences).joined { $0.add($1) }
         seen.measured.disruptions = DisruptionRecord(
             outages: silences?.outages(windowNanoseconds: window) ?? [],

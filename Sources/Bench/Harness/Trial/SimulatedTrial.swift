@@ -71,10 +71,7 @@ enum SimulatedTrial {
     }
 
     private static func fill(_ measured: inout Measurements, from load: VirtualLoad) {
-        var recorder = load.machine.recorder
-        recorder.figures().fill(&measured)
-        let end = recorder.windowEnd
-        measured.availability = recorder.availability?.records(windowEnd: end) ?? []
+        load.machine.recorder.figures().fill(&measured)
         guard let first = load.counts[.window], let last = load.counts[.drain] else { return }
         measured.counters = TrafficCounters(
             messages: last.coverage.messagesSent - first.coverage.messagesSent,
@@ -112,6 +109,10 @@ enum SimulatedTrial {
                     basis: "the nodes' states after step \(broken.step)"))
         }
         seen.load = LoadObservation(isForeign: false)
+        var ledger = load.machine.recorder.availability
+        seen.measured.availability = ledger?.records(windowEnd: load.machine.recorder.windowEnd) ?? []
+        let kinds = ledger?.silencesByKind ?? []
+        seen.load?.service = kinds.compactMap { $0.service(windowNanoseconds: measured.windowNanoseconds) }
         // The simulator reads the final state itself, and its verdicts cover that.
         seen.load?.finalReads = .answered
         if load.machine.phase != .rest {

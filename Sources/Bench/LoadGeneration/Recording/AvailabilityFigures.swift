@@ -7,13 +7,18 @@ package struct AvailabilityFigures: Sendable, Codable {
     /// By side; empty for a generator that is the only one.
     var silences: [Silences]
 
-    package init(records: [AvailabilityRecord], silences: [Silences]) {
-        (self.records, self.silences) = (records, silences)
+    package private(set) var kinds: [KindSilences]
+
+    package init(records: [AvailabilityRecord], silences: [Silences], kinds: [KindSilences] = []) {
+        self.records = records
+        self.silences = silences
+        self.kinds = kinds
     }
 
     package mutating func add(_ other: AvailabilityFigures) {
         for (side, theirs) in zip(silences.indices, other.silences) { silences[side].add(theirs) }
         for (place, theirs) in zip(records.indices, other.records) { records[place].add(theirs) }
+        for (place, theirs) in zip(kinds.indices, other.kinds) { kinds[place].add(theirs) }
     }
 
     /// The records of all generators together.

@@ -41,6 +41,8 @@ package struct AvailabilityLedger {
     private var hasUsefulAnswer = false
 
     private var silencesBySide: [Silences]
+    /// By side, then by kind.
+    package private(set) var silencesByKind: [KindSilences]
 
     /// The times without an answer on each side, for joining with other generators'; empty if there are none.
     package var silences: [Silences] { isShared ? silencesBySide : [] }
@@ -56,6 +58,7 @@ package struct AvailabilityLedger {
         sideOfUser = (0..<sides.count * plan.inFlight).map { sides[$0 % sides.count] }
         isShared = share?.isWhole == false
         silencesBySide = (0..<sideCount).map { _ in Silences() }
+        silencesByKind = (0..<sideCount).flatMap { side in kinds.map { KindSilences(kind: $0, side: side) } }
         // Most users of an open loop are idle.
         let rivals = plan.isClosedLoop ? (plan.clients * plan.inFlight - 1) / max(1, plan.workload.keyCount) + 1 : 1
         demand = DemandLedger(
@@ -76,7 +79,7 @@ package struct AvailabilityLedger {
 
     /// Records the end of any operation, including one of the warm-up, or one that is never sent or never answered.
     mutating func noteDemand(
-        user: Int, isFollowUp: Bool, ending: Ending, intended: UInt64, at now: UInt64, windowEnd: UInt64
+        user: Int, kind: Int, isFollowUp: Bool, ending: Ending, intended: UInt64, at now: UInt64, windowEnd: UInt64
     ) {
         var hasFailed = false
         switch ending {
@@ -90,6 +93,7 @@ package struct AvailabilityLedger {
             user: user, isServed: isServed, hasFailed: hasFailed, intended: intended, at: now, windowEnd: windowEnd)
         guard now >= windowStart, let period = periods.indices.last else { return }
         let (side, wait) = (sideOfUser[user], min(now, max(intended, windowStart)) - windowStart..<now - windowStart)
+        silencesByKind[side * kinds.count + kind].note(ending, after: wait, isAfterFault: period > 0)
         guard isServed else { return silencesBySide[side].fail(after: wait) }
         if isStalled { silencesBySide[side].fail(after: wait) }
         let outage = silencesBySide[side].serve(after: wait)
@@ -100,7 +104,9 @@ package struct AvailabilityLedger {
 
     /// Ends an outage, and counts for nothing else.
     mutating func noteProbe(on side: Int, servedAt now: UInt64) {
-        if now >= windowStart { silencesBySide[side].answer(at: now - windowStart) }
+        guard now >= windowStart else { return }
+        silencesBySide[side].answer(at: now - windowStart)
+        for kind in kinds.indices { silencesByKind[side * kinds.count + kind].silences.answer(at: now - windowStart) }
     }
 
     mutating func begin(at time: UInt64) {
@@ -163,6 +169,7 @@ package struct AvailabilityLedger {
     package mutating func records(windowEnd: UInt64) -> [AvailabilityRecord] {
         close(at: windowEnd)
         for side in silencesBySide.indices { silencesBySide[side].end() }
+        for place in silencesByKind.indices { silencesByKind[place].silences.end() }
         let outages = silencesBySide.map { $0.outages(windowNanoseconds: windowEnd &- windowStart) }
         var records: [AvailabilityRecord] = []
         for (place, period) in periods.enumerated() {

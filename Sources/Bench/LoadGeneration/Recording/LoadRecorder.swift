@@ -261,7 +261,7 @@ package struct LoadRecorder {
         guard isOpen else { return }
         let (end, isFollowUp) = (windowEnd, kinds[kind].isFollowUp)
         availability?.noteDemand(
-            user: user, isFollowUp: isFollowUp, ending: ending, intended: intended, at: now, windowEnd: end)
+            user: user, kind: kind, isFollowUp: isFollowUp, ending: ending, intended: intended, at: now, windowEnd: end)
     }
 
     mutating func noteFurtherAttempt(intended: UInt64) {

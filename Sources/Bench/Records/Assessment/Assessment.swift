@@ -47,13 +47,22 @@ package enum Assessment {
         var record = facts(in: block)
         let servers = block.servers ?? ServerObservation()
         record.validity = marks(in: block)
+        let gap = Evidence(block, record).gap
+        if let service = ServiceAfterFaults(block, record) {
+            // The rule for all kinds together has more exact advice.
+            if let failure = service.failure, !record.isInterrupted, !TrialValidity.hasErrors(record) {
+                record.validity.refuse(.errors, failure)
+            }
+            record.availability = service.availability
+        }
         if record.verdict.isViolated { explainViolations(in: &record, by: servers) }
         excuseRemovedData(in: &record, servers)
-        if let gap = Evidence(block, record).gap { record.withdrawProof(gap) }
+        if let gap { record.withdrawProof(gap) }
         if record.verdicts.isEmpty {
             // The other blocks' verdicts must not stand for this one.
             record.verdicts = [JudgedProperty(property: "unjudged", verdict: record.verdict, basis: "nothing")]
         }
+        if let note = note(onUnsyncedDataIn: record) { record.warnings.append(note) }
         record.warnings = record.warnings.uniqued()
         return record
     }
@@ -100,6 +109,15 @@ package enum Assessment {
         let reason = isLate ? "a command was still running at the window's end" : "it names the leader"
         record.faults[place].failure = "\(reason), and the clients noticed nothing"
         record.faults[place].wasReached = false
+    }
+
+    /// Only the simulator takes away what a killed node hadn't synced.
+    private static func note(onUnsyncedDataIn record: TrialRecord) -> String? {
+        guard record.verdict.isCorrect, !record.plan.runsInSimulator, record.storage != .memory else { return nil }
+        let faults = record.happenedFaults
+        let killed = faults.compactMap(\.killedNode).filter { !faults.contains(.wipe($0)) }
+        guard killed.contains(where: { faults.contains(.restart($0)) }) else { return nil }
+        return "a killed node keeps its unsynced data, so this run says nothing about a loss of power"
     }
 
     private static func explainViolations(in record: inout TrialRecord, by servers: ServerObservation) {

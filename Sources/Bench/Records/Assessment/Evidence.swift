@@ -19,7 +19,7 @@ struct Evidence {
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), servers.blindSpots.first, lostNode,
-            missedFault, unansweredKind(load),
+            missedFault, unansweredKind(load), lostService(load),
         ]
         return gaps.compactMap(\.self).first
     }
@@ -37,6 +37,15 @@ struct Evidence {
     private var lostNode: String? {
         guard record.plan.systemFile != nil, record.plan.subject.startsNodes else { return nil }
         return record.incidents?.first { $0.end != nil }.map { "node \($0.node) ended without a fault" }
+    }
+
+    /// A promise wasn't tested for operations that never worked again, although the faults had ended.
+    ///
+    /// Some of our algorithms stay down by design, as in a retry storm. Their trial is invalid, and keeps its verdict.
+    private func lostService(_ load: LoadObservation) -> String? {
+        guard load.isForeign, !load.isShortOfNodes, !record.isInterrupted else { return nil }
+        guard record.happenedFaults.last?.isEnding == true else { return nil }
+        return ServiceAfterFaults(block, record)?.unservedKind
     }
 
     private func unansweredKind(_ load: LoadObservation) -> String? {

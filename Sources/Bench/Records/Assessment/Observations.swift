@@ -63,6 +63,8 @@ package struct LoadObservation: Sendable {
     package var isShortOfNodes = false
     /// Whether a command of the user's still ran when the window ended.
     package var isDrillLate = false
+    /// The service of each kind of operation on each side; empty in a trial without faults.
+    package var service: [KindService] = []
     package var finalReads = FinalReads.unanswered
     /// The answers that didn't fit their requests.
     package var malformedAnswers = 0

@@ -189,7 +189,7 @@ enum TrialValidity {
                     "\(record.arrivals.sentence); users spent \(share) % of the time on operations that failed, "
                         + "in the window or from the warm-up" + limit)
             }
-        } else if let silence = finalSilence(record) {
+        } else if let silence = finalSilence(record), !record.validity.has(.errors) {
             record.validity.refuse(.errors, words(forSilence: silence, of: record))
         }
         let rejected = record.operations.reduce(UInt64(0)) { $0 &+ $1.latency.rejectedCount }

@@ -19,6 +19,8 @@ package struct OutageRecord: Sendable, Codable, Hashable {
     /// Whether an operation of the outage failed, was declined, or was the late release of a long hold.
     /// Otherwise all were served late.
     package var hasFailures: Bool
+    /// The kind of operation that wasn't served, while others were; nil if none was served.
+    package var kind: String?
 
     /// The shortest outage worth reporting; shorter ones occur under any load.
     @inlinable package static var noteworthyNanoseconds: UInt64 { 50_000_000 }

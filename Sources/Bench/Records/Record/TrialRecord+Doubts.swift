@@ -13,6 +13,9 @@ extension TrialRecord {
         return validity.refusals.contains(.errors) && (isStruck || isOverloaded)
     }
 
+    /// Whether some kind of operation didn't come back after the faults.
+    package var endsWithoutService: Bool { !plan.faults.isEmpty && validity.has(.errors) }
+
     /// The reasons for which reports put the trial's figures in doubt. Exit codes and columns follow ``validity``.
     package var doubts: [Validity.Reason] {
         // A broken invariant ends a simulated trial, which is its result.

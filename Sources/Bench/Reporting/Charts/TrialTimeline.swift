@@ -113,10 +113,13 @@ enum TrialTimeline {
     /// The times in which no side had service.
     static func bands(in steps: [Step], of record: TrialRecord) -> [Plot.Band] {
         guard let step = steps.first?.range.upperBound, let end = steps.last?.range.upperBound else { return [] }
-        func band(_ range: ClosedRange<Double>, _ nanoseconds: Double, isLowerBound: Bool) -> Plot.Band {
+        func band(_ range: ClosedRange<Double>, _ nanoseconds: Double, isLowerBound: Bool, kind: String? = nil)
+            -> Plot.Band
+        {
             Plot.Band(
                 range: range.clamped(to: 0...end),
-                text: "no service for \(isLowerBound ? "at least " : "")\(HumanUnits.duration(nanoseconds))")
+                text:
+                    "no \(kind ?? "service") for \(isLowerBound ? "at least " : "")\(HumanUnits.duration(nanoseconds))")
         }
         if record.plan.faults.isEmpty, record.disruptions != nil {
             return record.unplannedOutages.map { outage in
@@ -137,13 +140,24 @@ enum TrialTimeline {
             guard length > (outage.hasFailures && outage.end == .window ? OutageRecord.noteworthyNanoseconds : least)
             else { return nil }
             return band(
-                Double(last - length) / 1e9...Double(last) / 1e9, Double(length), isLowerBound: outage.end != .served)
+                Double(last - length) / 1e9...Double(last) / 1e9, Double(length), isLowerBound: outage.end != .served,
+                kind: outage.kind)
         }
+    }
+
+    /// Keeps the longest of outages that overlap, as those of several kinds of operation do.
+    private static func apart(_ outages: [OutageRecord]) -> [OutageRecord] {
+        var kept: [OutageRecord] = []
+        for outage in outages.sorted(by: { $0.nanoseconds > $1.nanoseconds }) {
+            let isCovered = kept.contains { $0.nanoseconds(from: outage.fromNanoseconds, to: outage.toNanoseconds) > 0 }
+            if !isCovered { kept.append(outage) }
+        }
+        return kept.sorted { $0.fromNanoseconds < $1.fromNanoseconds }
     }
 
     /// The parts of outages that both sides have.
     private static func commonOutages(of record: TrialRecord) -> [OutageRecord] {
-        let sides = record.sides.map { $0.flatMap { $0.outages ?? [] }.uniqued() }
+        let sides = record.sides.map { apart($0.flatMap { $0.outages ?? [] }.uniqued()) }
         guard sides.count > 1 else { return sides.first ?? [] }
         return sides[0].flatMap { one in
             sides[1].filter { $0.nanoseconds(from: one.fromNanoseconds, to: one.toNanoseconds) > 0 }.map { other in

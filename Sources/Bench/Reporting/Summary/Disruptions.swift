@@ -23,7 +23,10 @@ enum Disruptions {
         return members(
             "At the start", records.flatMap { $0.disruptions?.absences ?? [] },
             ", so the figures are those of the other servers.")
-            + told + (struck.count > most ? [more] : []) + records.compactMap(partialOutage).prefix(most)
+            + told + (struck.count > most ? [more] : [])
+            + records.filter { $0.plan.subject.sharesServers || (records.count == 1 && !$0.faults.isEmpty) }.compactMap(
+                partialOutage
+            ).prefix(most)
             + members("At the end", records.last?.disruptions?.losses ?? [], ".") + unnoticedDrill(in: records)
     }
 
@@ -33,7 +36,7 @@ enum Disruptions {
     }
 
     private static func partialOutage(of record: TrialRecord) -> Sentence? {
-        guard record.plan.subject.sharesServers, record.plan.search == nil, let outage = record.partialOutage else {
+        guard record.plan.search == nil, let outage = record.partialOutage else {
             return nil
         }
         let text = "Some operations \(outage.hasFailures ? "kept failing" : "got no answer") for \(length(of: outage))."

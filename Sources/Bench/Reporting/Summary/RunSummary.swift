@@ -32,6 +32,10 @@ struct RunSummary {
             let subject = unknown == records.count && unknown > 1 ? "No trial can" : "\(part(unknown)) can't"
             return Sentence(text: "\(subject) be proved correct, which is not a pass.", tone: .doubt)
         }
+        let down = records.count { $0.endsWithoutService && $0.plan.search == nil }
+        if down > 0 {
+            return Sentence(text: "\(part(down)) ended before service was back. No answer was wrong.", tone: .doubt)
+        }
         guard let row = single?.row else {
             let isFinal = rows.allSatisfy { $0.verdictCell.text == $0.verdict.word }
             let ending = isFinal ? "each judged on its own history" : "but not all payments were final"
@@ -74,8 +78,11 @@ struct RunSummary {
         guard let note = records.first?.validity.notes.first(where: { $0.hasPrefix(opening) }) else { return [] }
         let reason = String(note.split(separator: ": ")[1])
         guard single == nil else { return [Sentence(text: "\(reason.capitalisedSentence).")] }
-        let advice = reason.contains(" --") ? " With \(records[0].plan.variant), \(reason)." : ""
-        return [Sentence(text: "\(records.count) of \(results.records.count) trials ended without service.\(advice)")]
+        let count =
+            results.records.allSatisfy(\.verdict.isCorrect)
+            ? nil : "\(records.count) of \(results.records.count) trials ended without service."
+        let advice = reason.contains(" --") ? "With \(records[0].plan.variant), \(reason)." : nil
+        return [count, advice].compactMap(\.self).map { Sentence(text: $0) }
     }
 
     /// Says why a fault was missed, if that is the reason to doubt the results.

@@ -45,10 +45,19 @@ struct SingleRun {
         if let missed = outage.missed { return [Sentence(text: missed, tone: .doubt)] }
         let hasAnomalies = Figure.anomalies.reading(of: row)?.high ?? 0 > 0 && !row.verdict.isViolated
         let texts = [
-            row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, outage.overload,
+            row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, outage.overload,
             hasAnomalies ? conclusion(.anomalies).anomalies.map { "\($0) Its promise allows that." } : nil,
         ]
         return texts.compactMap(\.self).map { Sentence(text: $0) }
+    }
+
+    /// Names the kind of operation that had the longest outage, if others were served in it.
+    private var kindOfOutage: String? {
+        let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
+        guard !record.endsWithoutService, let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {
+            return nil
+        }
+        return "In that time no \(kind) succeeded, but some other operations did."
     }
 
     private func effect(of event: String, unlessHarmless noOutage: String?) -> String {

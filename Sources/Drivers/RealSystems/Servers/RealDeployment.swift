@@ -307,8 +307,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         guard trial.verdicts.contains(where: { $0.property == ConsistencyModel.eventual.name }) else { return nil }
         guard !trial.plan.faults.isEmpty else { return nil }
         let isStale = trial.consistency?.levels.first?.verdict.isViolated == true
-        return "\(trial.plan.variant)" + (isStale ? " wasn't linearizable, which these reads don't promise. It" : "")
-            + " answers reads without a quorum, so writes may have stopped for longer than its outage shows"
+        return isStale ? "\(trial.plan.variant) wasn't linearizable, which these reads don't promise" : nil
     }
 
     func stop(withinNanoseconds limit: UInt64) {
